@@ -21,6 +21,13 @@ provider:
   memorySize: 512
   timeout: 15
   logRetentionInDays: 14
+  logs:
+    lambda:
+      logFormat: JSON
+      # Lambda's own lines only for calls that fail. INFO adds them for each call, which costs about as much as the call.
+      systemLogLevel: WARN
+      # A higher level drops all lines of postern, and with them its metrics and alarms. Use POSTERN_LOG_LEVEL instead.
+      applicationLogLevel: INFO
   versionFunctions: false
   environment:
     POSTERN_BUCKET: ${self:custom.bucket}

@@ -1,6 +1,6 @@
 /** AWS Lambda behind an HTTP API (payload 2.0) or a function URL: bundles from the S3 bucket `POSTERN_BUCKET`. */
 import { handle, type LambdaContext, type LambdaEvent } from 'hono/aws-lambda';
-import { cloudWatchSink, createApp, createDecider, withMetrics } from '#serve';
+import { cloudWatchSink, createApp, createDecider, logLine, withMetrics } from '#serve';
 import { clusterApi } from '#serve/cluster-api';
 import { readSettings, trustedStore } from '#settings';
 import { openBucket } from '#settings/bucket';
@@ -11,10 +11,12 @@ import reserve from './reserve.mjs';
 /** The start waits no longer than this for the store. Lambda ends a start after 10 seconds. */
 const START_MS = 3_000;
 
-const settings = readSettings(process.env);
+// Lambda wraps the lines of `console.log`. CloudWatch can then miss the metrics in them, and in the JSON log format, their fields.
+const write = (line: string): void => void process.stdout.write(line);
+const isJson = process.env['AWS_LAMBDA_LOG_FORMAT'] === 'JSON';
+const settings = readSettings(process.env, isJson ? (record) => write(`${logLine(record, Date.now())}\n`) : undefined);
 const name = process.env['AWS_LAMBDA_FUNCTION_NAME'];
-// Lambda wraps the lines of `console.log`, and CloudWatch can then miss the metrics in them.
-const log = withMetrics(settings.log, name ? cloudWatchSink(name, (line) => process.stdout.write(line)) : undefined);
+const log = withMetrics(settings.log, name ? cloudWatchSink(name, write) : undefined);
 const store = trustedStore(withReserve(openBucket(process.env), reserve), process.env);
 // Lambda freezes the process after a response, so nothing runs in the background: a request that comes late checks first.
 const currentApp = withUnsealingKey(process.env, log, (unsealingKey) =>

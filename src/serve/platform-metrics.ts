@@ -1,4 +1,5 @@
 /** Metrics that the platform adds up over all instances, made from the records of the log. docs/monitoring.md lists them. */
+import { timeSince } from '#values';
 import type { LogRecord } from './log.ts';
 import type { AppOptions } from './options.ts';
 
@@ -43,13 +44,34 @@ function valuesOf(record: LogRecord): Readonly<Record<string, number>> | undefin
   }
 }
 
-/** Writes lines in CloudWatch's embedded metric format. The cluster is not a dimension: each value would be billed as a metric. */
-export function cloudWatchSink(functionName: string, write: (line: string) => void): MetricSink {
-  return (cluster, values) => {
+/** CloudWatch bills by the byte, so admitted reviews get one line in this time. */
+const SUM_MS = 10_000;
+
+/**
+ * Writes lines in CloudWatch's embedded metric format. The cluster is not a dimension: each value would be billed as a metric. Admitted
+ * reviews are summed over all clusters. Everything else is written at once: Lambda may never run the instance again.
+ */
+export function cloudWatchSink(
+  functionName: string,
+  write: (line: string) => void,
+  now: () => number = Date.now,
+): MetricSink {
+  let admitted = 0;
+  let writtenAt = Number.NEGATIVE_INFINITY;
+  const emit: MetricSink = (cluster, values) => {
     const metrics = Object.keys(values).map((name) => ({ Name: name, Unit: 'Count' }));
     const directive = { Namespace: 'postern', Dimensions: [['FunctionName']], Metrics: metrics };
-    const metadata = { Timestamp: Date.now(), CloudWatchMetrics: [directive] };
+    const metadata = { Timestamp: now(), CloudWatchMetrics: [directive] };
     write(`${JSON.stringify({ _aws: metadata, FunctionName: functionName, cluster, ...values })}\n`);
+  };
+  return (cluster, values) => {
+    const { Reviews: reviews = 0, ...others } = values;
+    if (Object.keys(others).length > 0) return emit(cluster, values);
+    admitted += reviews;
+    if (timeSince(writtenAt, now()) < SUM_MS) return;
+    emit('', { Reviews: admitted });
+    admitted = 0;
+    writtenAt = now();
   };
 }
 

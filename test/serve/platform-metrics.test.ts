@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { analyticsSink, withMetrics } from '#serve';
+import { analyticsSink, cloudWatchSink, withMetrics } from '#serve';
 import { r2Store } from '#store/r2';
 import { outcome, review, storeWithCluster, testApp, VALIDATE } from './fixtures.ts';
 
@@ -39,4 +39,29 @@ it('a new instance logs and counts why the store fails, and tells callers the co
 it('a sink that throws does not cost a verdict', async () => {
   const { post } = await testApp({ log: withMetrics(() => undefined, analyticsSink({})) });
   expect((await post(VALIDATE, review())).status).toBe(200);
+});
+
+it('CloudWatch gets admitted reviews as a sum, and everything else at once', () => {
+  const lines = [];
+  let time = 0;
+  const sink = cloudWatchSink(
+    'f',
+    (line) => lines.push(JSON.parse(line)),
+    () => time,
+  );
+  for (; time <= 20_000; time += 100) sink(`c${time}`, { Reviews: 1 });
+  expect(lines.splice(0).map(({ Reviews }) => Reviews)).toEqual([1, 100, 100]);
+  for (const values of [
+    { Reviews: 1, Undecided: 1 },
+    { Reviews: 1, Denied: 1 },
+    { StoreFailures: 1 },
+    { Refused: 3 },
+    { Errors: 1 },
+  ]) {
+    sink('prod', values);
+    const metrics = [{ Namespace: 'postern', Metrics: Object.keys(values).map((name) => ({ Name: name })) }];
+    expect(lines.splice(0)).toMatchObject([
+      { _aws: { Timestamp: time, CloudWatchMetrics: metrics }, cluster: 'prod', ...values },
+    ]);
+  }
 });
