@@ -27,6 +27,9 @@ export default class extends WorkerEntrypoint<{ readonly BUNDLES: R2BucketLike }
   }
   async list(...asked: Parameters<R2BucketLike['list']>): ReturnType<R2BucketLike['list']> {
     const page = await this.env.BUNDLES.list(...asked);
-    return { objects: page.objects.map(({ key }) => ({ key })), ...(page.cursor ? { cursor: page.cursor } : {}) };
+    return {
+      objects: page.objects.map(({ key, etag }) => ({ key, etag })),
+      ...(page.cursor ? { cursor: page.cursor } : {}),
+    };
   }
 }

@@ -39,3 +39,8 @@ export async function gunzip(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): 
   }
   return joined;
 }
+
+/** RFC 1952: the last four bytes. Decompression fails when they are wrong. */
+export function unpackedSize({ buffer, byteOffset, byteLength }: Uint8Array): number {
+  return byteLength < 4 ? 0 : new DataView(buffer).getUint32(byteOffset + byteLength - 4, true);
+}

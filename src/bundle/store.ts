@@ -42,6 +42,8 @@ export interface BundleStore {
   putIfMatch(key: string, bytes: Uint8Array<ArrayBuffer>, etag: string): Promise<PutResult>;
   /** The keys that begin with a prefix, sorted. */
   list(prefix: string): Promise<readonly string[]>;
+  /** The same keys with their etags, where a listing has them. It shows every write that ended before it began. */
+  readonly listEtags?: (prefix: string) => Promise<ReadonlyMap<string, string | undefined>>;
 }
 
 const KEY = /^[a-z0-9][a-z0-9._-]*(?:\/[a-z0-9][a-z0-9._-]*)*$/;

@@ -2,6 +2,7 @@
  * Bundles and snapshots within the memory budget. The least recently used ones lose their decoded form first, and are decoded again on
  * demand. Snapshots can lose their compressed bytes too, and must then be read again. Bundles never do: they outlast an outage of the store.
  */
+import { unpackedSize } from '#bundle';
 import { DeadlineError } from './deadline.ts';
 import type { MemoryShares } from './memory.ts';
 import { createRoom } from './room.ts';
@@ -108,9 +109,4 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
       for (const id of entries.keys()) if (!ids.has(id)) remove(id);
     },
   };
-}
-
-/** RFC 1952: the last four bytes. Decompression fails when they are wrong. */
-function unpackedSize({ buffer, byteOffset, byteLength }: Bytes): number {
-  return byteLength < 4 ? 0 : new DataView(buffer).getUint32(byteOffset + byteLength - 4, true);
 }

@@ -6,6 +6,7 @@ import { createTokenAlarm } from './token-alarm.ts';
 
 /** A store that logs its failed reads, at most once a minute for each of its folders: anybody can cause reads. */
 export function withFailureLog({ store, log, now = Date.now }: AppOptions): BundleStore {
+  const { listEtags } = store;
   let message = '';
   const alarm = createTokenAlarm(now, (_folder, count) => log({ event: 'store-failure', count, message }));
   const failed = (key: string, error: unknown): never => {
@@ -17,6 +18,7 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
     ...store,
     get: (key, options) => store.get(key, options).catch((error: unknown) => failed(key, error)),
     list: (prefix) => store.list(prefix).catch((error: unknown) => failed(prefix, error)),
+    ...(listEtags && { listEtags: (prefix) => listEtags(prefix).catch((error: unknown) => failed(prefix, error)) }),
   };
 }
 

@@ -29,6 +29,9 @@ export function memoryStore(): BundleStore {
     async list(prefix) {
       return [...entries.keys()].filter((key) => key.startsWith(prefix)).sort();
     },
+    async listEtags(prefix) {
+      return new Map([...entries].filter(([key]) => key.startsWith(prefix)).map(([key, { etag }]) => [key, etag]));
+    },
     async putIfAbsent(key, bytes) {
       return entries.has(checkedKey(key)) ? { kind: 'conflict' } : put(key, bytes);
     },

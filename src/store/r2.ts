@@ -10,7 +10,7 @@ export interface R2BucketLike {
 
 /** The cursor leads to the next page. */
 interface R2PageLike {
-  readonly objects: readonly { readonly key: string }[];
+  readonly objects: readonly { readonly key: string; readonly etag: string }[];
   readonly cursor?: string;
 }
 
@@ -35,6 +35,18 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
       return object ? { kind: 'stored' as const, etag: object.etag } : { kind: 'conflict' as const };
     });
 
+  const listEtags = (prefix: string): Promise<ReadonlyMap<string, string>> =>
+    guarded('list', prefix, async () => {
+      const etags = new Map<string, string>();
+      let cursor: string | undefined;
+      do {
+        const page = await bucket.list({ prefix, ...(cursor ? { cursor } : {}) });
+        for (const { key, etag } of page.objects) etags.set(key, etag);
+        cursor = page.cursor;
+      } while (cursor);
+      return etags;
+    });
+
   return {
     get: (key, options = {}) =>
       guarded('get', key, async () => {
@@ -52,17 +64,8 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
       }),
     putIfAbsent: (key, bytes) => put(key, bytes, { etagDoesNotMatch: '*' }),
     putIfMatch: (key, bytes, etag) => put(key, bytes, { etagMatches: etag }),
-    list: (prefix) =>
-      guarded('list', prefix, async () => {
-        const keys: string[] = [];
-        let cursor: string | undefined;
-        do {
-          const page = await bucket.list({ prefix, ...(cursor ? { cursor } : {}) });
-          keys.push(...page.objects.map(({ key }) => key));
-          cursor = page.cursor;
-        } while (cursor);
-        return keys;
-      }),
+    list: async (prefix) => [...(await listEtags(prefix)).keys()],
+    listEtags,
   };
 }
 

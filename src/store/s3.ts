@@ -102,9 +102,9 @@ export function s3Store(options: S3Options): BundleStore {
     return same ? { kind: 'stored', etag: stored.etag } : { kind: 'conflict' };
   };
 
-  const list = async (prefix: string): Promise<readonly string[]> => {
+  const listEtags = async (prefix: string): Promise<ReadonlyMap<string, string | undefined>> => {
     const root = options.prefix ? `${options.prefix}/` : '';
-    const keys: string[] = [];
+    const etags = new Map<string, string | undefined>();
     let token: string | undefined;
     do {
       const input = {
@@ -115,15 +115,16 @@ export function s3Store(options: S3Options): BundleStore {
       const page = await client.send(new ListObjectsV2Command(input)).catch((error: unknown) => {
         throw failure('list', prefix, error);
       });
-      keys.push(...(page.Contents ?? []).flatMap(({ Key: key }) => key?.slice(root.length) ?? []));
+      for (const { Key: key, ETag: etag } of page.Contents ?? []) if (key) etags.set(key.slice(root.length), etag);
       token = page.NextContinuationToken;
     } while (token);
-    return keys.sort();
+    return etags;
   };
 
   return {
     get,
-    list,
+    list: async (prefix) => [...(await listEtags(prefix)).keys()].sort(),
+    listEtags,
     putIfAbsent: (key, bytes) => put(key, bytes, { IfNoneMatch: '*' }),
     putIfMatch: (key, bytes, etag) => put(key, bytes, { IfMatch: etag }),
   };

@@ -8,42 +8,54 @@ const RATE = 10;
 /** For one review: CPU for a Pod over its calls, from `bench:cluster -- --platforms`, rounded up. */
 const CPU_MS = { worker: 2, lambda: 4 };
 const S3_READ_MS = 25;
-/** Lambda's own START, END and REPORT lines. */
+/** Lambda's own START, END and REPORT lines. New projects turn them off. */
 const PLATFORM_LOG_BYTES = 270;
 
-type Bill = Record<'requests' | 'compute' | 'reads' | 'logs', number>;
+type Billed = Usage & { readonly writes: number };
+type Bill = Record<'requests' | 'compute' | 'store' | 'logs', number>;
+
+/** For one review: the sender of a snapshot writes it once a minute, after it has read it and the cluster's document. */
+const SENDER = { writes: 1 / 60, reads: 2 / 60 };
 
 const beyond = (included: number, used: number): number => Math.max(0, used - included);
 
-function workerBill(millions: number, { reads, logLines }: Usage, isTuned: boolean): Bill {
+function workerBill(millions: number, { reads, lists, writes, logLines }: Billed, isTuned: boolean): Bill {
   return {
     requests: 5 + 0.3 * beyond(10, millions),
     compute: 0.02 * beyond(30, millions * CPU_MS.worker),
-    reads: 0.36 * beyond(10, millions * reads),
+    store: 0.36 * beyond(10, millions * reads) + 4.5 * beyond(1, millions * (lists + writes)),
     // New projects turn off the invocation log.
     logs: 0.6 * beyond(20, millions * (logLines + (isTuned ? 0 : 1))),
   };
 }
 
 /** With 512 MB. A whole core comes with 1,769 MB. */
-function lambdaBill(millions: number, { reads, waits, logBytes, metricBytes }: Usage, isTuned: boolean): Bill {
-  const milliseconds = (CPU_MS.lambda * 1_769) / 512 + waits * S3_READ_MS;
+function lambdaBill(
+  millions: number,
+  { reads, lists, writes, waits, logBytes, metricBytes }: Billed,
+  isTuned: boolean,
+): Bill {
+  const milliseconds = (CPU_MS.lambda * 1_769) / 512 + (waits + lists) * S3_READ_MS;
   return {
     requests: 0.2 * millions,
     compute: 0.0000133334 * 0.5 * milliseconds * 1_000 * millions,
-    reads: 0.4 * millions * reads,
-    logs: (0.5 * millions * (logBytes + PLATFORM_LOG_BYTES + (isTuned ? metricBytes : 0))) / 1_000,
+    store: millions * (0.4 * reads + 5 * (lists + writes)),
+    logs: (0.5 * millions * (logBytes + (isTuned ? metricBytes : PLATFORM_LOG_BYTES))) / 1_000,
   };
 }
 
 export async function cost(): Promise<readonly object[]> {
   const rows: object[] = [];
   for (const [platform, billOf] of Object.entries({ worker: workerBill, lambda: lambdaBill })) {
-    for (const [clusters, isTuned] of [
+    for (const [clusters, isTuned, hasSnapshots = false] of [
       [3, true],
       [30, true],
       [300, true],
       [30, false],
+      [3, true, true],
+      [30, true, true],
+      [300, true, true],
+      [30, false, true],
     ] as const) {
       const logLevel = isTuned ? 'warn' : 'info';
       const usage = await usageOf({
@@ -52,12 +64,15 @@ export async function cost(): Promise<readonly object[]> {
         runsAfter: platform === 'worker',
         hasHead: isTuned,
         logLevel,
+        ...(hasSnapshots && { snapshots: 'heartbeat' }),
       });
-      const bill = billOf(clusters * MILLIONS, usage, isTuned);
+      const { reads, writes } = hasSnapshots ? SENDER : { reads: 0, writes: 0 };
+      const bill = billOf(clusters * MILLIONS, { ...usage, reads: usage.reads + reads, writes }, isTuned);
       rows.push({
         platform,
         clusters,
         logLevel,
+        hasSnapshots,
         ...bill,
         total: Object.values(bill).reduce((sum, part) => sum + part),
       });

@@ -3,7 +3,7 @@ import { channelKey, encodeChannel, storeBundle, withHead } from '#bundle';
 import { cloudWatchSink, createApp, createDecider, logLine, withMetrics } from '#serve';
 import { readSettings } from '#settings';
 import { memoryStore } from '#store/memory';
-import { build, object, policy, requestOf } from '../fleet/manifests.ts';
+import { build, namespace, object, policy, requestOf } from '../fleet/manifests.ts';
 import { random } from '../fuzz/random.ts';
 import { putCluster, putFacts, review, TOKEN } from '../serve/fixtures.ts';
 
@@ -12,36 +12,44 @@ export interface Traffic {
   /** Reviews a second at this instance, at random times and from random clusters. One in 50 is denied. */
   readonly rate: number;
   readonly hasHead?: boolean;
-  readonly hasSnapshots?: boolean;
+  /** Each cluster has a snapshot of 100 namespaces, and every review needs one. A `heartbeat` rewrites it each minute, as `facts watch` does. */
+  readonly snapshots?: 'heartbeat' | 'static';
   /** As on Workers: checks can run after a response. */
   readonly runsAfter?: boolean;
   readonly logLevel?: string;
 }
 
 /** Averages for one review. */
-export type Usage = Record<'waits' | 'reads' | 'logLines' | 'logBytes' | 'metricBytes', number>;
+export type Usage = Record<'waits' | 'reads' | 'lists' | 'logLines' | 'logBytes' | 'metricBytes', number>;
 
 const [WARM_UP_MS, MEASURED_MS] = [300_000, 3_600_000];
+const HEARTBEAT_MS = 60_000;
+const NAMESPACES = Array.from({ length: 100 }, (_, index) => namespace(`n${index}`, { env: 'prod' }));
 
 export async function usageOf(traffic: Traffic): Promise<Usage> {
-  const { clusters, rate, hasHead = true, hasSnapshots = false, runsAfter = false, logLevel = 'warn' } = traffic;
+  const { clusters, rate, hasHead = true, snapshots, runsAfter = false, logLevel = 'warn' } = traffic;
   let time = 0;
   const now = (): number => time;
   const store = hasHead ? withHead(memoryStore(), now) : memoryStore();
-  const { bundle } = await build([policy('a')]);
+  const { bundle } = await build([
+    policy('a'),
+    ...(snapshots ? [policy('b', "namespaceObject.metadata.labels.env == 'prod'")] : []),
+  ]);
   await storeBundle(store, bundle);
   await store.putIfAbsent(
     channelKey('stable'),
     encodeChannel({ revision: 1, digest: bundle.digest, createdAt: '', pins: [] }),
   );
+  const send = (index: number): Promise<void> =>
+    putFacts(store, `c${index}`, { time: new Date(time).toISOString(), namespaces: NAMESPACES });
   for (let index = 0; index < clusters; index++) {
     await putCluster(store, `c${index}`, [TOKEN], {
       ...(hasHead && { cluster: 2, routings: [] }),
-      ...(hasSnapshots && { facts: { source: 'snapshot' } }),
+      ...(snapshots && { facts: { source: 'snapshot', ...(snapshots === 'heartbeat' && { maxAgeSeconds: 300 }) } }),
     });
-    if (hasSnapshots) await putFacts(store, `c${index}`, {});
+    if (snapshots) await send(index);
   }
-  const sums = { waits: 0, reads: 0, logLines: 0, logBytes: 0, metricBytes: 0 };
+  const sums = { waits: 0, reads: 0, lists: 0, logLines: 0, logBytes: 0, metricBytes: 0 };
   const count = (what: keyof Usage, amount = 1): void => {
     if (time > WARM_UP_MS) sums[what] += amount;
   };
@@ -50,30 +58,40 @@ export async function usageOf(traffic: Traffic): Promise<Usage> {
     count('logLines');
     count('logBytes', logLine(record, time).length + 1);
   });
+  const { listEtags } = store;
   const app = createApp({
-    store: { ...store, get: (key, options) => store.get(key, options).finally(() => count('reads')) },
+    store: {
+      ...store,
+      get: (key, options) => store.get(key, options).finally(() => count('reads')),
+      ...(listEtags && { listEtags: (prefix) => listEtags(prefix).finally(() => count('lists')) }),
+    },
     decider: createDecider({ now }),
     now,
     ...(runsAfter && { background: (work) => background.push(work) > 0 || true }),
     log: withMetrics(
       log,
-      cloudWatchSink('postern-dev-admission', (line) => count('metricBytes', line.length)),
+      cloudWatchSink(
+        'postern-dev-admission',
+        (line) => count('metricBytes', line.length),
+        () => Math.floor(time),
+      ),
     ),
   });
   const [good, bad] = ['good', 'bad'].map((name) =>
-    review({ ...requestOf(object('ConfigMap', name)), uid: crypto.randomUUID() }),
+    review({ ...requestOf(object('ConfigMap', name, 'n1')), uid: crypto.randomUUID() }),
   );
   const source = random(1);
-  let reviews = 0;
+  let [reviews, sent] = [0, 0];
   while (time < WARM_UP_MS + MEASURED_MS) {
     time -= (1000 * Math.log((1 + source.int(1e6)) / 1e6)) / rate;
-    const { reads } = sums;
+    while (snapshots === 'heartbeat' && sent < (time / HEARTBEAT_MS) * clusters) await send(sent++ % clusters);
+    const calls = sums.reads + sums.lists;
     const body = source.chance(0.02) ? bad : good;
     const headers = { 'content-type': 'application/json', 'content-length': String(body.length) };
     const url = `https://postern.test/v1/clusters/c${source.int(clusters)}/${TOKEN}/validate`;
     const response = await app.fetch(new Request(url, { method: 'POST', headers, body }));
     if (!response.ok) throw new Error(await response.text());
-    if (!runsAfter && sums.reads > reads) count('waits');
+    if (!runsAfter && sums.reads + sums.lists > calls) count('waits');
     await Promise.all(background.splice(0));
     if (time > WARM_UP_MS) reviews++;
   }
@@ -88,11 +106,21 @@ export async function reads(): Promise<readonly object[]> {
     { clusters: 30, rate: 1 },
     { clusters: 30, rate: 25 },
     { clusters: 300, rate: 25 },
-    { clusters: 30, rate: 1, hasSnapshots: true },
+    { clusters: 3, rate: 1, snapshots: 'heartbeat' },
+    { clusters: 30, rate: 1, snapshots: 'heartbeat' },
+    { clusters: 30, rate: 25, snapshots: 'heartbeat' },
+    { clusters: 300, rate: 25, snapshots: 'heartbeat' },
+    { clusters: 30, rate: 25, snapshots: 'static' },
+    { clusters: 300, rate: 25, snapshots: 'static' },
     { clusters: 30, rate: 1, hasHead: false },
-  ]) {
+  ] as const) {
     const usage = await usageOf(traffic);
-    rows.push({ ...traffic, '% wait': 100 * usage.waits, 'reads a minute': 60 * traffic.rate * usage.reads });
+    rows.push({
+      ...traffic,
+      '% wait': 100 * usage.waits,
+      'reads a minute': 60 * traffic.rate * usage.reads,
+      'listings a minute': 60 * traffic.rate * usage.lists,
+    });
   }
   return rows;
 }

@@ -87,7 +87,10 @@ it('snapshots are still read', async () => {
     [policy('a', "namespaceObject.metadata.labels.env != 'prod'", inEnv('prod'))],
     { facts: 'snapshot' },
   );
-  expect([await round(), reads]).toEqual(['denied', [HEAD_KEY, ...NAMES.map((name) => `facts/${name}.json.gz`)]]);
+  expect([await round(), reads.sort()]).toEqual([
+    'denied',
+    [HEAD_KEY, ...NAMES.map((name) => `facts/${name}.json.gz`)].sort(),
+  ]);
 });
 
 it('documents of format 1 do not rely on it', async () => {

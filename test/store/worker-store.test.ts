@@ -39,9 +39,9 @@ it.each([
 
 it('the Worker before the bucket lists keys', async () => {
   const bucket = (await miniflare.getR2Bucket('BUNDLES', 'store')) as unknown as R2BucketLike;
-  await bucket.put('violations/prod/2.gz', new Uint8Array());
+  const { etag } = await bucket.put('violations/prod/2.gz', new Uint8Array());
   const response = await miniflare.dispatchFetch('http://localhost/list');
-  expect(await response.json()).toEqual({ objects: expect.arrayContaining([{ key: 'violations/prod/2.gz' }]) });
+  expect(await response.json()).toEqual({ objects: expect.arrayContaining([{ key: 'violations/prod/2.gz', etag }]) });
 });
 
 it('the Worker before the bucket has a fetch handler, which gives nothing away', async () => {

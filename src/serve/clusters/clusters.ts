@@ -113,7 +113,18 @@ export function createClusters(options: ClustersOptions): Clusters {
   };
 
   const onConfirmed = (cluster: string): void => onCheck({ cluster, result: 'unchanged' });
-  const { confirm, rereadFacts } = createRefresh({ store, cache, head, now, loadOnce, peek, keep, onConfirmed });
+  const { confirm, rereadFacts } = createRefresh({
+    store,
+    cache,
+    head,
+    now,
+    refreshMs,
+    states,
+    loadOnce,
+    peek,
+    keep,
+    onConfirmed,
+  });
 
   const run = async (name: string, signal: AbortSignal, isAwaited: boolean): Promise<ClusterState> => {
     const before = peek(name);

@@ -1,5 +1,5 @@
 /** Reads the snapshot of a cluster's facts from the store. */
-import { type BundleStore, type Cluster, factsKey } from '#bundle';
+import { type BundleStore, type Cluster, factsKey, unpackedSize } from '#bundle';
 import type { Cache } from './cache.ts';
 import type { FactsState } from './state.ts';
 
@@ -28,8 +28,9 @@ export async function readFacts(
     if (got.kind === 'missing')
       return { ...held, ...limit, failure: "the store has no snapshot of the cluster's facts" };
     const id = `${name} ${got.etag}`;
+    const size = unpackedSize(got.bytes);
     const time = await cache.loadFacts(id, got.bytes);
-    return { id, etag: got.etag, ...(time === undefined ? {} : { time }), ...limit };
+    return { id, etag: got.etag, size, ...(time === undefined ? {} : { time }), ...limit };
   } catch (error) {
     const why = error instanceof Error ? error.message : '';
     return { ...held, ...limit, failure: `the cluster's facts cannot be read: ${why}` };

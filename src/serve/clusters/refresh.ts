@@ -1,9 +1,7 @@
 /** Keeps a state fresh without reading its documents: by the head of the store, and by reading its snapshot alone. */
-import type { BundleStore } from '#bundle';
 import { timeSince } from '#values';
 import { after } from '../deadline.ts';
-import type { Cache } from './cache.ts';
-import type { HeadWatch } from './head-watch.ts';
+import { createPrefetch, type PrefetchParts } from './prefetch.ts';
 import { readFacts } from './read-facts.ts';
 import type { LoadOnce } from './shared-load.ts';
 import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt } from './state.ts';
@@ -11,14 +9,9 @@ import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt 
 /** A review that misses a fact makes the function read the snapshot again, but not more often than this. */
 export const FACTS_RETRY_MS = 200;
 
-export interface RefreshParts {
-  readonly store: Pick<BundleStore, 'get'>;
-  readonly cache: Cache;
-  readonly head: HeadWatch;
-  readonly now: () => number;
+export interface RefreshParts extends PrefetchParts {
   readonly loadOnce: LoadOnce;
   readonly peek: (name: string) => ClusterState | undefined;
-  readonly keep: (name: string, state: ClusterState) => ClusterState;
   readonly onConfirmed: (name: string) => void;
 }
 
@@ -30,7 +23,9 @@ export interface Refresh {
   rereadFacts(name: string, budgetMs: number, isEvicted: boolean): Promise<FactsState | undefined>;
 }
 
-export function createRefresh({ store, cache, head, now, loadOnce, peek, keep, onConfirmed }: RefreshParts): Refresh {
+export function createRefresh(parts: RefreshParts): Refresh {
+  const { store, cache, head, now, loadOnce, peek, keep, onConfirmed } = parts;
+  const prefetch = createPrefetch(parts);
   const retriedAt = new Map<string, number>();
 
   const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> =>
@@ -59,7 +54,11 @@ export function createRefresh({ store, cache, head, now, loadOnce, peek, keep, o
       const oldest = now() - maxAgeMs;
       const signal = after(budgetMs);
       // Whoever sends snapshots may write nothing else, so the head says nothing about them.
-      await Promise.all([head.refresh(maxAgeMs, signal), factsCheckedAt(held) < oldest && readSnapshot(name, signal)]);
+      const others = prefetch(name, maxAgeMs, budgetMs);
+      // What is read together is due together the next time.
+      const ageMs = others ? 0 : maxAgeMs;
+      const own = factsCheckedAt(held) < now() - ageMs && readSnapshot(name, signal);
+      await Promise.all([head.refresh(ageMs, signal), own, others]);
       const latest = peek(name);
       const confirmedAt = latest && head.confirmedAt(latest);
       if (confirmedAt === undefined) return undefined;

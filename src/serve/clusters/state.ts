@@ -16,7 +16,7 @@ export interface ClusterState {
   readonly checkedAt?: number;
   /** When the head of the store last showed that the documents are unchanged. */
   readonly confirmedAt?: number;
-  /** When the last read of the snapshot alone began. */
+  /** When the last read or listing of the snapshot alone began. */
   readonly factsReadAt?: number;
   /** The last failure. It stays beside the last success. */
   readonly failure?: { readonly at: number; readonly message: string; readonly count: number };
@@ -31,6 +31,8 @@ export interface Serving extends Served {
 export interface FactsState extends FactsReference {
   readonly etag?: string;
   readonly time?: number;
+  /** Bytes of its JSON. */
+  readonly size?: number;
 }
 
 export interface Stored<T> {
