@@ -5,6 +5,7 @@ export { editAt, editItems, filled, isAbsent, withMember } from './edit.ts';
 export { goJson, goJsonString, goJsonType, goQuote, goTimeQuote, goTrim, SHORT_ESCAPES } from './go-text.ts';
 export {
   copyMap,
+  interned,
   isList,
   isObject,
   type Json,

@@ -34,6 +34,11 @@ export function own<T>(object: { readonly [key: string]: T }, key: string): T | 
   return HAS_OWN.call(object, key) ? object[key] : undefined;
 }
 
+/** The name as a key that the JavaScript engine compares by address. `JSON.parse` gives only short strings that form. */
+export function interned(name: string): string {
+  return Object.keys({ [name]: true })[0] ?? name;
+}
+
 /** Sets a member. A member `__proto__` is one like any other. */
 export function setOwn<T>(target: Record<string, T>, key: string, value: T): void {
   if (key === '__proto__') {

@@ -72,15 +72,20 @@ function arithmetic(table: Arithmetic): Binary {
   };
 }
 
-export const add: Binary = arithmetic({
+/** Policies mostly add strings and lists, so these come first. */
+export function add(a: Value, b: Value, work: Work): Result {
+  if (typeof a === 'string') return typeof b === 'string' ? concatText(a, b, work) : NO_OVERLOAD;
+  if (Array.isArray(a)) return Array.isArray(b) ? concatLists(a, b, work) : NO_OVERLOAD;
+  return addOthers(a, b, work);
+}
+
+const addOthers: Binary = arithmetic({
   name: '_+_',
   small: (a, b) => a + b,
   int: (a, b) => checkedInt(a + b),
   uint: (a, b) => checkedUint(a + b),
   double: (a, b) => a + b,
   other: (a, b, work) => {
-    if (typeof a === 'string') return typeof b === 'string' ? concatText(a, b, work) : NO_OVERLOAD;
-    if (Array.isArray(a)) return Array.isArray(b) ? concatLists(a, b, work) : NO_OVERLOAD;
     if (a instanceof Uint8Array) return b instanceof Uint8Array ? concatBytes(a, b, work) : NO_OVERLOAD;
     if (a instanceof Timestamp) return b instanceof Duration ? addToTimestamp(a, b) : NO_OVERLOAD;
     if (!(a instanceof Duration)) return undefined;

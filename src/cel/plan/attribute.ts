@@ -3,10 +3,11 @@
  * server charges 1 for the attribute and 1 for each step into it, also for a step that fails, but not for an absent
  * optional one.
  */
-import { Boxed } from '#values';
+import { interned } from '#values';
 import type { Dialect } from '../dialect.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { CelError, Opaque, Optional, type Result, TypeValue, type Value } from '../values/values.ts';
+import { type Fields, fieldStep, hasFields, isSafeName, presenceStep } from './field-steps.ts';
 import { chargeUnits, type Frame, type Step } from './frame.ts';
 import { invalidKey, isKey, missing, present, qualify, refusedKey } from './qualify.ts';
 
@@ -39,211 +40,51 @@ export function qualified(attribute: Attribute, qualifier: Qualifier): Attribute
   return { ...attribute, qualifiers: [...attribute.qualifiers, qualifier] };
 }
 
+/** All have the same members, so that the loop over them sees one shape. */
+interface PlannedQualifier extends Required<Qualifier> {
+  /** The key, if it is a constant with a safe name. */
+  readonly field: string | undefined;
+}
+
 /** The step that evaluates an attribute. `charged` is whether it charges for the attribute besides its qualifiers. */
-export function attributeStep(attribute: Attribute, charged: boolean, dialect: Dialect): Step {
-  const { base, qualifiers } = attribute;
+export function attributeStep({ base, qualifiers: written }: Attribute, charged: boolean, dialect: Dialect): Step {
+  const qualifiers = written.map(planQualifier);
   const test = qualifiers.at(-1)?.test === true;
   const own = charged && !test && base.kind !== 'ternary' ? 1 : 0;
-  const general = generalStep(attribute, own, dialect.wholeOptionals ? wholeContent : nativeContent);
-  const fields = plainFields(qualifiers);
-  if (!fields || !(base.kind === 'variable' || (base.kind === 'local' && !base.init))) return general;
-  return test ? presenceStep(base, fields, general) : fieldStep(base, fields, fields.length + own, general);
-}
-
-/** Names that arrays, bytes and JSON objects inherit from their prototypes. */
-const INHERITED: ReadonlySet<string> = new Set(
-  [Object.prototype, Array.prototype, Uint8Array.prototype, Object.getPrototypeOf(Uint8Array.prototype)].flatMap(
-    (prototype) => Object.getOwnPropertyNames(prototype),
-  ),
-);
-
-/** Whether a field of that name can only be an entry of a JSON object, so that it can be read without a check. */
-export function isSafeName(name: string): boolean {
-  return !INHERITED.has(name) && !/^\d/.test(name);
-}
-
-/** The names of plain selections; `undefined` when there is any other qualifier. */
-function plainFields(qualifiers: readonly Qualifier[]): readonly string[] | undefined {
-  const names: string[] = [];
-  for (const { key, optional } of qualifiers) {
-    if (optional || typeof key !== 'string' || !isSafeName(key)) return undefined;
-    names.push(key);
-  }
-  return names;
-}
-
-export type Fields = Readonly<Record<string, Value | undefined>>;
-
-/**
- * Whether fields can be read from a value: from a JSON object, or from an array or bytes, which have none with a safe
- * name.
- */
-export function hasFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !(value instanceof Boxed);
-}
-
-type PlainBase = Extract<Base, { readonly kind: 'variable' | 'local' }>;
-
-/**
- * Reads fields of JSON objects, the most common attribute by far. Whenever a field is not found, `general` evaluates
- * the attribute from the start; nothing has been charged until then. INVARIANT: all names are safe.
- */
-function fieldStep(base: PlainBase, fields: readonly string[], cost: number, general: Step): Step {
-  const [a = '', b = '', c = ''] = fields;
-  if (base.kind === 'variable') {
-    const { slot } = base;
-    switch (fields.length) {
-      case 0:
-        return (frame) => found(frame, frame.vars[slot], cost, general);
-      case 1:
-        return (frame) => {
-          const value = frame.vars[slot];
-          return found(frame, hasFields(value) ? value[a] : undefined, cost, general);
-        };
-      case 2:
-        return (frame) => {
-          const value = frame.vars[slot];
-          const inner = hasFields(value) ? value[a] : undefined;
-          return found(frame, hasFields(inner) ? inner[b] : undefined, cost, general);
-        };
-      case 3:
-        return (frame) => {
-          const value = frame.vars[slot];
-          const inner = hasFields(value) ? value[a] : undefined;
-          const innermost = hasFields(inner) ? inner[b] : undefined;
-          return found(frame, hasFields(innermost) ? innermost[c] : undefined, cost, general);
-        };
-      default:
-        return (frame) => found(frame, follow(frame.vars[slot], fields), cost, general);
-    }
-  }
-  const { index } = base;
-  switch (fields.length) {
-    case 0:
-      return (frame) => found(frame, frame.locals[index], cost, general);
-    case 1:
-      return (frame) => {
-        const value = frame.locals[index];
-        return found(frame, hasFields(value) ? value[a] : undefined, cost, general);
-      };
-    case 2:
-      return (frame) => {
-        const value = frame.locals[index];
-        const inner = hasFields(value) ? value[a] : undefined;
-        return found(frame, hasFields(inner) ? inner[b] : undefined, cost, general);
-      };
-    default:
-      return (frame) => found(frame, follow(frame.locals[index], fields), cost, general);
-  }
-}
-
-function found(frame: Frame, value: Result | undefined, cost: number, general: Step): Result {
-  if (value === undefined) return general(frame);
-  chargeUnits(frame, cost);
-  return value;
-}
-
-function field(value: Result | undefined, name: string): Value | undefined {
-  return hasFields(value) ? value[name] : undefined;
-}
-
-function follow(base: Result | undefined, fields: readonly string[]): Result | undefined {
-  let value = base;
-  for (let index = 0; index < fields.length; index++) value = field(value, fields[index] as string);
-  return value;
-}
-
-/** `has()` of a field of a JSON object: each field is charged for, the attribute is not. */
-function presenceStep(base: PlainBase, fields: readonly string[], general: Step): Step {
-  const cost = fields.length;
-  const parents = fields.slice(0, -1);
-  const [parent = ''] = parents;
-  const name = fields.at(-1) as string;
-  if (base.kind === 'variable') {
-    const { slot } = base;
-    return (frame) => {
-      const value = follow(frame.vars[slot], parents);
-      return tested(frame, value, hasFields(value) ? value[name] : undefined, cost, general);
-    };
-  }
-  const { index } = base;
-  switch (parents.length) {
-    case 0:
-      return (frame) => {
-        const value = frame.locals[index];
-        return tested(frame, value, hasFields(value) ? value[name] : undefined, cost, general);
-      };
-    case 1:
-      return (frame) => {
-        const value = frame.locals[index];
-        const inner = hasFields(value) ? value[parent] : undefined;
-        return tested(frame, inner, hasFields(inner) ? inner[name] : undefined, cost, general);
-      };
-    default:
-      return (frame) => {
-        const value = follow(frame.locals[index], parents);
-        return tested(frame, value, hasFields(value) ? value[name] : undefined, cost, general);
-      };
-  }
-}
-
-/** Whether a JSON object has a field. For arrays and bytes the question is an error, which `general` gives. */
-function tested(
-  frame: Frame,
-  value: Result | undefined,
-  found: Value | undefined,
-  cost: number,
-  general: Step,
-): Result {
-  if (found === undefined && (!hasFields(value) || Array.isArray(value) || value instanceof Uint8Array))
-    return general(frame);
-  chargeUnits(frame, cost);
-  return found !== undefined;
-}
-
-/** Evaluates any attribute. */
-function generalStep(attribute: Attribute, own: number, contentOf: (optional: Optional) => Value): Step {
-  const base = baseStep(attribute.base);
-  const { qualifiers } = attribute;
-  return (frame) => {
-    const value = base(frame);
+  const contentOf = dialect.wholeOptionals ? wholeContent : nativeContent;
+  const general: Step = (frame) => {
+    const value = baseValue(frame, base);
     const result = value instanceof CelError ? value : applyAll(frame, value, qualifiers, contentOf);
     chargeUnits(frame, own);
     return result;
   };
+  const fields = qualifiers.flatMap(({ field, optional }) => (field === undefined || optional ? [] : [field]));
+  if (fields.length < qualifiers.length) return general;
+  if (!(base.kind === 'variable' || (base.kind === 'local' && !base.init))) return general;
+  return test ? presenceStep(base, fields, general) : fieldStep(base, fields, fields.length + own, general);
 }
 
-function baseStep(base: Base): Step {
+function planQualifier({ key, optional, test, constructed = false }: Qualifier): PlannedQualifier {
+  const field = typeof key === 'string' && isSafeName(key) ? interned(key) : undefined;
+  return { key: field ?? key, field, optional, test, constructed };
+}
+
+function baseValue(frame: Frame, base: Base): Result {
   switch (base.kind) {
     case 'variable': {
-      const { slot } = base;
-      const unknown = new CelError(`no such attribute(s): ${base.name}`);
-      return (frame) => {
-        const value = frame.vars[slot];
-        return value === undefined ? unknown : value;
-      };
+      const value = frame.vars[base.slot];
+      return value === undefined ? new CelError(`no such attribute(s): ${base.name}`) : value;
     }
-    case 'local': {
-      const { index, init } = base;
-      if (!init) return (frame) => frame.locals[index] as Result;
-      return (frame) => {
-        const bound = frame.locals[index];
-        if (bound !== undefined) return bound;
-        const value = init(frame);
-        frame.locals[index] = value;
-        return value;
-      };
-    }
+    case 'local':
+      if (frame.locals[base.index] === undefined) frame.locals[base.index] = base.init?.(frame);
+      return frame.locals[base.index] as Result;
     case 'relative':
-      return base.run;
+      return base.run(frame);
     case 'ternary': {
-      const { condition, yes, no } = base;
-      return (frame) => {
-        const chosen = condition(frame);
-        if (chosen === true) return yes(frame);
-        if (chosen === false) return no(frame);
-        return chosen instanceof CelError ? chosen : NO_OVERLOAD;
-      };
+      const chosen = base.condition(frame);
+      if (chosen === true) return base.yes(frame);
+      if (chosen === false) return base.no(frame);
+      return chosen instanceof CelError ? chosen : NO_OVERLOAD;
     }
   }
 }
@@ -255,7 +96,7 @@ function baseStep(base: Base): Step {
 function applyAll(
   frame: Frame,
   start: Value,
-  qualifiers: readonly Qualifier[],
+  qualifiers: readonly PlannedQualifier[],
   contentOf: (optional: Optional) => Value,
 ): Result {
   let optional = false;
@@ -266,7 +107,9 @@ function applyAll(
     value = contentOf(value);
     if (qualifiers.length === 0) return new Optional(value);
   }
-  for (const { key, optional: marked, test, constructed } of qualifiers) {
+  for (let index = 0; index < qualifiers.length; index++) {
+    const qualifier = qualifiers[index] as PlannedQualifier;
+    const { key, optional: marked, test } = qualifier;
     const resolved = typeof key === 'function' ? key(frame) : key;
     optional ||= marked;
     if (resolved instanceof CelError) {
@@ -278,8 +121,7 @@ function applyAll(
       if (there !== false || !optional) chargeUnits(frame, 1);
       return there;
     }
-    let next = isKey(resolved) ? qualify(value, resolved) : invalidKey(resolved, constructed);
-    if (next === undefined) next = refusedKey(value, resolved, frame);
+    const next = select(frame, value, resolved, qualifier);
     if (next === undefined) {
       if (optional) return absent(qualifiers);
       chargeUnits(frame, 1);
@@ -293,6 +135,15 @@ function applyAll(
     value = next;
   }
   return optional ? new Optional(value) : value;
+}
+
+/** The value under a key; `undefined` when it is absent. */
+function select(frame: Frame, value: Value, key: Value, { field, constructed }: PlannedQualifier): Result | undefined {
+  if (field !== undefined) {
+    return hasFields(value) && !Array.isArray(value) ? (value as Fields)[field] : qualify(value, field);
+  }
+  const found = isKey(key) ? qualify(value, key) : invalidKey(key, constructed);
+  return found === undefined ? refusedKey(value, key, frame) : found;
 }
 
 function wholeContent({ value = null }: Optional): Value {

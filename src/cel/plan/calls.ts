@@ -50,7 +50,8 @@ export function functionTable(libraries: readonly Library[], dialect: Dialect = 
   }
   const ready = new Map<string, readonly Callable[]>();
   const callables = (name: string): readonly Callable[] => {
-    const known = ready.get(name) ?? (rows.get(name) ?? []).map((row) => ({ ...row, ...overloadGuard(row.overload) }));
+    const known =
+      ready.get(name) ?? (rows.get(name) ?? []).map((row) => Object.assign(overloadGuard(row.overload), row));
     ready.set(name, known);
     return known;
   };
@@ -191,11 +192,11 @@ export function callStep({ name, rows, args, constants, cost, resolved, precompi
   const last = args.length - 1;
   return (frame) => {
     const { work } = frame;
-    const values: Result[] = [];
+    const values = new Array<Result>(last + 1);
     let failed: CelError | undefined;
     for (let index = 0; index <= last; index++) {
-      const value = (args[index] as Step)(frame);
-      values.push(value);
+      const value = constants[index] ?? (args[index] as Step)(frame);
+      values[index] = value;
       if (!(value instanceof CelError)) continue;
       if (stopEarly && index < last) return value;
       failed ??= value;

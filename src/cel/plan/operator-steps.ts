@@ -19,7 +19,7 @@ import {
   type Operator,
   subtract,
 } from './arithmetic.ts';
-import { hasFields, isSafeName } from './attribute.ts';
+import { hasFields, isSafeName } from './field-steps.ts';
 import { charge, chargeUnits, countedSize, type Frame, type IsTyped, type Step } from './frame.ts';
 import { refusedKey } from './qualify.ts';
 import { AFFIX_COSTS, matchesOperator, STRING_TESTS } from './string-tests.ts';
@@ -95,7 +95,11 @@ export function binaryStep(operator: Operator, id: string | undefined, left: Ste
     const a = left(frame);
     const b = right(frame);
     const result =
-      a instanceof CelError ? a : b instanceof CelError ? b : (typed?.(a, b, frame) ?? run(a, b, frame.work));
+      a instanceof CelError
+        ? a
+        : b instanceof CelError
+          ? b
+          : ((frame.isTyped && typed?.(a, b, frame)) ?? run(a, b, frame.work));
     charge(frame, cost ? cost(a, b, frame) : 1);
     return result;
   };

@@ -1,5 +1,5 @@
 /** The planner: makes a step, a closure, of each node of stored code, the most specific one that its operands allow. */
-import { unbounded } from '#values';
+import { interned, unbounded } from '#values';
 import type { Dialect } from '../dialect.ts';
 import { celGoType } from '../values/type-name.ts';
 import { CelError, CelMap, Optional, TypeValue, type Value } from '../values/values.ts';
@@ -190,7 +190,10 @@ class Planner {
         return this.#index(args, name !== '_[_]');
       case 'or':
       case 'orValue':
-        if (method && args.length === 2) return run(orElse(this.#at(args, 0), this.#at(args, 1), name, this.#dialect));
+        if (method && args.length === 2) {
+          const fallback = args[1]?.kind === 'const' ? args[1].value : this.#at(args, 1);
+          return run(orElse(this.#at(args, 0), fallback, name, this.#dialect));
+        }
         break;
       case 'optional.none':
         if (args.length === 0) return run(noneStep);
@@ -319,7 +322,7 @@ class Planner {
   }
 
   #struct(type: string, codes: readonly Code[], optional: ReadonlySet<number>): Planned {
-    const fields = pairs(codes).map(([name, code]) => [readText(name), this.#child(code)] as const);
+    const fields = pairs(codes).map(([name, code]) => [interned(readText(name)), this.#child(code)] as const);
     return run(structLiteral(type, fields, optional, this.#options.structs));
   }
 

@@ -43,7 +43,7 @@ export interface ProgramOptions {
 /** Plans stored code. `error` is the reason when that is not possible: another form, or unknown names. */
 export function planProgram(code: unknown, options: ProgramOptions): Program | { readonly error: string } {
   try {
-    const plan = { ...planCode(code, options), isTyped: options.isTyped };
+    const plan = { isTyped: options.isTyped, ...planCode(code, options) };
     return { evaluate: (slots, limit, work = new Work(MAX_STEPS)) => evaluate(plan, slots, limit, work) };
   } catch (error) {
     if (error instanceof PlanError) return { error: error.message };

@@ -15,7 +15,7 @@ export function mapSize(map: CelMap | JsonMap): number {
 
 /** Keys in insertion order. Go's order is random, so any order is one that the API server can have. */
 export function mapKeys(map: CelMap | JsonMap): readonly Value[] {
-  return map instanceof CelMap ? Array.from(map.entries.values(), ([key]) => key) : Object.keys(map);
+  return map instanceof CelMap ? mapEntries(map).map((entry) => entry[0]) : Object.keys(map);
 }
 
 /** Entries in the order of `mapKeys`. */

@@ -166,7 +166,8 @@ export class TextList extends Array<string> {
   }
   static holding(texts: readonly string[]): TextList {
     const list = new TextList();
-    for (const text of texts) list.push(text);
+    // `push` takes a slow path for subclasses.
+    for (let index = 0; index < texts.length; index++) list[index] = texts[index] as string;
     return list;
   }
 }
