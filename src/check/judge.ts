@@ -126,7 +126,7 @@ function placed(subject: Subject, { kinds, rules }: Context): Subject | Skipped 
 
 async function judge({ object, oldObject, isDeleted, place, resource }: Subject, context: Context): Promise<Result> {
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
-  const own = await ask({ ...change, ...(resource ? { resource } : {}), user: context.user }, undefined, context);
+  const own = await ask({ user: context.user, ...change, ...(resource ? { resource } : {}) }, undefined, context);
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
     return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, nameOf(object));
   const owner = oldObject && !createsAnew(oldObject, object) ? undefined : own.stored;

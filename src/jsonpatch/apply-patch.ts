@@ -74,7 +74,7 @@ export function applyPatch(document: unknown, operations: readonly Operation[], 
     if (panic instanceof UpstreamPanic) return { kind: 'panic' };
     throw panic;
   }
-  const { root } = patching.document;
+  const root = patching.document.root();
   // INVARIANT: JSON patched with JSON is JSON again, once its stored nulls are plain nulls.
   return { kind: 'patched', document: (operations.some(storesNull) ? withoutStoredNulls(root, work) : root) as Json };
 }
@@ -158,7 +158,7 @@ function testValue({ document, work }: Patching, operation: Operation): Failure 
   const given = Object.hasOwn(operation, 'value');
   if (path === '') {
     if (!given) throw new UpstreamPanic('test of all without a value');
-    return nodeEquals(document.root, operation.value, work) ? undefined : 'test-failed';
+    return nodeEquals(document.root(), operation.value, work) ? undefined : 'test-failed';
   }
   const tokens = pointerTokens(path);
   const container = tokens === undefined ? undefined : document.container(tokens);

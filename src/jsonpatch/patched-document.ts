@@ -15,7 +15,7 @@ export const STORED_NULL: unique symbol = Symbol('null stored by an operation');
 export type Container = readonly unknown[] | PlainObject | typeof STORED_NULL;
 
 export interface Document {
-  readonly root: unknown;
+  root(): unknown;
   /** Replaces the whole document. */
   reset(root: unknown): void;
   /** The container at a path; `undefined` when there is none. */
@@ -67,9 +67,7 @@ export function openDocument(original: unknown, work: Work): Document {
   }
 
   return {
-    get root(): unknown {
-      return root;
-    },
+    root: () => root,
     reset(value): void {
       root = value;
     },

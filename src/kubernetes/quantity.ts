@@ -169,7 +169,7 @@ function fastParse({ text, negative, whole, fraction }: Written, suffix: Suffix)
   const value = negative ? -magnitude : magnitude;
   const kept = binary ? (count & 7n) !== 0n : exponent % 3 === 0 && !digits.endsWith('000') && digits[0] !== '0';
   const plain: Quantity = { form: 'i', value, exponent, format: suffix.format };
-  return kept ? { ...plain, text } : plain;
+  return kept ? { text, ...plain } : plain;
 }
 
 /** The `d` form: exact, then rounded away from zero to nano, binary ones capped to the int64 range. */

@@ -15,7 +15,7 @@ export interface Question {
   readonly phase: Phase;
   readonly request: AdmissionRequest;
   /** Absent for a cluster without facts. */
-  readonly source?: FactSource;
+  readonly source?: FactSource | undefined;
   /** Bounds the evaluation; by default `MAX_STEPS`. */
   readonly work?: Work;
 }

@@ -134,17 +134,21 @@ function readRequest(request: JsonObject): AdmissionRequest {
   if (!isOperation(operation)) throw new Malformed('`request.operation` is not CREATE, UPDATE, DELETE or CONNECT');
   const requestKind = optionalObject(request, 'requestKind');
   const requestResource = optionalObject(request, 'requestResource');
+  const subResource = text(request, 'subResource', 'request');
+  const requestSubResource = text(request, 'requestSubResource', 'request');
+  const name = text(request, 'name', 'request');
+  const namespace = text(request, 'namespace', 'request');
   return {
     uid,
     operation,
     kind: readKind(object(request, 'kind'), 'request.kind'),
     resource: readResource(object(request, 'resource'), 'request.resource'),
-    ...optionalText(request, 'subResource'),
+    ...(subResource ? { subResource } : {}),
     ...(requestKind ? { requestKind: readKind(requestKind, 'request.requestKind') } : {}),
     ...(requestResource ? { requestResource: readResource(requestResource, 'request.requestResource') } : {}),
-    ...optionalText(request, 'requestSubResource'),
-    ...optionalText(request, 'name'),
-    ...optionalText(request, 'namespace'),
+    ...(requestSubResource ? { requestSubResource } : {}),
+    ...(name ? { name } : {}),
+    ...(namespace ? { namespace } : {}),
     userInfo: readUser(optionalObject(request, 'userInfo') ?? {}),
     object: optionalObject(request, 'object') ?? null,
     oldObject: optionalObject(request, 'oldObject') ?? null,
@@ -176,12 +180,14 @@ function readResource(value: JsonObject, place: string): GroupVersionResource {
 function readUser(user: JsonObject): UserInfo {
   const groups = own(user, 'groups');
   const extra = own(user, 'extra');
-  return {
-    ...presentText(user, 'username'),
-    ...presentText(user, 'uid'),
-    ...(groups === undefined || groups === null ? {} : { groups: texts(groups, 'request.userInfo.groups') }),
-    ...(extra === undefined || extra === null ? {} : { extra: readExtra(extra) }),
-  };
+  const username = text(user, 'username', 'request.userInfo');
+  const uid = text(user, 'uid', 'request.userInfo');
+  return Object.assign(
+    username ? { username } : {},
+    uid ? { uid } : {},
+    groups === undefined || groups === null ? {} : { groups: texts(groups, 'request.userInfo.groups') },
+    extra === undefined || extra === null ? {} : { extra: readExtra(extra) },
+  );
 }
 
 function readExtra(value: Json): Readonly<Record<string, readonly string[]>> {
@@ -221,19 +227,6 @@ function required(parent: JsonObject, key: string, place: string): string {
   const value = text(parent, key, place);
   if (value === '') throw new Malformed(`\`${place}.${key}\` is missing`);
   return value;
-}
-
-function optionalText<K extends 'subResource' | 'requestSubResource' | 'name' | 'namespace'>(
-  request: JsonObject,
-  key: K,
-): { readonly [key in K]?: string } {
-  const value = text(request, key, 'request');
-  return (value === '' ? {} : { [key]: value }) as { readonly [key in K]?: string };
-}
-
-function presentText<K extends 'username' | 'uid'>(user: JsonObject, key: K): { readonly [key in K]?: string } {
-  const value = text(user, key, 'request.userInfo');
-  return (value === '' ? {} : { [key]: value }) as { readonly [key in K]?: string };
 }
 
 function texts(value: Json | undefined, place: string): readonly string[] {

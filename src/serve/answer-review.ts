@@ -53,11 +53,11 @@ export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Ans
 }
 
 export async function answerReview(input: ReviewQuestion): Promise<Answered> {
-  const { text, listsMatches, failsOpen = false, ...question } = input;
+  const { text, listsMatches, failsOpen = false, engine, phase, work, source } = input;
   const review = decodeReview(text);
   if (review.kind === 'rejection') return review.code === 413 ? tooMuch(headOf(text), review) : { rejection: review };
   const subject = subjectOf(review.request);
-  const decided = await decide({ ...question, request: review.request });
+  const decided = await decide({ engine, phase, work, source, request: review.request });
   if ('kind' in decided) {
     const { message, isExcessive } = decided;
     if (!isExcessive) return answerUndecided(review, decided, failsOpen, subject);
@@ -67,7 +67,7 @@ export async function answerReview(input: ReviewQuestion): Promise<Answered> {
   const { outcome, rounds } = decided;
   return {
     body: encodeReview(review, outcome),
-    subject: { ...subject, ...resultOf(outcome), rounds },
+    subject: Object.assign(subject, resultOf(outcome), { rounds }),
     ...(listsMatches ? { matched: matchedPolicies(outcome.records) } : {}),
   };
 }

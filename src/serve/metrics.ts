@@ -43,8 +43,8 @@ export function createMetrics(): Metrics {
 
   return {
     answered(cluster, phase, result, seconds) {
-      add(answers, labelText({ cluster, phase, result }));
-      const key = labelText({ cluster, phase });
+      const key = `cluster="${escaped(cluster)}",phase="${phase}"`;
+      add(answers, `${key},result="${result}"`);
       const entry = durations.get(key) ?? { counts: BUCKETS.map(() => 0), sum: 0, total: 0 };
       BUCKETS.forEach((bound, index) => {
         if (seconds <= bound) entry.counts[index] = (entry.counts[index] ?? 0) + 1;
@@ -115,8 +115,11 @@ function counter(name: string, help: string, counts: ReadonlyMap<string, number>
 }
 
 function labelText(labels: Labels): string {
-  const escaped = (value: string): string => value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
   return Object.entries(labels)
     .map(([name, value]) => `${name}="${escaped(value)}"`)
     .join(',');
+}
+
+function escaped(value: string): string {
+  return /[\\"\n]/.test(value) ? value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : value;
 }

@@ -90,7 +90,7 @@ export function reviewSteps(
     // The API server always says the length. A request without one gets room for the largest body.
     const length = Math.min(Number(asked.request.headers.get('content-length') ?? maxBodyBytes), maxBodyBytes);
     const answered = await room.hold(cluster, length, deadline, () => answerBody(asked, state, served, inBackground));
-    return { ...(answered ?? { rejection: reject(429, 'too many large reviews at the same time', 1) }), served };
+    return { served, ...(answered ?? { rejection: reject(429, 'too many large reviews at the same time', 1) }) };
   };
 
   const answerBody = async (
@@ -104,10 +104,10 @@ export function reviewSteps(
       return text.kind === 'rejection' ? { rejection: text } : tooMuch(headOf(text.head), text.rejection);
     const { deadline } = asked;
     const task = {
-      ...taskOf(asked, state, served),
       text,
       budgetMs: deadline - now(),
       listsMatches: options.keepsViolations === true,
+      ...taskOf(asked, state, served),
     };
     const answered = await decideWithFreshFacts(decider, clusters, task, now);
     const shadow = task.probe ? undefined : served.shadow;

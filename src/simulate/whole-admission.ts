@@ -31,25 +31,25 @@ export async function admission(
   source: FactSource | undefined,
   { phases = ['mutate', 'validate'], prepare = (object) => object }: AdmissionOptions = {},
 ): Promise<Admission | Undecided> {
-  const question = { engine, ...(source ? { source } : {}) };
   let object = request.object ?? undefined;
   let mutated: Outcome | undefined;
   if (phases.includes('mutate')) {
-    const decided = await decide({ ...question, phase: 'mutate', request });
+    const decided = await decide({ engine, source, phase: 'mutate', request });
     if ('kind' in decided) return decided;
     mutated = decided.outcome;
     if (!mutated.verdict.allowed || !phases.includes('validate'))
-      return { ...result(mutated, mutated.object), mutated };
+      return { mutated, ...result(mutated, mutated.object) };
     object = mutated.object ?? object;
   }
   const prepared = object && prepare(object);
   const name = request.name || stringAt(prepared, 'metadata', 'name');
   const decided = await decide({
-    ...question,
+    engine,
+    source,
     phase: 'validate',
-    request: { ...request, name, object: prepared ?? null },
+    request: Object.assign({}, request, { name, object: prepared ?? null }),
   });
-  return 'kind' in decided ? decided : { ...result(decided.outcome, object), mutated, validated: prepared };
+  return 'kind' in decided ? decided : { mutated, validated: prepared, ...result(decided.outcome, object) };
 }
 
 function result(outcome: Outcome, object: JsonObject | undefined): Omit<Admission, 'mutated'> {

@@ -52,10 +52,10 @@ function fillStruct(type: StructType, value: JsonObject, known: Json | undefined
     changed[name] = next;
   };
   for (const [name, constant] of type.defaults) if (isUnset(type, name, own(start, name))) set(name, constant);
-  for (const [name, field] of type.fields) {
+  for (const [name, inner] of fieldsWithDefaults(type)) {
     const before = own(changed ?? start, name);
-    if (before === undefined || !hasDefaults(field.type)) continue;
-    const after = fill(field.type, before, own(old, name), work);
+    if (before === undefined) continue;
+    const after = fill(inner, before, own(old, name), work);
     if (after !== before) set(name, after);
   }
   return changed ?? start;
@@ -67,6 +67,17 @@ function isUnset(type: StructType, name: string, value: Json | undefined): boole
   const presence = type.fields.get(name)?.presence;
   if (presence === 'given' || presence === 'nullable') return false;
   return value === '' || value === 0 || value === false || (isList(value) && value.length === 0);
+}
+
+const FIELDS = new WeakMap<StructType, readonly (readonly [name: string, type: NativeType])[]>();
+
+/** Few of a struct's fields have defaults inside. */
+function fieldsWithDefaults(struct: StructType): readonly (readonly [name: string, type: NativeType])[] {
+  const known = FIELDS.get(struct);
+  if (known) return known;
+  const found = [...struct.fields].flatMap(([name, { type }]) => (hasDefaults(type) ? [[name, type] as const] : []));
+  FIELDS.set(struct, found);
+  return found;
 }
 
 const REACHED = new WeakMap<NativeType, boolean>();

@@ -157,9 +157,10 @@ function readFields(
     if (root && (key === 'apiVersion' || key === 'kind')) continue;
     const field = struct.fields.get(key);
     if (field === undefined && walk.keeps?.(struct, key)) continue;
-    const written = field === undefined ? ABSENT : readField(walk, key, field, value[key], old && own(old, key));
+    const given = value[key];
+    const written = field === undefined ? ABSENT : readField(walk, key, field, given, old && own(old, key));
     if (field === undefined) reportUnknown(walk, key);
-    if (written === value[key]) continue;
+    if (written === given) continue;
     changed ??= copyMap(value, walk.work);
     if (written === ABSENT) delete changed[key];
     else setOwn(changed, key, written);

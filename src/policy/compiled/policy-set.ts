@@ -1,10 +1,12 @@
 /** Policies in the form in which they are evaluated: with parsed selectors, an index of their rules, and programs. */
 import { linkNative, type NativeSchema, type Rules } from '#kubernetes';
 import { link } from '#merge';
-import { type JsonObject, once } from '#values';
-import { type Expression, loadExpression, type Planner } from '../evaluation/expression.ts';
+import { interned, type JsonObject, once } from '#values';
+import { type Expression, expressionLoader, type LoadExpression, type Planner } from '../evaluation/expression.ts';
+import type { Variable } from '../evaluation/variables.ts';
 import { type Equivalents, equivalents, type ServedResource } from '../matching/equivalents.ts';
 import { type Matcher, matcherOf } from '../matching/match-request.ts';
+import type { Param } from '../matching/params.ts';
 import { type Patchers, patchers } from '../mutating/find-patcher.ts';
 import type {
   CompiledBinding,
@@ -20,6 +22,8 @@ export interface LoadedBinding<Binding extends CompiledBinding = CompiledBinding
   readonly binding: Binding;
   /** Absent when the binding applies to everything that the policy matches. */
   readonly matcher: Matcher | undefined;
+  /** The params as expressions see them, once they were found to be the same for all requests. */
+  fixedParams: readonly Param[] | undefined;
 }
 
 interface LoadedPolicyBase<Policy, Binding extends CompiledBinding> {
@@ -28,7 +32,7 @@ interface LoadedPolicyBase<Policy, Binding extends CompiledBinding> {
   readonly matcher: Matcher | undefined;
   readonly bindings: readonly LoadedBinding<Binding>[];
   readonly conditions: readonly Expression[];
-  readonly variables: ReadonlyMap<string, Expression>;
+  readonly variables: ReadonlyMap<string, Variable>;
   /** Whether an expression can read `namespaceObject`. */
   readonly readsNamespace: boolean;
   /** Whether an expression can read `request`. */
@@ -76,10 +80,10 @@ export function policySet(
   plan: Planner,
 ): PolicySet {
   const validating = ruleIndex(compiled.validating.filter(isBound), (policy) =>
-    loadValidating(policy, planFor(policy, plan)),
+    loadValidating(policy, expressionLoader(policy.name, plan)),
   );
   const mutating = ruleIndex(compiled.mutating.filter(isBound), (policy) =>
-    loadMutating(policy, planFor(policy, plan)),
+    loadMutating(policy, expressionLoader(policy.name, plan)),
   );
   const params = new Map<string, JsonObject[]>();
   for (const param of compiled.params) {
@@ -107,50 +111,45 @@ export function policySet(
   };
 }
 
-/** The planner with the name of the policy in front of each field. */
-function planFor({ name }: { readonly name: string }, plan: Planner): Planner {
-  return (code, field) => plan(code, `${name}: ${field}`);
-}
-
 function isBound(policy: { readonly bindings: readonly unknown[] }): boolean {
   return policy.bindings.length > 0;
 }
 
-function loadValidating(policy: CompiledValidatingPolicy, plan: Planner): LoadedValidatingPolicy {
+function loadValidating(policy: CompiledValidatingPolicy, load: LoadExpression): LoadedValidatingPolicy {
   const messages = policy.validations.map(
     ({ messageExpression }, index) =>
-      messageExpression && loadExpression(messageExpression, `spec.validations[${index}].messageExpression`, plan),
+      messageExpression && load(messageExpression, `spec.validations[${index}].messageExpression`),
   );
   const validations = policy.validations.map(({ expression }, index) =>
-    loadExpression(expression, `spec.validations[${index}].expression`, plan),
+    load(expression, `spec.validations[${index}].expression`),
   );
   const auditAnnotations = policy.auditAnnotations.map(({ valueExpression }, index) =>
-    loadExpression(valueExpression, `spec.auditAnnotations[${index}].valueExpression`, plan),
+    load(valueExpression, `spec.auditAnnotations[${index}].valueExpression`),
   );
   return {
-    ...loadBase(policy, plan, [...validations, ...messages, ...auditAnnotations]),
     validations,
     messages,
     auditAnnotations,
+    ...loadBase(policy, load, [...validations, ...messages, ...auditAnnotations]),
   };
 }
 
-function loadMutating(policy: CompiledMutatingPolicy, plan: Planner): LoadedMutatingPolicy {
+function loadMutating(policy: CompiledMutatingPolicy, load: LoadExpression): LoadedMutatingPolicy {
   const mutations = policy.mutations.map(({ patchType, expression }, index) => {
     const block = patchType === 'JSONPatch' ? 'jsonPatch' : 'applyConfiguration';
-    return expression && loadExpression(expression, `spec.mutations[${index}].${block}.expression`, plan);
+    return expression && load(expression, `spec.mutations[${index}].${block}.expression`);
   });
-  return { ...loadBase(policy, plan, mutations), mutations };
+  return { mutations, ...loadBase(policy, load, mutations) };
 }
 
 function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPolicy>(
   policy: Policy,
-  plan: Planner,
+  load: LoadExpression,
   expressions: readonly (Expression | undefined)[],
 ): LoadedPolicyBase<Policy, Policy['bindings'][number]> {
-  const variables = loadVariables(policy.variables, plan);
+  const variables = loadVariables(policy.variables, load);
   const conditions = policy.matchConditions.map(({ expression }, index) =>
-    loadExpression(expression, `spec.matchConditions[${index}].expression`, plan),
+    load(expression, `spec.matchConditions[${index}].expression`),
   );
   const readers = [...expressions, ...variables.values()];
   return {
@@ -159,6 +158,7 @@ function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPoli
     bindings: policy.bindings.map((binding) => ({
       binding,
       matcher: binding.matchResources && matcherOf(binding.matchResources),
+      fixedParams: undefined,
     })),
     conditions,
     variables,
@@ -173,11 +173,11 @@ function names(expression: Expression | undefined, name: string): boolean {
 }
 
 /** The variables by name. Of several variables with one name, all expressions use the last. */
-function loadVariables(variables: readonly CompiledVariable[], plan: Planner): ReadonlyMap<string, Expression> {
+function loadVariables(variables: readonly CompiledVariable[], load: LoadExpression): ReadonlyMap<string, Variable> {
   return new Map(
     variables.map(({ name, expression }, index) => [
-      name,
-      loadExpression(expression, `spec.variables[${index}].expression`, plan),
+      interned(name),
+      { name, ...load(expression, `spec.variables[${index}].expression`) },
     ]),
   );
 }

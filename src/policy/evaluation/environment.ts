@@ -4,9 +4,8 @@ import { apiVersionOf, type GroupVersionKind, type GroupVersionResource, sameKin
 import { isObject, type Json, type JsonObject, objectAt, own, type Work } from '#values';
 import type { Attributes } from '../matching/attributes.ts';
 import type { Param } from '../matching/params.ts';
-import type { Expression } from './expression.ts';
 import type { Trace } from './trace.ts';
-import { type KnownEvaluations, type Runnable, Variables } from './variables.ts';
+import { type KnownEvaluations, type Runnable, type Variable, Variables } from './variables.ts';
 
 /** The names. Compiled code refers to them by their index here. */
 export const SLOTS = [
@@ -48,7 +47,7 @@ export interface Scope {
 }
 
 /** The last values for the expressions of each policy, by its variables, with what the expressions gave. */
-export type LastScopes = Map<ReadonlyMap<string, Expression>, LastScope>;
+export type LastScopes = Map<ReadonlyMap<string, Variable>, LastScope>;
 
 interface LastScope {
   readonly slots: Scope['slots'];
@@ -63,7 +62,7 @@ export interface ScopeContext {
 
 export function openScope(
   values: RootValues,
-  definitions: ReadonlyMap<string, Expression>,
+  definitions: ReadonlyMap<string, Variable>,
   { trace, work, scopes }: ScopeContext,
 ): Scope {
   const slots: (Value | undefined)[] = [
@@ -78,7 +77,7 @@ export function openScope(
     values.plain ?? '',
   ];
   const last = scopes.get(definitions);
-  const known = last && haveSameValues(last.slots, slots) ? last.known : new Map();
+  const known = last && haveSameValues(last.slots, slots) ? last.known : [];
   scopes.set(definitions, { slots, known });
   const variables = new Variables(definitions, known, slots, trace, work);
   slots[VARIABLES_SLOT] = variables;
@@ -118,32 +117,28 @@ function requestValue(attributes: Attributes, resource: GroupVersionResource, ki
     uid: '',
     kind: { group: kind.group, version: kind.version, kind: kind.kind },
     resource: { group: resource.group, version: resource.version, resource: resource.resource },
-    ...present('subResource', subresource),
+    ...(subresource ? { subResource: subresource } : {}),
     requestKind: { group: attributes.kind.group, version: attributes.kind.version, kind: attributes.kind.kind },
     requestResource: {
       group: attributes.resource.group,
       version: attributes.resource.version,
       resource: attributes.resource.resource,
     },
-    ...present('requestSubResource', subresource),
-    ...present('name', name),
-    ...present('namespace', namespace),
+    ...(subresource ? { requestSubResource: subresource } : {}),
+    ...(name ? { name } : {}),
+    ...(namespace ? { namespace } : {}),
     operation,
-    userInfo: {
-      ...present('username', userInfo.username ?? ''),
-      ...present('uid', userInfo.uid ?? ''),
-      ...(userInfo.groups && userInfo.groups.length > 0 ? { groups: userInfo.groups } : {}),
-      ...(userInfo.extra && Object.keys(userInfo.extra).length > 0 ? { extra: userInfo.extra } : {}),
-    },
+    userInfo: Object.assign(
+      userInfo.username ? { username: userInfo.username } : {},
+      userInfo.uid ? { uid: userInfo.uid } : {},
+      userInfo.groups && userInfo.groups.length > 0 ? { groups: userInfo.groups } : {},
+      userInfo.extra && Object.keys(userInfo.extra).length > 0 ? { extra: userInfo.extra } : {},
+    ),
     object: null,
     oldObject: null,
     dryRun: attributes.dryRun,
     options: attributes.options ?? defaultOptions(operation),
   };
-}
-
-function present(key: string, value: string): JsonObject {
-  return value === '' ? {} : { [key]: value };
 }
 
 function defaultOptions(operation: Attributes['operation']): JsonObject | null {

@@ -17,14 +17,23 @@ export type Expression = {
   readonly source: string;
   /** The path of the expression in the policy, for records. */
   readonly field: string;
+  /** Its number among the expressions of its policy, from 0. */
+  readonly index: number;
 } & (
   | { readonly program: CountedProgram; readonly error?: undefined }
   /** The API server's text of why the expression does not compile. */
   | { readonly error: string }
 );
 
-export function loadExpression(compiled: CompiledExpression, field: string, plan: Planner): Expression {
-  const { source } = compiled;
-  if ('error' in compiled) return { source, field, error: compiled.error };
-  return { source, field, program: plan(compiled.code, field) };
+export type LoadExpression = (compiled: CompiledExpression, field: string) => Expression;
+
+/** Loads the expressions of one policy. */
+export function expressionLoader(policy: string, plan: Planner): LoadExpression {
+  let count = 0;
+  return (compiled, field) => {
+    const { source } = compiled;
+    const index = count++;
+    if ('error' in compiled) return { source, field, index, error: compiled.error };
+    return { source, field, index, program: plan(compiled.code, `${policy}: ${field}`) };
+  };
 }

@@ -49,28 +49,34 @@ class JournalTrace implements Trace {
   }
 
   decided(action: 'Deny' | 'Warn' | 'Audit', message: string): void {
-    this.#journal.decisions.push({ ...sourceOf(this.#context), action, message });
+    this.#decide({ action, message });
   }
 
   failed(message: string, ignored: boolean): void {
     const effect = ignored ? { ignored } : {};
-    this.#journal.decisions.push({ ...sourceOf(this.#context), action: 'Error', message, ...effect });
+    this.#decide({ action: 'Error', message, ...effect });
   }
 
   erred(detail: string, ignored: boolean, action: Decision['action'] = 'Error'): void {
     const message = withoutData(detail);
     const more = { ...(message === detail ? {} : { detail }), ...(ignored ? { ignored } : {}) };
-    this.#journal.decisions.push({ ...sourceOf(this.#context), action, message, ...more });
+    this.#decide({ action, message, ...more });
   }
 
   mutation(field: string): void {
     const { policy, binding, param, pass } = this.#context;
     this.#journal.records.push({ policy, binding, param, pass, kind: 'mutate', field });
   }
-}
 
-function sourceOf({ policy, binding, param }: TraceContext): Pick<Decision, 'policy' | 'binding' | 'param'> {
-  return { policy, ...(binding === undefined ? {} : { binding }), ...(param === undefined ? {} : { param }) };
+  #decide(effect: Omit<Decision, 'policy' | 'binding' | 'param'>): void {
+    const { policy, binding, param } = this.#context;
+    this.#journal.decisions.push({
+      policy,
+      ...(binding === undefined ? {} : { binding }),
+      ...(param === undefined ? {} : { param }),
+      ...effect,
+    });
+  }
 }
 
 /**

@@ -13,32 +13,38 @@ import { PER_CALL_LIMIT } from './budget.ts';
 import type { Expression } from './expression.ts';
 import type { Trace } from './trace.ts';
 
+/** A variable of a policy. */
+export type Variable = { readonly name: string } & Expression;
+
 interface Known extends Evaluation {
   /** The variables that it read. */
-  readonly reads: readonly string[];
+  readonly reads: readonly Variable[];
 }
 
-/** The evaluations for the same values. */
-export type KnownEvaluations = Map<Runnable, Known>;
+/** The evaluations for the same values, by `Expression.index`. */
+export type KnownEvaluations = (Known | undefined)[];
+
+/** In place of the result of a variable while it is evaluated. */
+const RUNNING: unique symbol = Symbol('running');
 
 /** An expression that compiles. */
 export type Runnable = Extract<Expression, { readonly program: unknown }>;
 
 export class Variables extends Opaque {
   override readonly typeName = 'kubernetes.variables';
-  readonly #definitions: ReadonlyMap<string, Expression>;
+  readonly #definitions: ReadonlyMap<string, Variable>;
   readonly #known: KnownEvaluations;
-  readonly #results = new Map<string, Result | undefined>();
+  readonly #results: (Result | typeof RUNNING | undefined)[] = [];
   readonly #slots: readonly (Value | undefined)[];
   readonly #trace: Trace;
   readonly #work: Work;
   #cost = 0;
   /** The variables that the present evaluation has read. */
-  #reads: string[] = [];
+  #reads: Variable[] = [];
 
   /** `slots` are the values of the scope, which variables can use too. */
   constructor(
-    definitions: ReadonlyMap<string, Expression>,
+    definitions: ReadonlyMap<string, Variable>,
     known: KnownEvaluations,
     slots: readonly (Value | undefined)[],
     trace: Trace,
@@ -55,21 +61,22 @@ export class Variables extends Opaque {
   override get(name: string): Result | undefined {
     const definition = this.#definitions.get(name);
     if (!definition) return undefined;
-    this.#reads.push(name);
-    if (this.#results.has(name)) {
-      const known = this.#results.get(name);
-      // The second of two variables with the same name can read that name. The API server would never return.
-      if (known === undefined) throw new CannotDecide(`variable ${goQuote(name)} reads itself`);
-      return known;
-    }
-    this.#results.set(name, undefined);
-    let result: Result | undefined;
+    if (this.#reads.at(-1) !== definition) this.#reads.push(definition);
+    return this.#read(definition);
+  }
+
+  #read(variable: Variable): Result {
+    const { name, index } = variable;
+    let result = this.#results[index];
+    // The second of two variables with the same name can read that name. The API server would never return.
+    if (result === RUNNING) throw new CannotDecide(`variable ${goQuote(name)} reads itself`);
+    if (result !== undefined) return result;
+    this.#results[index] = RUNNING;
     try {
-      result = this.#evaluate(name, definition);
+      result = this.#evaluate(variable);
     } finally {
       // Without a result a fact was missing, and the variable has to be evaluated again.
-      if (result === undefined) this.#results.delete(name);
-      else this.#results.set(name, result);
+      this.#results[index] = result;
     }
     return result;
   }
@@ -86,7 +93,8 @@ export class Variables extends Opaque {
     return cost;
   }
 
-  #evaluate(name: string, definition: Expression): Result {
+  #evaluate(definition: Variable): Result {
+    const { name } = definition;
     if (definition.error !== undefined) {
       return new CelError(`composited variable ${goQuote(name)} fails to compile: ${definition.error}`);
     }
@@ -99,21 +107,21 @@ export class Variables extends Opaque {
 
   /** Evaluates an expression that can read the variables. The cost of those is not in its own. */
   evaluate(expression: Runnable): Evaluation {
-    const known = this.#known.get(expression);
+    const known = this.#known[expression.index];
     if (!known) return this.#run(expression);
-    for (const read of known.reads) this.get(read);
+    for (const read of known.reads) this.#read(read);
     expression.program.repeated?.(this.#slots, known);
     return known;
   }
 
   #run(expression: Runnable): Evaluation {
     const outer = this.#reads;
-    const reads: string[] = [];
+    const reads: Variable[] = [];
     this.#reads = reads;
     const { value, cost } = expression.program.evaluate(this.#slots, PER_CALL_LIMIT, this.#work);
     this.#reads = outer;
     const known = { value, cost, reads };
-    this.#known.set(expression, known);
+    this.#known[expression.index] = known;
     return known;
   }
 }

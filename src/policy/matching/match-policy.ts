@@ -2,12 +2,11 @@
  * Finds the bindings of a policy that apply to the request, with their params (API server: the loops in
  * plugin/policy/validating/dispatcher.go and plugin/policy/generic/policy_dispatcher.go).
  */
-import type { JsonObject } from '#values';
 import type { CompiledBinding, CompiledParamKind } from '../compiled/format.ts';
-import type { LoadedBinding, PolicySet } from '../compiled/policy-set.ts';
+import type { LoadedBinding } from '../compiled/policy-set.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
 import { type Match, type MatchedAs, type Matcher, matchRequest } from './match-request.ts';
-import { collectParams, exposedParam, type Param, paramKindError } from './params.ts';
+import { collectParams, exposedParam, isAlwaysBundled, type Param, type Params, paramKindError } from './params.ts';
 
 interface PolicyToMatch<Binding extends CompiledBinding> {
   readonly policy: { readonly name: string; readonly paramKind?: CompiledParamKind };
@@ -29,7 +28,7 @@ export function matchPolicy<Binding extends CompiledBinding>(
   { policy, matcher, bindings }: PolicyToMatch<Binding>,
   visitor: PolicyVisitor<Binding>,
 ): void {
-  const { set, attributes, facts, labels, phase } = dispatch;
+  const { set, attributes, facts, labels } = dispatch;
   const subject = { attributes, equivalents: set.equivalents, facts, labels };
   const { paramKind } = policy;
   const match: Match = matcher
@@ -41,7 +40,8 @@ export function matchPolicy<Binding extends CompiledBinding>(
     visitor.misconfigured(error?.message ?? '');
     return;
   }
-  for (const { binding, matcher: own } of bindings) {
+  for (const loaded of bindings) {
+    const { binding, matcher: own } = loaded;
     visitor.attempt(binding, () => {
       const bound: Match = own ? matchRequest(own, subject) : match;
       if (bound.kind === 'none') return;
@@ -49,19 +49,30 @@ export function matchPolicy<Binding extends CompiledBinding>(
         visitor.misconfigured(bound.error.message, binding.name);
         return;
       }
-      const collected = collectParams(paramKind, binding.paramRef, attributes, facts, bundledParams(set, paramKind));
+      const collected = paramsOf(dispatch, paramKind, loaded);
       if (collected.error) {
         visitor.misconfigured(collected.error.message, binding.name);
         return;
       }
       if (collected.params.length > 0) dispatch.checkObjects();
       // k8s: the match of the policy counts, not that of the binding
-      const params = collected.params.map((param) => exposedParam(param, paramKind, phase));
-      visitor.applies(binding, match.as, params);
+      visitor.applies(binding, match.as, collected.params);
     });
   }
 }
 
-function bundledParams(set: PolicySet, kind: CompiledParamKind | undefined): readonly JsonObject[] {
-  return (kind && set.params.get(`${kind.apiVersion}/${kind.kind}`)) ?? [];
+/** Params of the bundle are the same objects each time, so the second pass of the mutating phase can use the results of the first. */
+function paramsOf(
+  { set, attributes, facts, phase }: Dispatch,
+  kind: CompiledParamKind | undefined,
+  loaded: LoadedBinding,
+): Params {
+  if (loaded.fixedParams) return { params: loaded.fixedParams };
+  const { paramRef } = loaded.binding;
+  const bundled = (kind && set.params.get(`${kind.apiVersion}/${kind.kind}`)) ?? [];
+  const collected = collectParams(kind, paramRef, attributes, facts, bundled);
+  if (collected.error) return collected;
+  const params = collected.params.map((param) => exposedParam(param, kind, phase));
+  if (!kind || !paramRef || isAlwaysBundled(kind, paramRef, bundled)) loaded.fixedParams = params;
+  return { params };
 }

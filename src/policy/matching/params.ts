@@ -47,9 +47,11 @@ export function collectParams(
   if (parsed && 'error' in parsed) return fail(parsed.error);
 
   const place = resource.namespaced ? namespace : undefined;
-  const need = paramNeed(paramKind, resource.name, place, paramRef);
   const found = bundled.filter((param) => isReferenced(param, name, parsed, place));
-  const read = found.length > 0 ? { value: found, error: undefined } : facts.params(need);
+  const read =
+    found.length > 0
+      ? { value: found, error: undefined }
+      : facts.params(paramNeed(paramKind, resource.name, place, paramRef));
   if (read.error) return { error: read.error };
   if (read.value.length > 0) return { params: [...read.value].sort(byNamespaceAndName) };
   if (paramRef.parameterNotFoundAction === 'Deny') {

@@ -8,7 +8,7 @@ import { candidates, type Dispatch, namespaceFor } from '../evaluation/dispatch.
 import { isInability } from '../facts/needs.ts';
 import { matchPolicy } from '../matching/match-policy.ts';
 import type { MatchedAs } from '../matching/match-request.ts';
-import type { Param } from '../matching/params.ts';
+import { type Param, paramName } from '../matching/params.ts';
 import type { PolicyError } from './policy-errors.ts';
 
 export interface Invocation {
@@ -16,6 +16,8 @@ export interface Invocation {
   readonly binding: CompiledBinding;
   readonly as: MatchedAs;
   readonly param: Param;
+  /** As `paramName` gives it. */
+  readonly paramName: string | undefined;
 }
 
 /** Configuration errors are added to `errors`. */
@@ -32,7 +34,7 @@ export function findInvocations(dispatch: Dispatch, errors: PolicyError[]): read
       applies: (binding: CompiledBinding, as: MatchedAs, params: readonly Param[]): void => {
         // Asked for here, so that an unknown namespace leaves only the bindings undecided that read it.
         if (loaded.readsNamespace && params.length > 0) dispatch.collector.attempt(() => namespaceFor(dispatch, true));
-        for (const param of params) invocations.push({ loaded, binding, as, param });
+        for (const param of params) invocations.push({ loaded, binding, as, param, paramName: paramName(param) });
       },
       attempt: ({ name }: CompiledBinding, part: () => void): void => attempt(dispatch, policy, name, part),
     };

@@ -9,7 +9,6 @@ import type { Dispatch } from '../evaluation/dispatch.ts';
 import { openScope, type RootValues } from '../evaluation/environment.ts';
 import { evaluateAll } from '../evaluation/evaluate-all.ts';
 import { conditionsResult } from '../matching/match-conditions.ts';
-import { paramName } from '../matching/params.ts';
 import type { Invocation } from './find-invocations.ts';
 import { mutate } from './mutate.ts';
 import type { PolicyError } from './policy-errors.ts';
@@ -32,10 +31,11 @@ export function invoke(
   invocation: Invocation,
   target: VersionedObject,
 ): 'ran' | 'skipped' | Status {
-  const { loaded, binding, as, param } = invocation;
+  const { loaded, binding, as, param, paramName } = invocation;
   const { policy, conditions, variables } = loaded;
   const { work, scopes, nativeData, applied } = dispatch;
-  const trace = dispatch.trace({ policy: policy.name, binding: binding.name, param: paramName(param), pass });
+  const { rules, goTypes: schema } = dispatch.set;
+  const trace = dispatch.trace({ policy: policy.name, binding: binding.name, param: paramName, pass });
   const fail = (message: string): void => {
     const ignored = policy.failurePolicy === 'Ignore';
     trace.erred(message, ignored);
@@ -52,17 +52,17 @@ export function invoke(
   const values = (isCondition: boolean): RootValues => ({
     object: target.object,
     oldObject: target.oldObject,
-    request: dispatch.request(as.resource, as.kind),
+    // k8s: the matcher gets the original resource, and no namespace
+    request: dispatch.request(isCondition ? dispatch.attributes.resource : as.resource, as.kind),
     params: param,
-    namespaceObject: loaded.readsNamespace ? dispatch.namespaceViews.stored(namespace) : null,
-    ...dispatch.access,
-    plain: target.readPlain(isCondition),
+    namespaceObject: loaded.readsNamespace && !isCondition ? dispatch.namespaceViews.stored(namespace) : null,
+    authorizer: dispatch.access.authorizer,
+    requestResource: dispatch.access.requestResource,
+    plain: rules.typedObjects ? target.readPlain(isCondition) : '',
   });
 
   if (conditions.length > 0) {
-    // k8s: the matcher gets the original resource, and no namespace
-    const request = dispatch.request(dispatch.attributes.resource, as.kind);
-    const scope = openScope({ ...values(true), request, namespaceObject: null }, variables, context);
+    const scope = openScope(values(true), variables, context);
     const evaluated = evaluateAll(conditions, scope, MATCH_CONDITIONS_BUDGET, trace);
     const matched = conditionsResult(evaluated);
     if (matched !== 'matched') {
@@ -72,14 +72,23 @@ export function invoke(
   }
   if (!isDue(invocation)) return 'skipped';
 
-  const { rules, goTypes: schema } = dispatch.set;
   const goTypes = rules.typedObjects ? schema() : undefined;
   for (const [index, expression] of mutations.entries()) {
     const live = target.object;
     if (!live) continue;
     const patchType = policy.mutations[index]?.patchType ?? 'ApplyConfiguration';
-    const scope = { variables, values: values(false), context };
-    const mutated = mutate({ expression, patchType, ...scope, live, nativeData, applied, target, goTypes });
+    const mutated = mutate({
+      expression,
+      patchType,
+      variables,
+      values: values(false),
+      context,
+      live,
+      nativeData,
+      applied,
+      target,
+      goTypes,
+    });
     if (mutated.status) {
       trace.erred(mutated.status.message ?? '', false);
       return mutated.status;

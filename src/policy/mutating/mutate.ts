@@ -10,6 +10,7 @@ import { openScope, type RootValues, type ScopeContext } from '../evaluation/env
 import { evaluateAll } from '../evaluation/evaluate-all.ts';
 import type { Expression } from '../evaluation/expression.ts';
 import { placeOf } from '../evaluation/typed-data.ts';
+import type { Variable } from '../evaluation/variables.ts';
 import { goTypeAt } from './go-type-at.ts';
 import { type NativeLists, nativeLists } from './native-lists.ts';
 import { plainObject } from './object-data.ts';
@@ -21,7 +22,7 @@ import type { VersionedObject } from './versioned-object.ts';
 export interface Mutation {
   readonly expression: Expression;
   readonly patchType: PatchType;
-  readonly variables: ReadonlyMap<string, Expression>;
+  readonly variables: ReadonlyMap<string, Variable>;
   /** The values for the expression. */
   readonly values: RootValues;
   /** The object to change. */

@@ -41,7 +41,7 @@ export function nativeLists(
 }
 
 function collect(value: Value, into: Set<Value>, work: Work): void {
-  if (into.has(value)) return;
+  if (typeof value !== 'object' || into.has(value)) return;
   if (Array.isArray(value)) {
     work.visitList(value.length);
     into.add(value);

@@ -7,7 +7,7 @@
  */
 import { CelMap, celGoType, isInt, Opaque, Optional, TypeValue, Uint, type Value } from '#cel/runtime';
 import { EMPTY_LITERAL } from '#merge';
-import { Double, goQuote, isList, isObject, numberOf, type PlainObject, replaceValues } from '#values';
+import { Double, goQuote, isList, isObject, numberOf, type PlainObject, replaceValues, setOwn } from '#values';
 import { goType } from '../library/go-type.ts';
 import { ForeignValue } from './foreign-value.ts';
 import type { NativeLists } from './native-lists.ts';
@@ -17,13 +17,13 @@ import { ObjectValue } from './object-values.ts';
 export type Plain = { readonly object: PlainObject; readonly error?: undefined } | { readonly error: string };
 
 export function plainObject(value: ObjectValue, native: NativeLists): Plain {
-  const fields: [string, unknown][] = [];
+  const object: Record<string, unknown> = {};
   for (const [name, field] of value.fields) {
     const plain = fieldValue(unwrap(field), native);
     if (plain instanceof InvalidKey) return { error: `fail to convert field ${goQuote(name)}: ${plain.text}` };
-    fields.push([name, plain]);
+    setOwn(object, name, plain);
   }
-  return { object: Object.fromEntries(fields) };
+  return { object };
 }
 
 class InvalidKey {
@@ -44,12 +44,12 @@ function fieldValue(value: Value | undefined, native: NativeLists): unknown {
   }
   if (!(value instanceof CelMap)) return rawValue(value, native);
   native.work.buildMap(value.size);
-  const entries: [string, unknown][] = [];
+  const entries: Record<string, unknown> = {};
   for (const [key, item] of value.entries.values()) {
     if (typeof key !== 'string') return new InvalidKey(keyText(key));
-    entries.push([key, rawValue(item, native)]);
+    setOwn(entries, key, rawValue(item, native));
   }
-  return Object.fromEntries(entries);
+  return entries;
 }
 
 /** Whether a list or map is part of the request's data. */

@@ -1,5 +1,4 @@
 /** Decides what the second pass runs again (API server: plugin/policy/mutating/reinvocationcontext.go). */
-import { paramName } from '../matching/params.ts';
 import type { Invocation } from './find-invocations.ts';
 
 /** It is kept from the first pass to the second. */
@@ -13,21 +12,18 @@ export interface Reinvocation {
 }
 
 export function reinvocation(): Reinvocation {
-  const ranBefore = new Set<string>();
-  const required = new Set<string>();
+  /** By binding and name of the param: how often the object had changed when it first ran. */
+  const firstRuns = new Map<Invocation['binding'], Map<string | undefined, number>>();
+  let changes = 0;
   return {
-    ran: (invocation) => {
-      if (invocation.loaded.policy.reinvocationPolicy === 'IfNeeded') ranBefore.add(keyOf(invocation));
+    ran: ({ loaded, binding, paramName }) => {
+      if (loaded.policy.reinvocationPolicy !== 'IfNeeded') return;
+      const runs = firstRuns.get(binding) ?? new Map();
+      if (!runs.has(paramName)) firstRuns.set(binding, runs.set(paramName, changes));
     },
     objectChanged: () => {
-      for (const key of ranBefore) required.add(key);
-      ranBefore.clear();
+      changes += 1;
     },
-    isRequired: (invocation) => required.has(keyOf(invocation)),
+    isRequired: ({ binding, paramName }) => (firstRuns.get(binding)?.get(paramName) ?? changes) < changes,
   };
-}
-
-function keyOf({ loaded, binding, param }: Invocation): string {
-  // Names have no spaces.
-  return `${loaded.policy.name} ${binding.name} ${paramName(param) ?? ''}`;
 }

@@ -179,7 +179,7 @@ function enforce(evaluation: Evaluation, result: ValidationResult, expressionInd
     else if (action !== 'Deny' && !denies) trace.erred(message, false, action);
     switch (action) {
       case 'Deny':
-        decisions.denials.push({ ...source, message, reason });
+        decisions.denials.push({ message, reason, ...source });
         break;
       case 'Warn':
         decisions.rawWarnings.push(

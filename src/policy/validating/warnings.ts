@@ -1,4 +1,5 @@
 /** Selects the warnings that the client gets (API server: endpoints/filters/warning.go, apimachinery net.NewWarningHeader). */
+import { codePoints } from '#cel/runtime';
 
 /** When all warnings of a request together have more runes, each is cut. */
 const TOTAL_RUNES = 4096;
@@ -16,7 +17,7 @@ export function filterWarnings(raw: readonly string[]): readonly string[] {
   const send = (text: string): void => {
     if (CONTROL.test(text)) return;
     sent.push(text);
-    written += [...text].length;
+    written += codePoints(text);
   };
   for (const text of raw) {
     if (text === '' || (truncating && written >= TOTAL_RUNES) || seen.has(text)) continue;
@@ -38,7 +39,7 @@ export function filterWarnings(raw: readonly string[]): readonly string[] {
 // A rune has one or two UTF-16 units, so the beginning of a long text tells enough.
 
 function fits(text: string, runes: number): boolean {
-  return text.length <= 2 * runes && [...text].length <= runes;
+  return text.length <= 2 * runes && codePoints(text) <= runes;
 }
 
 function cut(text: string): string {

@@ -72,7 +72,7 @@ export function createPool(options: PoolOptions): Pool {
     });
 
   const inMain = (task: ReviewTask, waiting: Waiting): Promise<Answered | 'shed'> =>
-    turns.run(waiting, () => local.decide({ ...task, budgetMs: timeLeft(waiting), maxSteps: QUICK_STEPS }));
+    turns.run(waiting, () => local.decide({ maxSteps: QUICK_STEPS, ...task, budgetMs: timeLeft(waiting) }));
 
   const mainFirst = async (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
     const quick = await inMain(task, waiting);
