@@ -7,7 +7,7 @@ import { interned } from '#values';
 import type { Dialect } from '../dialect.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { CelError, Opaque, Optional, type Result, TypeValue, type Value } from '../values/values.ts';
-import { type Fields, fieldStep, hasFields, isSafeName, presenceStep } from './field-steps.ts';
+import { type Fields, fieldStep, hasFields, isSafeName, optionalStep, presenceStep } from './field-steps.ts';
 import { chargeUnits, type Frame, type Step } from './frame.ts';
 import { invalidKey, isKey, missing, present, qualify, refusedKey } from './qualify.ts';
 
@@ -58,9 +58,11 @@ export function attributeStep({ base, qualifiers: written }: Attribute, charged:
     chargeUnits(frame, own);
     return result;
   };
-  const fields = qualifiers.flatMap(({ field, optional }) => (field === undefined || optional ? [] : [field]));
+  const fields = qualifiers.flatMap(({ field }) => field ?? []);
   if (fields.length < qualifiers.length) return general;
   if (!(base.kind === 'variable' || (base.kind === 'local' && !base.init))) return general;
+  const required = qualifiers.findIndex(({ optional }) => optional);
+  if (required >= 0) return test ? general : optionalStep(base, fields, required, own, general);
   return test ? presenceStep(base, fields, general) : fieldStep(base, fields, fields.length + own, general);
 }
 

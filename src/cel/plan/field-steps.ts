@@ -1,6 +1,6 @@
 /** Fast steps for the fields of JSON objects. For all other values they call the general step of the attribute. */
 import { Boxed } from '#values';
-import type { Result, Value } from '../values/values.ts';
+import { Opaque, Optional, type Result, type Value } from '../values/values.ts';
 import { chargeUnits, type Frame, type Step } from './frame.ts';
 
 /** Names that arrays, bytes and JSON objects inherit from their prototypes. */
@@ -43,18 +43,18 @@ export function fieldStep(base: PlainBase, fields: readonly string[], cost: numb
       case 1:
         return (frame) => {
           const value = frame.vars[slot];
-          return found(frame, hasFields(value) ? value[a] : undefined, cost, general);
+          return found(frame, hasFields(value) ? value[a] : hostField(value, a), cost, general);
         };
       case 2:
         return (frame) => {
           const value = frame.vars[slot];
-          const inner = hasFields(value) ? value[a] : undefined;
+          const inner = hasFields(value) ? value[a] : hostField(value, a);
           return found(frame, hasFields(inner) ? inner[b] : undefined, cost, general);
         };
       case 3:
         return (frame) => {
           const value = frame.vars[slot];
-          const inner = hasFields(value) ? value[a] : undefined;
+          const inner = hasFields(value) ? value[a] : hostField(value, a);
           const innermost = hasFields(inner) ? inner[b] : undefined;
           return found(frame, hasFields(innermost) ? innermost[c] : undefined, cost, general);
         };
@@ -80,6 +80,32 @@ export function fieldStep(base: PlainBase, fields: readonly string[], cost: numb
     default:
       return (frame) => found(frame, follow(frame.locals[index], fields), cost, general);
   }
+}
+
+/** A field of a host value, such as `variables.spec`. */
+function hostField(value: Result | undefined, name: string): Result | undefined {
+  return value instanceof Opaque ? value.get?.(name) : undefined;
+}
+
+/** Fields of which one is optional, as in `a.b.?c.d`. The first `required` ones stand before it. `own` is the cost of the attribute. */
+export function optionalStep(
+  base: PlainBase,
+  fields: readonly string[],
+  required: number,
+  own: number,
+  general: Step,
+): Step {
+  return (frame) => {
+    let value = base.kind === 'variable' ? frame.vars[base.slot] : frame.locals[base.index];
+    let index = 0;
+    if (value instanceof Opaque && fields.length > 1) value = hostField(value, fields[index++] as string);
+    for (; index < fields.length; index++) {
+      if (!hasFields(value) || Array.isArray(value)) return general(frame);
+      value = (value as Fields)[fields[index] as string];
+      if (value === undefined) return found(frame, index < required ? undefined : Optional.none, index + own, general);
+    }
+    return found(frame, new Optional(value as Value), index + own, general);
+  };
 }
 
 function found(frame: Frame, value: Result | undefined, cost: number, general: Step): Result {
