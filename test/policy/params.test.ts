@@ -122,3 +122,25 @@ test('a mutation is applied for each selected param, each on the result of the o
     { op: 'add', path: '/metadata/labels/team', value: 'ab' },
   ]);
 });
+
+describe('one policy set for many requests', () => {
+  const spec = CONFIG_MAPS + validation("params.data.open == 'yes'");
+  const binding = (more) => `validationActions: [Deny]\nparamRef: {name: a, parameterNotFoundAction: Deny${more}}`;
+
+  test('params of the cluster are not kept', () => {
+    const set = policies(validating({ spec, binding: binding(', namespace: shop') }));
+    const allows = (open) =>
+      decide(set, 'validate', request(POD), found('["v1","ConfigMap","shop","a",null]', configMap('a', { open })))
+        .verdict.allowed;
+    expect(['yes', 'no', 'yes'].map(allows)).toEqual([true, false, true]);
+  });
+
+  test("a param of the bundle in the request's namespace is not kept for another one", () => {
+    const params = Object.entries({ shop: 'yes', bank: 'no' }).map(([namespace, open]) =>
+      JSON.stringify({ ...configMap('a', { open }), metadata: { name: 'a', namespace } }),
+    );
+    const set = policies([validating({ spec, binding: binding('') }), ...params].join('\n---\n'));
+    const allows = (namespace) => decide(set, 'validate', request(POD, { namespace })).verdict.allowed;
+    expect(['shop', 'bank', 'shop'].map(allows)).toEqual([true, false, true]);
+  });
+});
