@@ -13,6 +13,8 @@ export interface EngineOptions {
   readonly version?: ClusterVersion;
   /** Loads each policy when a request needs it. */
   readonly lazy?: boolean;
+  /** Gives up the warnings of a denied request to answer sooner. */
+  readonly stopsAtDenial?: boolean;
 }
 
 /** Makes the engine of a bundle's policies. Throws `BundleError` when any part of what it loads cannot run. */

@@ -20,6 +20,8 @@ export interface EngineChoice {
   /** Absent for a cluster whose document does not state it. */
   readonly version?: ClusterVersion;
   readonly labels?: Labels;
+  /** Set while the server is overloaded. */
+  readonly stopsAtDenial?: boolean;
 }
 
 export interface Engines {
@@ -39,14 +41,15 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
   const keyOfView = hasGroups(compiled) || compiled.exceptions ? cachedViewKeys(compiled) : () => '';
   let isChecked = false;
   return {
-    engineFor({ cluster, phase, entry = '', version, labels }, now) {
+    engineFor({ cluster, phase, entry = '', version, labels, stopsAtDenial = false }, now) {
       const viewpoint = { cluster, labels, now };
-      const key = `${version?.kubernetes} ${version?.celCosts} ${entry && phase}/${entry} ${keyOfView(viewpoint)}`;
+      const key = `${version?.kubernetes} ${version?.celCosts} ${entry && phase}/${entry} ${stopsAtDenial} ${keyOfView(viewpoint)}`;
       const known = engines.get(key);
       if (known) return known;
       const view = viewOf(compiled, viewpoint);
       const engine = load(entry === '' ? view : policiesOfEntry(view, phase, entry), {
         lazy: true,
+        stopsAtDenial,
         ...(version ? { version } : {}),
       });
       if (engines.size >= MAX_ENGINES) engines.clear();

@@ -37,6 +37,8 @@ export interface ReviewSubject {
   readonly moreDecisions?: number;
   /** Which bindings could not be decided, and why. */
   readonly undecided?: string;
+  /** The server was overloaded, so no policy was evaluated after a denial. */
+  readonly overloaded?: true;
   /** How often facts were fetched. */
   readonly rounds?: number;
 }

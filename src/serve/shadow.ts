@@ -3,14 +3,16 @@ import type { Answered } from './answer-review.ts';
 import type { Decider, ReviewTask } from './decider.ts';
 import type { LogRecord, ReviewSubject } from './log.ts';
 
-/** The record of a review that the shadow decides otherwise; `undefined` when both responses are the same. */
+/** The record of a review that the shadow decides otherwise; `undefined` when both responses are the same, and in an overload. */
 export async function compareShadow(
   decider: Decider,
   task: ReviewTask,
   shadow: string,
   active: Answered,
 ): Promise<LogRecord | undefined> {
+  if (active.subject?.overloaded) return undefined;
   const other = await decider.decide({ ...task, digest: shadow });
+  if (other.subject?.overloaded) return undefined;
   if (other.body === active.body && other.rejection?.message === active.rejection?.message) return undefined;
   const { uid = '', operation = '', resource = '', namespace, name } = active.subject ?? {};
   return {

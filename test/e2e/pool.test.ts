@@ -51,6 +51,13 @@ it('all of a burst are decided, and another cluster does not wait for its end', 
   expect(new Set(await Promise.all(burst))).toEqual(new Set([false]));
 });
 
+it('a backlog does not wait for threads that get no CPU', async () => {
+  const decide = await poolOf(MORTAL);
+  const longerThanTheTest = 600_000;
+  const burst = Array.from({ length: 100 }, () => decide('hang', 'bad', 1, longerThanTheTest));
+  expect(new Set(await Promise.all(burst))).toEqual(new Set([false]));
+});
+
 it.each([SLOW, LARGE])(
   'a certain denial outlives its thread, and the next thread gets the bundle: %i characters',
   async (length) => {

@@ -31,6 +31,11 @@ export interface LoadOptions {
   readonly version?: ClusterVersion;
   /** Makes each program when a request needs it. A request that needs one that cannot run is then not decided. */
   readonly lazy?: boolean;
+  /**
+   * Evaluates validating policies with a `Deny` binding first, and stops at a denial. Every verdict is the same, but a denial lacks the
+   * warnings and audit annotations of the other policies.
+   */
+  readonly stopsAtDenial?: boolean;
   /** Gets each evaluation of an expression when it is complete. For explanations only: it keeps everything in memory. */
   readonly observe?: (evaluated: EvaluatedCode) => void;
 }
@@ -55,7 +60,7 @@ class InvalidCode extends CannotDecide {}
 export function loadPolicies(data: unknown, options: LoadOptions = {}): PolicySet | { readonly error: string } {
   const compiled = decodePolicies(data);
   if ('error' in compiled) return compiled;
-  const { equivalents = [], isWholeCluster = false, lazy = false, observe } = options;
+  const { equivalents = [], isWholeCluster = false, lazy = false, stopsAtDenial = false, observe } = options;
   const { version = { kubernetes: decidingVersion(compiled) } } = options;
   const rules = rulesOf(version);
   const known = programsOf(version);
@@ -72,8 +77,7 @@ export function loadPolicies(data: unknown, options: LoadOptions = {}): PolicySe
     const set = policySet(
       withoutGroups(compiled),
       rules,
-      equivalents,
-      isWholeCluster,
+      { declared: equivalents, isWholeCluster, stopsAtDenial },
       observe ? observed(plan, observe) : plan,
     );
     if (!lazy) set.loadAll();

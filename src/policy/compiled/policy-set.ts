@@ -57,6 +57,8 @@ export interface PolicySet {
   /** The rules of the version that decides. */
   readonly rules: Rules;
   readonly validating: RuleIndex<LoadedValidatingPolicy>;
+  /** Whether the validating phase ends with the first policy that denies. */
+  readonly stopsAtDenial: boolean;
   readonly mutating: RuleIndex<LoadedMutatingPolicy>;
   readonly equivalents: Equivalents;
   readonly patchers: Patchers;
@@ -71,17 +73,23 @@ export interface PolicySet {
   loadAll(): void;
 }
 
+/** As in `LoadOptions`. */
+interface SetOptions {
+  readonly declared: readonly (readonly ServedResource[])[];
+  readonly isWholeCluster: boolean;
+  readonly stopsAtDenial: boolean;
+}
+
 /** `compiled` must be checked data (`decodePolicies`). Policies without bindings have no effect, and are left out. */
 export function policySet(
   compiled: CompiledPolicies,
   rules: Rules,
-  declared: readonly (readonly ServedResource[])[],
-  isWholeCluster: boolean,
+  { declared, isWholeCluster, stopsAtDenial }: SetOptions,
   plan: Planner,
 ): PolicySet {
-  const validating = ruleIndex(compiled.validating.filter(isBound), (policy) =>
-    loadValidating(policy, expressionLoader(policy.name, plan)),
-  );
+  const bound = compiled.validating.filter(isBound);
+  if (stopsAtDenial) bound.sort((a, b) => Number(hasDenyBinding(b)) - Number(hasDenyBinding(a)));
+  const validating = ruleIndex(bound, (policy) => loadValidating(policy, expressionLoader(policy.name, plan)));
   const mutating = ruleIndex(compiled.mutating.filter(isBound), (policy) =>
     loadMutating(policy, expressionLoader(policy.name, plan)),
   );
@@ -99,6 +107,7 @@ export function policySet(
     rules,
     goTypes,
     validating,
+    stopsAtDenial,
     mutating,
     equivalents: equivalents(declared, compiled.customResources, isWholeCluster),
     patchers: (kind, work) => patchersOfSet()(kind, work),
@@ -109,6 +118,10 @@ export function policySet(
       patchersOfSet();
     },
   };
+}
+
+function hasDenyBinding({ bindings }: CompiledValidatingPolicy): boolean {
+  return bindings.some(({ validationActions }) => validationActions.includes('Deny'));
 }
 
 function isBound(policy: { readonly bindings: readonly unknown[] }): boolean {

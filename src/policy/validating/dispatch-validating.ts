@@ -55,7 +55,8 @@ export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
   try {
     for (const loaded of candidates(dispatch, dispatch.set.validating)) {
       attempt(dispatch, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
-      if (decisions.denials.length > 0 && dispatch.skipped.at(-1)?.cause instanceof OutOfWork) break;
+      if (decisions.denials.length === 0) continue;
+      if (dispatch.set.stopsAtDenial || dispatch.skipped.at(-1)?.cause instanceof OutOfWork) break;
     }
   } catch (thrown) {
     if (!(thrown instanceof PhaseEnded)) throw thrown;

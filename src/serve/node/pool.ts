@@ -3,12 +3,14 @@
  * budget. Worker threads get those that are large or exceed it, and help with a backlog. So a review that computes for long delays neither
  * the server nor other clusters.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { reject } from '#review';
 import type { Answered } from '../answer-review.ts';
 import { createDecider, type Decider, type ReviewTask } from '../decider.ts';
 import { clusterApi } from './cluster-api.ts';
 import type { Waiting } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';
+import { overloadDetector } from './overload.ts';
 import type { Thread } from './thread-client.ts';
 import { createThreads, timeLeft, type Unfinished } from './threads.ts';
 import { createTurns } from './turns.ts';
@@ -20,6 +22,8 @@ export interface PoolOptions {
   readonly threads?: number | undefined;
   /** The private key for tokens of clusters, in PEM. Without it no cluster is asked for facts. */
   readonly unsealingKey?: string | undefined;
+  /** Replaces `overloadDetector` in tests. */
+  readonly isOverloaded?: () => boolean;
 }
 
 export interface Pool extends Decider {
@@ -34,6 +38,8 @@ const QUICK_LENGTH = 128 * 1024;
 const LAST_TRY_LENGTH = 2 * 1024 * 1024;
 /** When more reviews wait for the main thread, the others help. */
 const BACKLOG = 32;
+/** Threads have a low priority. When one has not helped after this time, the cores are busy, and the main thread tries too. */
+const HEDGE_MS = 250;
 const CHECK_MS = 30_000;
 
 const UNFINISHED: Readonly<Record<Unfinished, Answered>> = {
@@ -44,7 +50,7 @@ const UNFINISHED: Readonly<Record<Unfinished, Answered>> = {
 /** Starts the threads. */
 export function createPool(options: PoolOptions): Pool {
   const { threads: suggested, memoryBytes } = sizeFor(readLimits());
-  const { thread: file, threads: size = suggested, unsealingKey } = options;
+  const { thread: file, threads: size = suggested, unsealingKey, isOverloaded = overloadDetector() } = options;
   const keys = unsealingKey === undefined ? {} : { connectApi: clusterApi(unsealingKey), unsealingKey };
   const local = createDecider({ ...keys, memoryBytes });
   const threads = createThreads(file, size, { unsealingKey, memoryBytes: memoryBytes / 2 / size });
@@ -89,13 +95,19 @@ export function createPool(options: PoolOptions): Pool {
     return quick !== 'shed' && (!quick.isCutShort || isDenial(quick)) ? quick : whole;
   };
 
+  const hedged = async (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
+    helping += 1;
+    const helped = inThread(task, waiting).finally(() => {
+      helping -= 1;
+    });
+    const early = await Promise.race([helped, sleep(HEDGE_MS, 'late' as const)]);
+    return typeof early === 'string' ? mainFirst(task, waiting) : early;
+  };
+
   const route = (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
     if (task.text.length > QUICK_LENGTH || slowOf(task) >= size) return threadFirst(task, waiting);
     if (turns.backlog() <= BACKLOG || helping >= 2 * size) return mainFirst(task, waiting);
-    helping += 1;
-    return threadFirst(task, waiting).finally(() => {
-      helping -= 1;
-    });
+    return hedged(task, waiting);
   };
 
   return {
@@ -114,8 +126,14 @@ export function createPool(options: PoolOptions): Pool {
       threads.retain(ids);
     },
     async decide(task) {
-      const answered = await route(task, waitingFor(task.cluster, task.budgetMs));
-      return typeof answered === 'string' ? UNFINISHED[answered] : answered;
+      const stopsAtDenial = isOverloaded();
+      const answered = await route(
+        stopsAtDenial ? { stopsAtDenial, ...task } : task,
+        waitingFor(task.cluster, task.budgetMs),
+      );
+      if (typeof answered === 'string') return UNFINISHED[answered];
+      const { subject } = answered;
+      return stopsAtDenial && subject ? { ...answered, subject: { overloaded: true, ...subject } } : answered;
     },
     close: threads.close,
   };

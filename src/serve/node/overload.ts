@@ -1,0 +1,26 @@
+/**
+ * Whether reviews arrive faster than they are answered. The length of a queue does not show that: Node accepts one connection in each turn
+ * of its event loop, so most of a burst waits in the kernel. A loop that is never idle shows it.
+ */
+
+/** Both must pass without a pause. One slow review is no overload, and neither are many fast ones. */
+const REVIEWS = 50;
+const BUSY_MS = 500;
+
+/** Milliseconds that the event loop has waited and worked so far. */
+export type LoopTimes = () => { readonly idle: number; readonly active: number };
+
+/** The result must be called once for each review. */
+export function overloadDetector(loopTimes: LoopTimes = performance.eventLoopUtilization): () => boolean {
+  let start = loopTimes();
+  let reviews = 0;
+  return () => {
+    const times = loopTimes();
+    if (times.idle !== start.idle) {
+      start = times;
+      reviews = 0;
+    }
+    reviews += 1;
+    return reviews > REVIEWS && times.active - start.active >= BUSY_MS;
+  };
+}
