@@ -107,11 +107,12 @@ export async function revisionWithoutCandidate(store: BundleStore, name: string,
   return found;
 }
 
-/** One revision that must exist. Throws `InputError`. */
+/** One revision that must exist. Throws `InputError`, and `StoreError` when the store does not answer. */
 export async function revisionOf(store: BundleStore, name: string, number: number): Promise<Channel> {
   const others = `\`postern history ${name}\` lists those for --to`;
-  const revision = await readRevision(store, name, number).catch(({ message }: Error) => {
-    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${message}; ${others}`);
+  const revision = await readRevision(store, name, number).catch((error: Error) => {
+    if (error instanceof StoreError && error.code === 'unavailable') throw error;
+    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${others}`);
   });
   if (revision) return revision;
   throw new InputError(`the channel \`${name}\` has no revision ${number}; ${others}`);

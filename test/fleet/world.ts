@@ -1,5 +1,5 @@
 /** A whole fleet in one process: a signed store, the real function, clusters, and a clock that only moves when somebody waits. */
-import { createSealingKey, createSigningKey, readSigningKey, signedStore, withHead } from '#bundle';
+import { createSealingKey, createSigningKey, readSigningKey, StoreError, signedStore, withHead } from '#bundle';
 import { applyMove, connectCluster, planMove, syncFleet } from '#fleet';
 import { createApp, createDecider } from '#serve';
 import { memoryStore } from '#store/memory';
@@ -23,7 +23,10 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       if (result.kind === 'stored') world.writes.push(`put ${key}`);
       return result;
     };
-  const get = async (key, options) => (world.lost.has(key) ? { kind: 'missing' } : signed.get(key, options));
+  const get = async (key, options) => {
+    if (world.unavailable.has(key)) throw new StoreError('unavailable', 'the store does not answer');
+    return world.lost.has(key) ? { kind: 'missing' } : signed.get(key, options);
+  };
   const store = { ...signed, get, putIfAbsent: watched(signed.putIfAbsent), putIfMatch: watched(signed.putIfMatch) };
   const clusters = new Map();
   let time = start;
@@ -84,6 +87,8 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
     writes: [],
     /** Keys that the store has lost. */
     lost: new Set(),
+    /** Keys whose reads fail. */
+    unavailable: new Set(),
     beforeWrite: (_what) => undefined,
     onLog: (_record) => undefined,
     sleep: async (milliseconds) => world.tick(milliseconds / 1000),

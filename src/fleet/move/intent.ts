@@ -49,7 +49,10 @@ export async function targetOf(fleet: Fleet, intent: Intent, clusters: ReadonlyM
       : revisionOf(store, name, intent.to));
     const { digest, revision } = restored;
     // A rollback restores no canary, so it must not restore the pins of one. A gap in the history does not stop it.
-    const { pins = [] } = await revisionWithoutCandidate(store, name, restored).catch(() => restored);
+    const { pins = [] } = await revisionWithoutCandidate(store, name, restored).catch((error: unknown) => {
+      if (error instanceof InputError) return restored;
+      throw error;
+    });
     return {
       found,
       restored: { ...restored, pins },
