@@ -15,6 +15,8 @@ export interface ClusterClient {
   delete(references: readonly ObjectReference[]): Promise<void>;
   /** Creates an object as a server-side dry run. `text` has the warnings and the error, each on a line. Never rejects. */
   dryRun(object: JsonObject): Promise<{ readonly isAdmitted: boolean; readonly text: string }>;
+  /** The API's address in the kubeconfig. Rejects when a function could not verify its certificate. */
+  endpoint(): Promise<Omit<Credentials, 'token'>>;
   /** How a service account reaches the API from outside. It must have a token Secret of its own name. */
   credentials(namespace: string, account: string): Promise<Credentials>;
   /** Calls `onChange` for the objects that exist, and after each change. Resolves when the watch ends, for any reason. */

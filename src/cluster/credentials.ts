@@ -12,6 +12,11 @@ const WAIT_MS = 10_000;
 
 /** Throws `InputError`. */
 export async function credentialsOf(io: Io, context: string, namespace: string, account: string): Promise<Credentials> {
+  return { ...(await endpointOf(io, context)), token: await tokenOfAccount(io, context, namespace, account) };
+}
+
+/** Reads only the kubeconfig. Throws `InputError`. */
+export async function endpointOf(io: Io, context: string): Promise<Omit<Credentials, 'token'>> {
   const config = parseJson(
     await kubectl(io, context, ['config', 'view', '--minify', '--flatten', '--raw', '--output=json']),
   );
@@ -25,11 +30,7 @@ export async function credentialsOf(io: Io, context: string, namespace: string, 
     throw new InputError(
       `the function would not trust ${server}: \`${context}\` has no certificate-authority-data. Add it, or use snapshots: \`facts: snapshot\` in postern.yaml, or connect --facts snapshot`,
     );
-  return {
-    server,
-    ...(certificate === '' ? {} : { certificate }),
-    token: await tokenOfAccount(io, context, namespace, account),
-  };
+  return { server, ...(certificate === '' ? {} : { certificate }) };
 }
 
 /** The token of the Secret has no end. Where the cluster does not fill it in, one with an end must do. */

@@ -4,7 +4,7 @@ import type { Io } from '#output';
 import { isObject, type JsonObject, objectsAt, parseJson, stringAt, stringifyJson } from '#values';
 import { type ClusterClient, type ObjectReference, type Query, referenceOf } from './client.ts';
 import { clusterInfo } from './cluster-info.ts';
-import { credentialsOf } from './credentials.ts';
+import { credentialsOf, endpointOf } from './credentials.ts';
 import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownership.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 
@@ -22,6 +22,7 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
     get,
     info: () => clusterInfo(io, context),
     list: (query) => getObjects(io, context, ...queryArguments(query), '--show-managed-fields'),
+    endpoint: () => endpointOf(io, context),
     credentials: (namespace, account) => credentialsOf(io, context, namespace, account),
     delete: async (references) => void (await run(['delete', '--ignore-not-found'], references.map(stubOf))),
     preview: async (object) =>

@@ -39,6 +39,9 @@ const REVIEW = JSON.stringify({
   request: { uid: 'postern-probe', kind: KIND, resource: RESOURCE, operation: 'CREATE', dryRun: true },
 });
 
+/** The reason of a probe from this machine when the function answers only API servers. */
+export const NEEDS_CERTIFICATE = 'the function requires a client certificate';
+
 /** `path` is that of the cluster (`reviewPath`). Never rejects. */
 export async function probeFunction(fleet: Fleet, path: string, routing: string, probeToken: string): Promise<Probed> {
   const failed = (why: string): Probed => ({ kind: 'failed', reason: `${fleet.project.url} ${why}` });
@@ -49,6 +52,7 @@ export async function probeFunction(fleet: Fleet, path: string, routing: string,
     );
     if (status === 404) return failed('does not know the cluster or the token: does it read the same store?');
     const body = text.startsWith('{') ? parseJson(text) : null;
+    if (status === 403 && text.includes('POSTERN_TLS_CLIENT_CA')) return { kind: 'unknown', reason: NEEDS_CERTIFICATE };
     if (status !== 200) return failed(`answers ${status}: ${stringAt(body, 'message') || text.slice(0, 200)}`);
     const warnings = valueAt(body, 'response', 'warnings');
     const report = parseProbeReport(isList(warnings) ? warnings.join('\n') : '');

@@ -86,7 +86,8 @@ export function fakeCluster(name, fetch, kubernetes = '1.36') {
     list: reachable(find),
     get: reachable((references) => references.flatMap((one) => objects.get(referenceText(one)) ?? [])),
     preview: reachable((object) => object),
-    credentials: reachable(() => ({ server, token: 'of-the-account' })),
+    endpoint: async () => ({ server }),
+    credentials: reachable(async () => ({ ...(await client.endpoint()), token: 'of-the-account' })),
     async apply(some) {
       for (const object of some) await reachable(cluster.beforeWrite)(`apply ${keyOf(object)}`).then(() => put(object));
     },

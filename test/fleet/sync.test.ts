@@ -7,6 +7,7 @@ import { parseAllDocuments } from 'yaml';
 import { disconnectCluster, readCluster, sendFacts, syncFleet, undeclaredClusters } from '#fleet';
 import { parseSelectorText } from '#kubernetes';
 import { syncReport } from '../../src/cli/fleet/sync-report.ts';
+import { requireClientCertificate } from '../../src/serve/node/client-certificate.ts';
 import { testIo } from '../cli/fake-io.ts';
 import { build, exception, mutation, NATIVE, NOT_BAD, object, policy, withParam } from './manifests.ts';
 import { createWorld, fileOf } from './world.ts';
@@ -237,6 +238,43 @@ describe('--out', () => {
     world.cluster('prod').isDown = true;
     expect(outcomes(await world.sync([MAPS], { out }))[1]).toBeUndefined();
     expect(await textOf(out, 'prod/webhooks.yaml')).not.toContain('Ignore');
+  });
+
+  it('writes no file in a dry run, nor while the function is down', async () => {
+    expect(String((await world.sync([MAPS], { out, isDryRun: true })).clusters[0].actions)).toContain('webhooks.yaml');
+    expect(world.writes).toEqual([]);
+    world.app = undefined;
+    expect(outcomes(await world.sync([MAPS], { out }))[0]).toContain('no file was written');
+    expect(await readdir(world.project.folder)).toEqual([]);
+  });
+
+  it('ends the old token only when it sees the new one in the cluster', async () => {
+    const tokensAfter = async (more) => {
+      await world.sync([MAPS], { out, ...more });
+      return (await readCluster(world.store, 'dev')).tokens.length;
+    };
+    await tokensAfter();
+    await apply('dev');
+    expect(await tokensAfter({ rotates: true })).toBe(2);
+    await apply('dev');
+    world.cluster('dev').isDown = true;
+    expect(await tokensAfter()).toBe(2);
+    world.cluster('dev').isDown = false;
+    expect(await tokensAfter()).toBe(1);
+    expect(await world.verdict('dev', 'ConfigMap', 'bad')).toBe('denied');
+  });
+
+  it('warns that it cannot probe a function that requires a client certificate', async () => {
+    const fetch = requireClientCertificate(world.app.fetch);
+    world.app = { fetch: (request) => fetch(request, { incoming: { socket: {} } }) };
+    const [dev] = (await world.sync([MAPS], { out })).clusters;
+    expect([dev.failure, dev.diagnostics]).toMatchObject([undefined, [{ code: 'not-probed' }]]);
+  });
+
+  it('keeps Flux from substituting variables in native policies', async () => {
+    world.project.clusters.dev.kubernetes = '1.36';
+    await world.sync([policy('maps', NOT_BAD, NATIVE)], { out });
+    expect((await textOf(out, 'dev/native.yaml')).match(/substitute: disabled/g)).toHaveLength(2);
   });
 
   it('keeps the old webhooks until the facts of the new ones are there', async () => {

@@ -1,6 +1,7 @@
 /** Carries out the plan for a cluster, up to the point where the function is ready for its new webhooks. */
 import { type Cluster, canonicalJson, clusterKey, seal } from '#bundle';
 import { referenceOf } from '#cluster';
+import type { Diagnostic } from '#diagnostics';
 import { changeCluster } from '../clusters.ts';
 import { type ClusterRecord, connectionOf } from '../connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
@@ -8,7 +9,7 @@ import { sendFacts } from '../facts/send.ts';
 import { type Fleet, requireSigner } from '../fleet.ts';
 import { reviewPath } from '../installed.ts';
 import { changesFor, joinReferences, type ObjectChanges } from '../objects.ts';
-import { awaitServing, type ProbeFailure, probeFunction } from '../probe.ts';
+import { awaitServing, NEEDS_CERTIFICATE, type ProbeFailure, probeFunction } from '../probe.ts';
 import { type ConnectionPlan, planConnection } from './plan.ts';
 
 export interface Connected {
@@ -21,6 +22,13 @@ export interface Connected {
 
 /** Finds out whether the function is ready for a plan. */
 export type Verify = (fleet: Fleet, plan: ConnectionPlan) => Promise<ProbeFailure | undefined>;
+
+const NOT_PROBED: Diagnostic = {
+  severity: 'warning',
+  code: 'not-probed',
+  message: `${NEEDS_CERTIFICATE}, so this machine cannot probe it`,
+  help: 'run `postern doctor` once the cluster has the webhooks',
+};
 
 /** Each step can be repeated, and the cluster's present webhooks keep working after each. Throws `InputError`. */
 export async function applyConnection(
@@ -35,7 +43,7 @@ export async function applyConnection(
   const rights = await rightsChanges(fleet, plan);
   if (mode !== 'export') await client.apply(rights.apply);
   let { field } = facts;
-  if (facts.source === 'live' && mode !== 'export' && (!field || rights.apply.length > 0 || mode === 'file')) {
+  if (needsCredentials(plan, rights)) {
     const { token, ...api } = await client.credentials(FACTS_ACCOUNT.namespace, FACTS_ACCOUNT.name);
     field = { source: 'live', ...api, token: await seal(fleet.project.sealingKey ?? '', token) };
   }
@@ -68,23 +76,26 @@ export async function applyConnection(
     await client.delete(rights.prune);
     cluster = await record(fleet, name, cluster, { rights: facts.objects.map(referenceOf) });
   }
+  if (failure?.reason === NEEDS_CERTIFICATE)
+    return { plan: { ...plan, diagnostics: [...plan.diagnostics, NOT_PROBED] }, cluster, failure: undefined };
   // The user was warned of the Secrets, and all other bindings work.
   return { plan, cluster, failure: failure?.isFacts && plan.lacksSecrets ? undefined : failure };
 }
 
 /** The changes of the cluster's objects for facts. A sender is applied only by `sync`, and only with the image of postern.yaml. */
-export async function rightsChanges(
-  fleet: Fleet,
-  { request, connection, facts }: ConnectionPlan,
-): Promise<ObjectChanges> {
+export async function rightsChanges(fleet: Fleet, plan: ConnectionPlan): Promise<ObjectChanges> {
+  const { request, connection, facts } = plan;
   if (request.mode === 'export') return { apply: [], foreign: [], prune: [] };
-  const changes = await changesFor(
-    fleet.cluster(connection.context),
-    [...facts.secrets, ...facts.objects],
-    connection.record.rights,
-  );
+  const client = fleet.cluster(connection.context);
+  const changes = await changesFor(client, [...facts.secrets, ...facts.objects], connection.record.rights);
+  // A kubeconfig that is of no use for live facts is refused in a dry run too, and before the account is created.
+  if (needsCredentials(plan, changes)) await client.endpoint();
   const isApplied = facts.source === 'live' || (request.mode === 'sync' && fleet.project.image !== undefined);
   return isApplied ? changes : { ...changes, apply: [] };
+}
+
+function needsCredentials({ request: { mode }, facts }: ConnectionPlan, rights: ObjectChanges): boolean {
+  return facts.source === 'live' && mode !== 'export' && (!facts.field || rights.apply.length > 0 || mode === 'file');
 }
 
 /** The whole next document of a plan. It lists old objects too until they are deleted, so a run that is killed loses none. */

@@ -46,7 +46,11 @@ export async function exportCluster(
   const backstop = await wantedBackstop(fleet, name, documentOf(plan), plan.served.digest);
   const connected = isDryRun ? undefined : await applyConnection(fleet, plan);
   const actions = [...settingChanges(plan)];
-  const result = { name, actions, diagnostics: [...plan.diagnostics, ...notes(fleet, plan, backstop.leftOut)] };
+  const result = {
+    name,
+    actions,
+    diagnostics: [...(connected?.plan ?? plan).diagnostics, ...notes(fleet, plan, backstop.leftOut)],
+  };
   const failure = connected?.failure;
   if (failure && !failure.isFacts) return { ...result, actions: [], failure: `${failure.reason}; no file was written` };
 

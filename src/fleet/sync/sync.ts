@@ -15,6 +15,7 @@ import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { refuseConflicts } from '../move/effects.ts';
 import { applyMove, type MovePlan, planMove } from '../move/move.ts';
 import { exportCluster } from './export-cluster.ts';
+import { newChannels } from './new-channels.ts';
 import { rolledBackIn } from './rolled-back.ts';
 import { type ClusterResult, syncCluster } from './sync-cluster.ts';
 import { refuseIdleBindings, unmatched } from './unmatched.ts';
@@ -70,6 +71,7 @@ export async function syncFleet(fleet: Fleet, request: SyncRequest): Promise<Syn
   const active = channels.get(project.channel);
   const before = active && (await unlessLost(fleet.archive.policies(active.digest)));
   if (before && !request.allowRemoval) refuseIdleBindings(before, request.compiled, all);
+  const warnings = [...(await newChannels(fleet, published.moves)), ...unmatched(request.compiled, all)];
   for (const move of published.moves)
     channels.set(move.intent.channel, isDryRun ? move.channel : await applyMove(fleet, move));
 
@@ -102,7 +104,7 @@ export async function syncFleet(fleet: Fleet, request: SyncRequest): Promise<Syn
     },
     IN_PARALLEL,
   );
-  return { ...published, clusters, undeclared, warnings: unmatched(request.compiled, all) };
+  return { ...published, clusters, undeclared, warnings };
 }
 
 /** The declarations that take over the connected clusters which postern.yaml lacks. */
