@@ -1,5 +1,5 @@
 /** Facts from the API of a cluster. `test/cluster/fleet.cluster.ts` asks a real one. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { type ApiCall, LiveCache, liveSource } from '#facts';
 import type { Needs, ParamNeed } from '#policy';
 
@@ -103,4 +103,55 @@ it.each<readonly [string, readonly [number, object | string], RegExp]>([
     await expect(source().answer(needs({ namespaces: ['shop'] }))).rejects.toThrowError(message);
     expect(calls).toHaveLength(count);
   }
+});
+
+it('an invalid selector is an error of the binding, and is not sent', async () => {
+  const { source, calls } = server({});
+  const { params } = await source().answer(param({ selector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }));
+  expect([params.get('k')?.kind, calls]).toEqual(['error', []]);
+});
+
+it('a bug is not passed off as a missing fact', async () => {
+  await expect(
+    server({})
+      .source()
+      .answer(param({ selector: { matchExpressions: [null] } })),
+  ).rejects.toThrow(TypeError);
+});
+
+it('a call that is always throttled ends after five retries', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { source, calls } = server({ '/api/v1/namespaces/shop': [429, {}] });
+  const answer = source()
+    .answer(needs({ namespaces: ['shop'] }))
+    .catch(String);
+  await vi.runAllTimersAsync();
+  expect(await answer).toContain('answered 429');
+  expect(calls).toHaveLength(6);
+});
+
+const REVIEWS = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+const access = (what) => needs({ access: [{ key: 'k', user: { username: 'jane' }, verb: 'list', ...what }] });
+
+it.each([
+  [
+    { allowed: true, reason: 'a role' },
+    { decision: 'Allow', reason: 'a role' },
+  ],
+  [{ denied: true }, { decision: 'Deny', reason: '' }],
+  [{ evaluationError: 'no role' }, { decision: 'NoOpinion', reason: '', error: 'no role' }],
+])('an access review with the status %j', async (status, value) => {
+  const { source, calls } = server({ [REVIEWS]: [201, { status }] });
+  const facts = await source().answer(access({ resource: { resource: 'pods', labelSelector: 'a=b' } }));
+  expect(facts.access.get('k')).toEqual({ kind: 'found', value });
+  expect(JSON.parse(calls[0].body).spec).toEqual({
+    user: 'jane',
+    resourceAttributes: { verb: 'list', resource: 'pods', labelSelector: { rawSelector: 'a=b' } },
+  });
+});
+
+it('an access review that is refused gives no decision', async () => {
+  const { source } = server({ [REVIEWS]: [403, {}] });
+  await expect(source().answer(access({ path: '/metrics' }))).rejects.toThrow('may not create subjectaccessreviews');
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answerFrom, atHandIn, FactError, readSnapshot } from '#facts';
+import { answerFrom, atHandIn, describeNeeds, FactError, readSnapshot } from '#facts';
 import { type AccessNeed, type Needs, NO_FACTS, type ParamNeed } from '#policy';
 import type { Json } from '#values';
 
@@ -157,6 +157,12 @@ describe('readSnapshot', () => {
     ['namespaces by name', { facts: 1, namespaces: { a: {} } }],
     ['a namespace without metadata', { facts: 1, namespaces: [{}] }],
     ['params in one list', { facts: 1, params: [] }],
+    ['access as a list', { facts: 1, access: [] }],
+    ['access rules by name', { facts: 1, access: { rules: {} } }],
+    ['an access rule that is null', { facts: 1, access: { rules: [null] } }],
+    ['a reason that is a number', { facts: 1, access: { default: 'Deny', reason: 7 } }],
+    ['RBAC without its lists', { facts: 1, rbac: {} }],
+    ['version 2 without a scope', { facts: 2 }],
     ['access without decision', { facts: 1, access: { rules: [{ user: 'a' }] } }],
     ['access with another decision', { facts: 1, access: { default: 'Maybe' } }],
     ['access with an unknown member', { facts: 1, access: { rules: [{ users: ['a'], decision: 'Allow' }] } }],
@@ -165,4 +171,30 @@ describe('readSnapshot', () => {
   ])('%s is refused', (_, document) => {
     expect(() => readSnapshot(document)).toThrow(FactError);
   });
+});
+
+it('a param in a namespace that a snapshot does not know is absent only if it was looked for there', () => {
+  const need = param({ namespace: 'new', selector: { matchLabels: { b: '2', a: '1' } } });
+  const answer = (place) => {
+    const maps = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      resource: 'configmaps',
+      namespaced: true,
+      selector: 'a in (1),b in (2)',
+    };
+    const scope = { namespaces: false, access: false, params: [{ ...maps, ...place }] };
+    const taken = readSnapshot({ facts: 2, time: '2027-01-01T00:00:00Z', scope, params: { 'v1/ConfigMap': [] } });
+    return answerFrom(taken, needs({ params: [need] })).params.get(need.key);
+  };
+  expect(answer({ namespace: 'new' })).toEqual({ kind: 'absent' });
+  expect(() => answer({})).toThrow('push newer ones');
+});
+
+it('a message names three needs at most, and no URL path', () => {
+  const path = { key: 'k', user: { username: 'joe' }, verb: 'get', path: '/secret' };
+  const params = [param({ name: 'x', namespace: 'a' }), param({})];
+  expect(describeNeeds(needs({ params, access: [path, access({})] }))).toBe(
+    'ConfigMap `x` in namespace `a`, the ConfigMap objects of a selector, access to get a URL path and 1 more',
+  );
 });

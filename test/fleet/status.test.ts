@@ -1,7 +1,8 @@
 /** Green means enforced: each way in which a cluster can stop enforcing shows in `status`. */
 import { expect, it } from 'vitest';
-import { channelKey, factsKey } from '#bundle';
+import { channelKey, clusterKey, factsKey, toBytes } from '#bundle';
 import { connectCluster, fleetStatus } from '#fleet';
+import { putDocument } from '../serve/fixtures.ts';
 import { exception, mutation, NATIVE, NOT_BAD, policy } from './manifests.ts';
 import { createWorld, fileOf } from './world.ts';
 
@@ -10,6 +11,7 @@ const POLICIES = [policy('maps', NOT_BAD, NATIVE), mutation('m'), policy('frozen
 const WIDER = [...POLICIES, policy('secrets', 'true', { resources: ['secrets'] })];
 const VALIDATING = 'ValidatingWebhookConfiguration postern';
 const set = (changes) => (_, cluster) => Object.assign(cluster, changes);
+const damage = (key) => (world) => putDocument(world.bucket, key, toBytes('{}'));
 const stop = (world) => Object.assign(world, { app: undefined });
 
 it.each([
@@ -18,6 +20,25 @@ it.each([
   ['the API server cannot reach the function', [set({ isCutOff: true })], 'failing', /no route to host/],
   ['the function is down, and the cluster out of reach', [stop, set({ isDown: true })], 'failing', /does not answer/],
   ['the channel is gone', [(world) => world.lost.add(channelKey('stable'))], 'failing', /does not exist/],
+  ['the channel is damaged', [damage(channelKey('stable'))], 'failing', /sign/],
+  ['the document of the cluster is damaged', [damage(clusterKey('prod'))], 'failing', /sign/],
+  ['the cluster is only declared', [(world) => world.lost.add(clusterKey('prod'))], 'pending', /not connected yet/],
+  [
+    'the channel has expired',
+    [(world) => world.publish(POLICIES, { expires: '2027-01-01T00:01:00Z' }), (world) => world.tick(60)],
+    'failing',
+    /expired: publish/,
+  ],
+  [
+    'the function has not read the new revision yet',
+    [
+      (world) => Object.assign(world, { app: world.startFunction({ now: () => Date.parse('2027-01-01') }) }),
+      (world) => world.verdict('prod', 'ConfigMap', 'good'),
+      (world) => world.publish([...POLICIES, policy('more')]),
+    ],
+    'pending',
+    /switches to revision 2/,
+  ],
   ['facts are stale', [(world) => world.tick(301)], 'failing', /stale/],
   ['facts are gone', [(world) => world.lost.add(factsKey('prod'))], 'failing', /facts are missing/],
   ['the webhooks are deleted', [(_, { objects }) => objects.delete(VALIDATING)], 'failing', /no validating webhook/],
