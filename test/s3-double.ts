@@ -116,8 +116,7 @@ export async function startS3Double(): Promise<S3Double> {
       await sleep(1_500);
     }
     if (fault === 'truncate' || fault === 'slow-body') {
-      response.write(stored.bytes.subarray(0, 1));
-      if (fault === 'truncate') setTimeout(() => request.socket.destroy(), 20);
+      response.write(stored.bytes.subarray(0, 1), () => fault === 'truncate' && request.socket.end());
       return;
     }
     response.end(fault === 'corrupt' ? stored.bytes.map((byte) => byte ^ 0x55) : stored.bytes);

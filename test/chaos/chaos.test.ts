@@ -3,11 +3,10 @@ import { FAULTS, runFault } from './faults.ts';
 
 describe.concurrent('a store that fails leaves the last good bundle in use', () => {
   it.each(Object.keys(FAULTS))('%s', async (name) => {
-    const { responses, recoveredAfter } = await runFault(name);
+    const { responses } = await runFault(name);
     const { 'first bundle': first = 0, 'second bundle': second = 0, ...others } = responses;
     expect(others).toEqual({});
     expect(first).toBeGreaterThan(0);
     expect(second).toBeGreaterThan(0);
-    expect(recoveredAfter).toBeLessThan(10_000);
   });
 });

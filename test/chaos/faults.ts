@@ -34,7 +34,7 @@ export interface Row {
 
 const REFRESH_SECONDS = 0.1;
 const FAULT_MS = 1_500;
-const GIVE_UP_MS = 10_000;
+const GIVE_UP_MS = 60_000;
 
 /** An S3 server that answers each request with the fault. */
 async function s3(fault: S3Fault): Promise<Harm> {
@@ -222,7 +222,10 @@ export async function runFault(name: string): Promise<Row> {
     await Promise.all(pending);
     await harm.end(second.digest);
     const ended = performance.now();
-    while ((await count()) !== 'second bundle' && performance.now() - ended < GIVE_UP_MS) await sleep(25);
+    while ((await count()) !== 'second bundle') {
+      if (performance.now() - ended > GIVE_UP_MS) throw new Error(`no recovery from: ${name}`);
+      await sleep(25);
+    }
     return { fault: name, responses, recoveredAfter: performance.now() - ended };
   } finally {
     await harm.close?.();

@@ -3,7 +3,7 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { postern, VERBS } from '../../src/cli/postern.ts';
 import { review } from '../serve/fixtures.ts';
 import { testIo } from './fake-io.ts';
@@ -249,7 +249,7 @@ describe('serve', () => {
       ['serve', '--bundle', at('bundle.json.gz'), '--port', '0', '--self-signed', '127.0.0.1'],
       io,
     );
-    while (!io.errors().includes('listening')) await new Promise((resolve) => setTimeout(resolve, 20));
+    await vi.waitFor(() => expect(io.errors()).toContain('listening'), 60_000);
     const [, base = '', path = ''] =
       /listening on (https:\/\/127\.0\.0\.1:\d+)(\/v1\/clusters\/default\/[0-9a-f]{48}\/)\{/.exec(io.errors()) ?? [];
     const ca = Buffer.from(/caBundle: (\S+)/.exec(io.errors())?.[1] ?? '', 'base64').toString('utf8');

@@ -51,6 +51,12 @@ it.each(Object.keys(EXPLAINED))('docs/fidelity.md has the passage %s', (passage)
   expect(readFileSync(new URL('../../docs/fidelity.md', import.meta.url), 'utf8')).toContain(passage);
 });
 
+const PUBLISHED = publishedCases();
+
+it.skipIf(PUBLISHED.length === 0)('published policies take part (skipped without their vectors)', () => {
+  expect(PUBLISHED.filter((one) => runsOn(DEFAULT_VERSION, one))).not.toHaveLength(0);
+});
+
 const TITLE = 'in $version, clients get the same responses, and the same objects are stored';
 
 it.for(RUNS)(TITLE, { timeout: 900_000 }, async ({ version, objects, hasPublished }, { skip }) => {
@@ -61,7 +67,7 @@ it.for(RUNS)(TITLE, { timeout: 900_000 }, async ({ version, objects, hasPublishe
   const shipped = [...shippedCases(), defaultsCase()].filter(
     (one) => !FOR_CONNECTIONS.includes(one.id) && runsOn(version, one),
   );
-  const published = (hasPublished ? publishedCases() : []).filter(
+  const published = (hasPublished ? PUBLISHED : []).filter(
     (one, index) => (index + SEED) % 10 < 7 && runsOn(version, one),
   );
   const { compared, leftOut, misjudged, requests, differences, log } = await compareNative(
@@ -74,7 +80,6 @@ it.for(RUNS)(TITLE, { timeout: 900_000 }, async ({ version, objects, hasPublishe
   const denied = reviews.filter(({ allowed }) => allowed === false);
   const patched = reviews.filter(({ operations }) => operations !== undefined);
   const lines = [
-    ...(hasPublished && published.length === 0 ? ['skipped: published policies, because the vectors are missing'] : []),
     `left out, because they are for connections: ${FOR_CONNECTIONS.join(', ')}`,
     `left out, because the API server refuses them or most of their objects: ${leftOut.join(', ') || 'none'}`,
     ...Object.keys(EXPLAINED).map((passage) => {

@@ -28,6 +28,9 @@ const pod = (name, privileged) => ({
   spec: { containers: [{ name: 'app', image: 'app:1', securityContext: { privileged } }] },
 });
 const UNPRIVILEGED = 'object.spec.containers.all(c, !c.securityContext.privileged)';
+const HOUR_MS = 3_600_000;
+/** Puts the clock of a process an hour ahead once the file `later` exists. */
+const CLOCK = `const { now } = Date; Date.now = () => now() + (require('node:fs').existsSync('later') ? ${HOUR_MS} : 0);`;
 const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 
 /** `admitted`, `warned`, `mutated`, `denied`, `denied natively`, or `refused` for a failed call. */
@@ -132,7 +135,7 @@ describe.skipIf(!helm)('sync', { timeout: 600_000 }, () => {
   });
 
   it('ends an exception on time, and keeps a native policy in force without the function', async () => {
-    const { run, start, declare, setPolicies, stopFunction } = await openProject(clusters);
+    const { run, start, write, declare, setPolicies, stopFunction } = await openProject(clusters);
     const privileged = (more) => policy('privileged', UNPRIVILEGED, { resources: ['pods'], ...more });
     const others = [
       policy('maps'),
@@ -153,12 +156,13 @@ describe.skipIf(!helm)('sync', { timeout: 600_000 }, () => {
     expect(await verdicts(pod('web', false))).toEqual(all('admitted'));
     expect(String(await verdicts(pod('agent', true)))).not.toContain('denied');
 
-    await start('postern serve');
+    await write('clock.cjs', CLOCK);
+    await start('env NODE_OPTIONS=--require=./clock.cjs postern serve');
     await setPolicies(privileged(), ...others);
     await during(run('postern sync'), async () => expect(await verdict('prod', pod('web', true))).toMatch(/^denied/));
     await soon(async () => expect(await verdicts(pod('web', true))).toEqual(all('denied')));
 
-    const expires = new Date(Date.now() + 20_000).toISOString();
+    const expires = new Date(Date.now() + HOUR_MS).toISOString();
     await setPolicies(
       privileged(),
       ...others,
@@ -166,8 +170,8 @@ describe.skipIf(!helm)('sync', { timeout: 600_000 }, () => {
     );
     await run('postern publish');
     await soon(async () => expect(await verdicts(object('ConfigMap', 'bad'))).toEqual(['denied', 'warned', 'denied']));
-    await soon(async () => expect(await verdict('dev', object('ConfigMap', 'bad'))).toBe('denied'));
-    expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(expires));
+    await write('later', '');
+    expect(await verdict('dev', object('ConfigMap', 'bad'))).toBe('denied');
   });
 
   it('removes and restores a native policy with a param, and good objects pass all the time', async () => {

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import {
   channelKey,
   clusterKey,
@@ -288,6 +288,7 @@ describe.each(platforms)('%s', (name, start) => {
     for (const folders of [names, names.slice(1), names]) {
       await platform.frozen(async () => {
         await publish(platform.store, 'stable', await bundleOf(folders), new Date().toISOString());
+        // The refresh interval must pass on the clock of a function that does nothing: there is no event for that.
         await sleep(1_100);
       });
       const { response } = await ask('validate', { object: pod({ securityContext: { privileged: true } }) });
@@ -296,11 +297,6 @@ describe.each(platforms)('%s', (name, start) => {
   });
 });
 
-/** Waits until it is so, for ten seconds at most. */
-async function eventually(condition: () => Promise<boolean>): Promise<void> {
-  for (let attempt = 0; attempt < 100; attempt++) {
-    if (await condition()) return;
-    await sleep(100);
-  }
-  throw new Error('it did not come to be');
+function eventually(condition: () => Promise<boolean>): Promise<boolean> {
+  return vi.waitUntil(condition, 60_000);
 }

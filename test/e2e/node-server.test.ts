@@ -5,16 +5,17 @@ import { request as httpRequest } from 'node:http';
 import { Agent, request } from 'node:https';
 import { connect } from 'node:net';
 import { Writable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it, vi } from 'vitest';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { TLSSocket } from 'node:tls';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { servePages } from '#console/server';
 import { createLog, listen, type Tls } from '#serve/node';
 import { selfSigned } from '../../src/cli/certificate.ts';
 import { startNode } from './platforms.ts';
 
-const answering = (milliseconds: number) => ({
+const answering = (released?: Promise<unknown>) => ({
   fetch: vi.fn(async () => {
-    await sleep(milliseconds);
+    await released;
     return new Response('done');
   }),
 });
@@ -38,20 +39,28 @@ const trusting = (ca: string): Agent => new Agent({ ca, maxCachedSessions: 0 });
 describe('the Node server', () => {
   it('ends running requests before it stops, also on connections that are kept alive', async () => {
     const tls = selfSigned(['127.0.0.1'], Date.now());
-    const app = answering(300);
+    const release = new AbortController();
+    const app = answering(once(release.signal, 'abort'));
     const server = await listen(app, { host: '127.0.0.1', port: 0, tls });
     const agent = new Agent({ keepAlive: true, ca: tls.cert });
     const answer = get(server.url, agent);
     await vi.waitFor(() => expect(app.fetch).toHaveBeenCalled(), 30_000);
     // The grace period is longer than the test may take.
-    await server.stop(3_600_000);
+    const stopped = server.stop(3_600_000);
+    const tryConnect = () => {
+      const socket = connect(server.port, '127.0.0.1');
+      return once(socket, 'connect').finally(() => socket.destroy());
+    };
+    await vi.waitFor(() => expect(tryConnect()).rejects.toThrow(), 30_000);
+    release.abort();
+    await stopped;
     expect(await answer).toBe('done');
     await expect(get(server.url, agent)).rejects.toThrow();
     agent.destroy();
   }, 60_000);
 
   it('cuts off requests that take longer than the grace period', async () => {
-    const app = answering(60_000);
+    const app = answering(new Promise(() => undefined));
     const server = await listen(app, { host: '127.0.0.1', port: 0 });
     const answer = get(server.url).catch(() => 'cut off');
     await vi.waitFor(() => expect(app.fetch).toHaveBeenCalled(), 30_000);
@@ -61,7 +70,7 @@ describe('the Node server', () => {
 
   it('uses a new certificate for new connections, and keeps the old one when the new one is invalid', async () => {
     const [first, second] = [selfSigned(['127.0.0.1'], Date.now()), selfSigned(['127.0.0.1'], Date.now())];
-    const server = await listen(answering(0), { host: '127.0.0.1', port: 0, tls: first });
+    const server = await listen(answering(), { host: '127.0.0.1', port: 0, tls: first });
     expect(await get(server.url, trusting(first.cert))).toBe('done');
     server.renew(second);
     expect(await get(server.url, trusting(second.cert))).toBe('done');
@@ -72,8 +81,8 @@ describe('the Node server', () => {
   });
 
   it('rejects when the address is in use', async () => {
-    const server = await listen(answering(0), { host: '127.0.0.1', port: 0 });
-    await expect(listen(answering(0), { host: '127.0.0.1', port: server.port })).rejects.toMatchObject({
+    const server = await listen(answering(), { host: '127.0.0.1', port: 0 });
+    await expect(listen(answering(), { host: '127.0.0.1', port: server.port })).rejects.toMatchObject({
       code: 'EADDRINUSE',
     });
     await server.stop();
@@ -86,21 +95,26 @@ describe('the Node server', () => {
     const openIdle = (port: number) => connect(port, '127.0.0.1').on('error', () => undefined);
 
     it('do not keep it from stopping', async () => {
-      const server = await listen(answering(0), { host: '127.0.0.1', port: 0, ...options });
+      // Neither the timeout of the handshake nor the grace period may end the wait.
+      const timeouts = vi.spyOn(TLSSocket.prototype, 'setTimeout').mockReturnThis();
+      onTestFinished(() => timeouts.mockRestore());
+      const server = await listen(answering(), { host: '127.0.0.1', port: 0, ...options });
       const socket = openIdle(server.port);
       await once(socket, 'connect');
-      await sleep(50);
-      const stopped = await Promise.race([server.stop().then(() => 'stopped'), sleep(5_000).then(() => 'waits')]);
-      expect(stopped).toBe('stopped');
-      socket.destroy();
+      // Connections are accepted in order, so after this answer the server has the idle one.
+      await get(server.url, options.tls && trusting(options.tls.cert));
+      await Promise.all([server.stop(3_600_000), once(socket, 'close')]);
+      expect(socket.bytesRead).toBe(0);
     });
 
     it('do not lock others out', async () => {
-      const server = await listen(answering(0), { host: '127.0.0.1', port: 0, maxConnections: 10, ...options });
+      const server = await listen(answering(), { host: '127.0.0.1', port: 0, maxConnections: 10, ...options });
       const idle = Array.from({ length: 30 }, () => openIdle(server.port));
-      await sleep(200);
+      await Promise.all(idle.map((socket) => once(socket, 'connect')));
       expect(await get(server.url, options.tls && trusting(options.tls.cert))).toBe('done');
-      expect(idle.filter((socket) => !socket.destroyed && socket.readyState === 'open').length).toBeLessThan(20);
+      await vi.waitUntil(() => idle.filter((socket) => socket.destroyed).length > 10, 30_000);
+      // The limit has closed the oldest. A timeout would have closed all.
+      expect(idle.at(-1)?.destroyed).toBe(false);
       for (const socket of idle) socket.destroy();
       await server.stop();
     });
@@ -170,7 +184,7 @@ describe('the log of the Node server', () => {
     const message = 'x'.repeat(1_000);
     const write = async (count: number): Promise<void> => {
       for (let index = 0; index < count; index++) log({ event: 'error', message });
-      await sleep(0);
+      await nextTurn();
     };
     await write(5_000);
     await write(7);

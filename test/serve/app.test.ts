@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type BundleStore,
   bundleKey,
@@ -374,9 +374,13 @@ describe('requests that cannot be decided', () => {
   it('a store that never answers: 504 within the time of the URL', async () => {
     const store: BundleStore = { ...memoryStore(), get: () => new Promise(() => undefined) };
     const { post } = await testApp({ store });
-    const started = performance.now();
+    // Only a timer of less than the second can end the request.
+    const timeout = AbortSignal.timeout.bind(AbortSignal);
+    const timers = vi
+      .spyOn(AbortSignal, 'timeout')
+      .mockImplementation((time) => (time < 1000 ? timeout(time) : new AbortController().signal));
+    onTestFinished(() => timers.mockRestore());
     expect((await post(`${VALIDATE}?timeout=1s`, review())).status).toBe(504);
-    expect(performance.now() - started).toBeLessThan(1000);
   });
 
   it('a bug is a 500 without details; its stack is logged', async () => {
@@ -756,13 +760,18 @@ describe('the current bundle', () => {
     await putFacts(inner, 'prod', {});
     await publish(inner, 'staging', await bundleOf('three'), '2026-01-01T00:00:00Z');
     await putCluster(inner, 'dev', [TOKEN], { channel: 'staging' });
+    let answerOfDev: Promise<number> | undefined;
     const get: BundleStore['get'] = async (key, options) => {
-      if (key === factsKey('prod')) await new Promise((resolve) => setTimeout(resolve, 20));
+      if (key === factsKey('prod')) await answerOfDev;
       return inner.get(key, options);
     };
     const { post, tick } = await testApp({ store: { ...inner, get }, shareReads: true });
     const ask = async (name: string) => (await post(VALIDATE.replace('prod', name), review())).status;
-    const both = () => Promise.all([ask('prod'), ask('dev')]);
+    const both = () => {
+      const answerOfProd = ask('prod');
+      answerOfDev = ask('dev');
+      return Promise.all([answerOfProd, answerOfDev]);
+    };
     await both();
     for (const [label, time] of [
       ['two', '2026-01-01T00:01:00Z'],
