@@ -11,7 +11,9 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: ['src/**/*.ts'],
-      exclude: ['**/*.d.ts'],
+      // The entry of a worker thread cannot be measured. test/e2e/threads.test.ts runs it.
+      exclude: ['**/*.d.ts', 'src/serve/node/thread.ts'],
+      thresholds: { 'src/{fleet,serve,facts}/**': { statements: 100 } },
       reporter: ['text', 'html'],
       reportOnFailure: true,
     },

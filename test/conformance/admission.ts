@@ -31,7 +31,7 @@ import {
   type ServedResource,
 } from '#policy';
 import { compilePolicies } from '#policy/compile';
-import { isObject, type JsonObject, objectAt, own, parseJson, stringAt, unbounded } from '#values';
+import { isObject, type JsonObject, objectAt, own, parseJson, stringAt, stringifyJson, unbounded } from '#values';
 import { canonicalText, withoutEmpty } from './comparable-json.ts';
 import { withoutApiDefaults } from './without-api-defaults.ts';
 
@@ -338,7 +338,8 @@ function costOf({ policy, field = '', cost = 0, message }: DecisionRecord): Cost
 }
 
 function costText({ policy, field, cost, error }: CostNote): string {
-  return `${policy} ${field} ${cost} ${error ?? ''}`;
+  // A cost beyond 2^53 is read as a boxed number.
+  return `${policy} ${field} ${Number(stringifyJson(cost ?? null))} ${error ?? ''}`;
 }
 
 /** Objects of built-in kinds are compared without empty values, and their quantities by number. */

@@ -1,7 +1,7 @@
 /** What `postern sync` warns of, where it stops, and in which order it changes a cluster. */
 import { beforeEach, expect, it } from 'vitest';
 import { InputError } from '#diagnostics';
-import { readCluster } from '#fleet';
+import { fleetStatus, policyMatrix, readCluster } from '#fleet';
 import { mutation, NATIVE, NOT_BAD, object, policy, withParam } from './manifests.ts';
 import { createWorld, fileOf } from './world.ts';
 
@@ -90,4 +90,27 @@ it('does not call a function behind a Service from this machine', async () => {
     (one) => one.webhooks,
   );
   expect(webhook.clientConfig.service).toMatchObject({ namespace: 'system', name: 'postern', port: 8443 });
+});
+
+it('warns once of what the version of several clusters gets wrong', async () => {
+  world.project.clusters.dev = {};
+  for (const name of ['dev', 'prod']) world.cluster(name).kubernetes = '1.32';
+  await sync([MAPS]);
+  const { diagnostics } = await world.publish([policy('maps', 'cidr("::/0").containsCIDR(object.data.range)')]);
+  expect(diagnostics).toMatchObject([{ message: expect.stringContaining('1.32') }]);
+});
+
+it('shows a policy as pending while the cluster lacks its new param', async () => {
+  const limited = (most) => [
+    policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' })),
+    object('ConfigMap', 'p', 'default', { data: { most } }),
+  ];
+  await sync([...limited('1'), policy('same')]);
+  await world.publish([...limited('2'), policy('same'), mutation('m')]);
+  const [{ cells }] = (await policyMatrix(world.fleet(), await fleetStatus(world.fleet(), true))).clusters;
+  expect(Object.fromEntries(cells.map((one) => [one.policy, one.pending]))).toEqual({
+    maps: true,
+    same: false,
+    m: true,
+  });
 });
