@@ -113,7 +113,8 @@ const SETS = [
   ['published', publishedCases()],
 ] as const;
 
-it.each(SETS.filter(([, cases]) => cases.length > 0))('%s policies', async (set, cases) => {
+it.for(SETS)('%s policies', async ([set, cases], { skip }) => {
+  skip(cases.length === 0, 'the vectors are missing');
   const accepted: JsonObject[] = [];
   for (const one of cases) {
     const policies = one.policies.filter((policy) => stringAt(policy, 'kind') === 'ValidatingAdmissionPolicy');
