@@ -2,6 +2,7 @@
  * Whether reviews arrive faster than they are answered. The length of a queue does not show that: Node accepts one connection in each turn
  * of its event loop, so most of a burst waits in the kernel. A loop that is never idle shows it.
  */
+import { performance } from 'node:perf_hooks';
 
 /** Both must pass without a pause. One slow review is no overload, and neither are many fast ones. */
 const REVIEWS = 50;
