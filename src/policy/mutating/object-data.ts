@@ -3,9 +3,9 @@
  *
  * A list or map literal is converted if it is the value of a field. A literal inside it is a `ForeignValue`, which no schema
  * allows, and so is every value that is not JSON. Values from the request's data are copied as they are; since 1.37 those of a whole
- * field are converted at all depths.
+ * field are converted at all depths, and so is the `TextList` of a function.
  */
-import { CelMap, celGoType, isInt, Opaque, Optional, TypeValue, Uint, type Value } from '#cel/runtime';
+import { CelMap, celGoType, isInt, Opaque, Optional, TextList, TypeValue, Uint, type Value } from '#cel/runtime';
 import { EMPTY_LITERAL } from '#merge';
 import { Double, goQuote, isList, isObject, numberOf, type PlainObject, replaceValues, setOwn } from '#values';
 import { goType } from '../library/go-type.ts';
@@ -19,7 +19,7 @@ export type Plain = { readonly object: PlainObject; readonly error?: undefined }
 export function plainObject(value: ObjectValue, native: NativeLists): Plain {
   const object: Record<string, unknown> = {};
   for (const [name, field] of value.fields) {
-    const plain = fieldValue(unwrap(field), native);
+    const plain = fieldValue(field, native);
     if (plain instanceof InvalidKey) return { error: `fail to convert field ${goQuote(name)}: ${plain.text}` };
     setOwn(object, name, plain);
   }
@@ -34,7 +34,9 @@ class InvalidKey {
 }
 
 /** The value of a field. A list or map literal is converted item by item. */
-function fieldValue(value: Value | undefined, native: NativeLists): unknown {
+function fieldValue(field: Value, native: NativeLists): unknown {
+  if (native.typeOf && field instanceof TextList) return emptyList(field) ?? [...field];
+  const value = unwrap(field);
   if (native.typeOf && isData(value, native)) {
     return replaceValues(value, (part) => (part === null ? rawValue(null, native) : emptyList(part)), native.work);
   }
