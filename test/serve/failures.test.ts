@@ -104,13 +104,16 @@ it.each([
   expect(JSON.stringify(logs)).toContain('the reserve is in use');
 });
 
-it('a slow check does not bring back a token that a later check found revoked', async () => {
+it.each([
+  ['succeed', { load: () => ({}) }],
+  ['cannot load the bundle', {}],
+])('a slow check does not bring back a token that a later check found revoked, when both %s', async (_, options) => {
   const store = await storeWithCluster();
   const get = vi.fn(store.get);
   let time = 0;
   const clusters = createClusters({
     store: { ...store, get },
-    decider: createDecider({ load: () => ({}) }),
+    decider: createDecider(options),
     now: () => time,
     refreshSeconds: 10,
     expected: [],

@@ -95,10 +95,15 @@ export function createClusters(options: ClustersOptions): Clusters {
     isFailing(state) &&
     timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
 
+  /** A failed check has no `checkedAt` of its own, but it can have read a document with other tokens. */
+  const isBehind = (state: ClusterState, held: ClusterState): boolean =>
+    state.document?.etag !== held.document?.etag &&
+    timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now());
+
   const keep = (name: string, state: ClusterState): ClusterState => {
     const held = peek(name);
     // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
-    if (held && ageOf(held) < ageOf(state)) return held;
+    if (held && (ageOf(held) < ageOf(state) || isBehind(state, held))) return held;
     if (state.document) {
       unknown.delete(name);
       states.set(name, state);

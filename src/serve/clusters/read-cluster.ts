@@ -86,8 +86,8 @@ export async function readCluster(
     }
     refuseOlder('the document of the cluster', state.document?.value, document.value);
     // Tokens count from now on, even if the rest cannot be read.
-    state = { ...state, document };
-    if ('removed' in document.value) return { document, checkedAt };
+    state = { ...state, document, documentReadAt: checkedAt };
+    if ('removed' in document.value) return { document, checkedAt, documentReadAt: checkedAt };
 
     const channelName = document.value.channel;
     const reads = readFacts(store, cache, name, document.value, state.facts, signal);

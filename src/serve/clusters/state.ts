@@ -8,6 +8,8 @@ export type RoutingId = string | undefined;
 export interface ClusterState {
   /** Absent while no document of that name was ever found. */
   readonly document?: Stored<Cluster | RemovedCluster>;
+  /** When the check that read the document began, also if it failed afterwards. */
+  readonly documentReadAt?: number;
   readonly channel?: Stored<Channel> & { readonly name: string };
   /** What answers through each routing in use. Its bundles are loaded. */
   readonly serving?: ReadonlyMap<RoutingId, Serving>;
