@@ -85,7 +85,9 @@ export async function startS3Double(): Promise<S3Double> {
     if (url.searchParams.has('list-type')) {
       const prefix = url.searchParams.get('prefix') ?? '';
       const contents = [...objects.keys()].filter((name) => name.startsWith(prefix)).sort();
-      const xml = contents.map((name) => `<Contents><Key>${name}</Key></Contents>`).join('');
+      const xml = contents
+        .map((name) => `<Contents><Key>${name}</Key><ETag>${objects.get(name)?.etag}</ETag></Contents>`)
+        .join('');
       response.writeHead(200, { 'content-type': 'application/xml' });
       return void response.end(`<ListBucketResult><IsTruncated>false</IsTruncated>${xml}</ListBucketResult>`);
     }

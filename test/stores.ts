@@ -95,7 +95,10 @@ export function storeContract(name: string, open: () => BundleStore | Promise<Bu
       const store = await open();
       for (const key of ['a/2.json', 'a/1.json', 'a.json', 'b/1.json']) await store.putIfAbsent(key, bytes('x'));
       expect(await store.list('a/')).toEqual(['a/1.json', 'a/2.json']);
+      expect(await store.list('a')).toEqual(['a.json', 'a/1.json', 'a/2.json']);
       expect(await store.list('c')).toEqual([]);
+      if (store.listEtags)
+        expect([...(await store.listEtags('b/'))]).toEqual([['b/1.json', (await store.get('b/1.json')).etag]]);
     });
 
     it('an object above the size limit is an error', async () => {

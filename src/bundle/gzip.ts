@@ -16,28 +16,50 @@ export function gzip(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
 
 /** Unpacks gzip, up to `maxBytes`. Rejects with `BundleError`. */
 export async function gunzip(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<Uint8Array<ArrayBuffer>> {
-  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')).getReader();
   const chunks: Uint8Array[] = [];
-  let size = 0;
-  for (;;) {
-    const { done, value } = await reader.read().catch((cause: unknown) => {
-      throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
-    });
-    if (done) break;
-    size += value.byteLength;
-    if (size > maxBytes) {
-      reader.cancel().catch(() => undefined);
-      throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
-    }
-    chunks.push(value);
-  }
-  const joined = new Uint8Array(size);
+  const joined = new Uint8Array(await inflate(bytes, maxBytes, (chunk) => chunks.push(chunk)));
   let offset = 0;
   for (const chunk of chunks) {
     joined.set(chunk, offset);
     offset += chunk.byteLength;
   }
   return joined;
+}
+
+/** The same for UTF-8, without a buffer of the whole: V8 frees large buffers late. */
+export async function gunzipText(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  await inflate(bytes, maxBytes, (chunk) => {
+    text += decoder.decode(chunk, { stream: true });
+  });
+  return text + decoder.decode();
+}
+
+/** Resolves to the number of unpacked bytes. */
+async function inflate(
+  bytes: Uint8Array<ArrayBuffer>,
+  maxBytes: number,
+  onChunk: (chunk: Uint8Array) => void,
+): Promise<number> {
+  const { readable, writable } = new DecompressionStream('gzip');
+  const writer = writable.getWriter();
+  // The reader gets the same error.
+  Promise.all([writer.write(bytes), writer.close()]).catch(() => undefined);
+  const reader = readable.getReader();
+  let size = 0;
+  for (;;) {
+    const { done, value } = await reader.read().catch((cause: unknown) => {
+      throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
+    });
+    if (done) return size;
+    size += value.byteLength;
+    if (size > maxBytes) {
+      reader.cancel().catch(() => undefined);
+      throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
+    }
+    onChunk(value);
+  }
 }
 
 /** RFC 1952: the last four bytes. Decompression fails when they are wrong. */

@@ -40,7 +40,7 @@ export { DOCUMENT_FORMAT, parseDocument, toBytes } from './document.ts';
 export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
-export { gunzip, gzip, unpackedSize } from './gzip.ts';
+export { gunzip, gunzipText, gzip, unpackedSize } from './gzip.ts';
 export { HEAD_SETTLE_MS, withHead } from './head.ts';
 export { bundleKey, channelKey, clusterKey, FOLDERS, factsKey, HEAD_KEY, routingKey, violationsKey } from './keys.ts';
 export { type Pin, pinFor, publishedPin, type Served, servedFor, urlRoutingOf } from './pins.ts';

@@ -4,7 +4,7 @@
  */
 import { isObject, type JsonObject, objectAt, own, parseJson, stringAt } from '#values';
 import { BundleError } from './errors.ts';
-import { gunzip } from './gzip.ts';
+import { gunzipText } from './gzip.ts';
 
 export interface Violation {
   /** When it was first seen, RFC 3339. */
@@ -52,8 +52,11 @@ export function violationsText({ violations, reviews, matched, dropped }: Violat
 }
 
 /** Decodes a batch that anybody may have written. Rejects with `BundleError`. */
-export async function decodeViolations(bytes: Uint8Array<ArrayBuffer>): Promise<ViolationBatch> {
-  return parseViolations(new TextDecoder().decode(await gunzip(bytes, MAX_UNPACKED_BYTES)));
+export async function decodeViolations(
+  bytes: Uint8Array<ArrayBuffer>,
+  unpack: typeof gunzipText = gunzipText,
+): Promise<ViolationBatch> {
+  return parseViolations(await unpack(bytes, MAX_UNPACKED_BYTES));
 }
 
 /** The same after decompression. Throws `BundleError`. */

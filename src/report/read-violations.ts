@@ -1,4 +1,5 @@
 /** Reads what the function kept in the store about violations. */
+import { gunzipSync } from 'node:zlib';
 import { pMapIterable } from 'p-map';
 import {
   BundleError,
@@ -17,8 +18,8 @@ import { createMerger } from './merge-batches.ts';
 import { type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
 import { type ClusterViolations, groupBy } from './summary.ts';
 
-/** So many objects of the store are read at the same time. */
-const AT_ONCE = 16;
+/** So many objects of the store are read at the same time. The AWS SDK keeps 50 connections. */
+const AT_ONCE = 48;
 const DAY_MS = 86_400_000;
 
 export interface ReadOptions {
@@ -122,10 +123,19 @@ const hourAt = (time: number): string => hourOf(violationsKey('-', time, ''));
 async function readBatch(store: BundleStore, key: string): Promise<ViolationBatch | undefined> {
   try {
     const got = await store.get(key, { maxBytes: MAX_VIOLATIONS_BYTES });
-    return got.kind === 'object' ? await decodeViolations(got.bytes) : undefined;
+    return got.kind === 'object' ? await decodeViolations(got.bytes, unpack) : undefined;
   } catch (error) {
     if (error instanceof BundleError) return undefined;
     if (error instanceof StoreError && (error.code === 'too-large' || error.code === 'invalid')) return undefined;
     throw error;
+  }
+}
+
+/** For a small file, setting up a `DecompressionStream` costs more than all other work. */
+async function unpack(bytes: Uint8Array, maxOutputLength: number): Promise<string> {
+  try {
+    return gunzipSync(bytes, { maxOutputLength, chunkSize: 1_024 }).toString();
+  } catch (cause) {
+    throw new BundleError('corrupt', 'the violations are not gzip data, or too large', cause);
   }
 }

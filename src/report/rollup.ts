@@ -7,7 +7,7 @@ import {
   BundleError,
   type BundleStore,
   FOLDERS,
-  gunzip,
+  gunzipText,
   gzip,
   parseViolations,
   StoreError,
@@ -52,10 +52,7 @@ export async function readRollup(store: BundleStore, key: string): Promise<Rollu
   });
   if (got?.kind !== 'object') return EMPTY;
   try {
-    const { complete, hours } = v.parse(
-      ROLLUP,
-      JSON.parse(new TextDecoder().decode(await gunzip(got.bytes, MAX_BYTES))),
-    );
+    const { complete, hours } = v.parse(ROLLUP, JSON.parse(await gunzipText(got.bytes, MAX_BYTES)));
     return {
       hours: new Map(hours.map(({ hour, files, batch }) => [hour, { files, batch: parseViolations(batch) }])),
       isComplete: complete,

@@ -8,9 +8,22 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { link, mkdir, open, readdir, readFile, rename, stat, unlink, utimes } from 'node:fs/promises';
-import { basename, dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BundleStore, checkedKey, checkSize, StoreError } from '#bundle';
+
+/** Enters only the folders that match the prefix: beside one day of violations there can be years of them. */
+async function keysIn(folder: string, prefix: string): Promise<string[]> {
+  const parent = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+  const keys: string[][] = [];
+  for (const entry of (await unlessMissing(readdir(join(folder, parent), { withFileTypes: true }))) ?? []) {
+    const key = parent + entry.name;
+    if (!key.startsWith(prefix) || entry.name.startsWith('.')) continue;
+    if (entry.isDirectory()) keys.push(await keysIn(folder, `${key}/`));
+    else if (entry.isFile()) keys.push([key]);
+  }
+  return keys.flat();
+}
 
 /** A store in `folder`. The first write creates the folder. */
 export function fileStore(folder: string): BundleStore {
@@ -35,21 +48,7 @@ export function fileStore(folder: string): BundleStore {
         checkSize(key, object.bytes.byteLength, options.maxBytes);
         return { kind: 'object', ...object };
       }),
-    list: (prefix) =>
-      guarded('list', prefix, async () => {
-        const names =
-          (await unlessMissing(
-            readdir(join(folder, prefix.slice(0, prefix.lastIndexOf('/') + 1)), {
-              recursive: true,
-              withFileTypes: true,
-            }),
-          )) ?? [];
-        return names
-          .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
-          .map((entry) => relative(folder, join(entry.parentPath, entry.name)).split(sep).join('/'))
-          .filter((key) => key.startsWith(prefix))
-          .sort();
-      }),
+    list: (prefix) => guarded('list', prefix, async () => (await keysIn(folder, prefix)).sort()),
     putIfAbsent: (key, bytes) =>
       guarded('put', key, async () => {
         const path = pathOf(key);

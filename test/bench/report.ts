@@ -1,11 +1,13 @@
-/** A weekly report of 30 clusters, twice. Each hour has one file with 60 violations, which repeat all day. */
-import { encodeViolations, violationsKey } from '#bundle';
+/** A weekly report of 30 clusters, twice. Each has a file for every 20 seconds, with one of 60 violations that repeat all day. */
+import { gzipSync } from 'node:zlib';
+import { FOLDERS, violationsKey, violationsText } from '#bundle';
 import { summaryOf } from '#report';
 import { readViolations } from '#report/store';
 import { memoryStore } from '#store/memory';
 import { putCluster, TOKEN } from '../serve/fixtures.ts';
 
 const HOUR_MS = 3_600_000;
+const FILES_AN_HOUR = 180;
 
 export async function report(): Promise<readonly object[]> {
   const store = memoryStore();
@@ -21,32 +23,49 @@ export async function report(): Promise<readonly object[]> {
     resource: 'pods',
     count: 1,
   } as const;
-  for (let time = since; time < now; time += HOUR_MS) {
-    const violations = Array.from({ length: 60 }, (_, index) => ({
-      ...what,
-      time: new Date(time).toISOString(),
-      name: `web-${index}`,
-    }));
-    const bytes = await encodeViolations({ violations, reviews: 60, matched: new Map(), dropped: 0 });
-    for (const cluster of clusters) await store.putIfAbsent(violationsKey(cluster, time, '0000'), bytes);
+  // All clusters share their files, so that the memory is that of the report and not of the store.
+  const files = new Map<string, Uint8Array<ArrayBuffer>>();
+  const withinCluster = (key: string): string => key.split('/').slice(2).join('/');
+  for (let time = since; time < now; time += HOUR_MS / FILES_AN_HOUR) {
+    const violations = [{ ...what, time: new Date(time).toISOString(), name: `web-${files.size % 60}` }];
+    const text = violationsText({ violations, reviews: 1, matched: new Map(), dropped: 0 });
+    files.set(
+      withinCluster(violationsKey('-', time, crypto.randomUUID())),
+      new Uint8Array(gzipSync(text, { chunkSize: 512 })),
+    );
   }
   const rows: object[] = [];
   for (const run of ['first', 'repeated']) {
     let [reads, lists] = [0, 0];
     const counted: typeof store = {
       ...store,
-      get: (key, options) => store.get(key, options).finally(() => reads++),
-      list: (prefix) => store.list(prefix).finally(() => lists++),
+      async get(key, options) {
+        reads++;
+        const bytes = files.get(withinCluster(key));
+        return bytes ? { kind: 'object', bytes, etag: '1' } : store.get(key, options);
+      },
+      async list(prefix) {
+        const day = withinCluster(prefix);
+        const keys = prefix.startsWith(FOLDERS.violations)
+          ? [...files.keys()].filter((key) => key.startsWith(day)).map((key) => prefix + key.slice(day.length))
+          : await store.list(prefix);
+        // A page of S3 has 1,000 keys.
+        lists += Math.ceil(keys.length / 1_000) || 1;
+        return keys;
+      },
     };
+    const started = process.cpuUsage();
     const { reviews, objects } = summaryOf(
       await readViolations(counted, { names: [], since, now, onProgress() {}, onUncached: console.error }),
     );
+    const { user, system } = process.cpuUsage(started);
     rows.push({
       run,
       violations: reviews,
       rows: objects.length,
       reads,
       lists,
+      'CPU s': (user + system) / 1e6,
       'peak MB': (process.resourceUsage().maxRSS * 1024) / 1e6,
     });
   }

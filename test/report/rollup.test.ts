@@ -88,10 +88,13 @@ it('reads format 1', async () => {
   expect((await report(0, 100)).reviews).toBe(7);
 });
 
-it('a file that cannot be read is counted by each report', async () => {
+it.each([
+  ['is not gzip', toBytes('odd')],
+  ['unpacks to too much', gzip(toBytes('{"violations":1}'.padEnd(5e6)))],
+])('a file that %s is counted by each report', async (_name, bytes) => {
   const { store, put, report } = await open();
   await put(1);
-  await store.putIfAbsent(violationsKey('prod', at(1), 'odd'), toBytes('odd'));
+  await store.putIfAbsent(violationsKey('prod', at(1), 'odd'), bytes);
   for (const _ of [1, 2]) expect(await report(0, 100)).toMatchObject({ reviews: 1, unreadable: 1 });
 });
 
