@@ -17,8 +17,8 @@ export default {
   fetch(request: Request, env: Env, context: Parameters<App['fetch']>[2]): Response | Promise<Response> {
     app ??= createApp({
       store: trustedStore(withReserve(r2Store(env.BUNDLES), reserve), env),
-      // Half of the 128 MB of an isolate.
-      decider: createDecider({ memoryBytes: 64_000_000 }),
+      // Half of the 128 MB of an isolate. A snapshot takes several times its size while it is decoded.
+      decider: createDecider({ memoryBytes: 64_000_000, maxFactsBytes: 16_000_000 }),
       background: (work, { executionCtx }) => {
         executionCtx.waitUntil(work);
         return true;

@@ -2,7 +2,7 @@
  * Decides reviews out of the bundles and facts that it was given. This one works in the thread that calls it; on Node, a pool
  * of threads has one in each.
  */
-import { decodeBundle } from '#bundle';
+import { BundleError, decodeBundle, unpackedSize } from '#bundle';
 import type { Snapshot } from '#facts';
 import { type LoadPolicies, loadEngine, MAX_STEPS } from '#review';
 import { Work } from '#values';
@@ -63,6 +63,8 @@ export interface LocalDecider extends Decider {
 export interface DeciderOptions {
   /** The memory budget for bundles, snapshots and request bodies (`memory.ts`). */
   readonly memoryBytes?: number;
+  /** Snapshots with more bytes of JSON are refused before they are unpacked. */
+  readonly maxFactsBytes?: number;
   /** Replaces `loadEngine` in tests. */
   readonly load?: LoadPolicies;
   /** Milliseconds since the epoch. */
@@ -80,6 +82,7 @@ export function createDecider({
   connectApi,
   unsealingKey,
   memoryBytes,
+  maxFactsBytes = Number.POSITIVE_INFINITY,
 }: DeciderOptions = {}): LocalDecider {
   const cache = createObjectCache(sharesOf(memoryBytes), now);
   const bundles = cache.section<Engines>({
@@ -104,7 +107,14 @@ export function createDecider({
     retain: cache.retain,
     loadBundle: async (digest, bytes) => void (await bundles.add(digest, bytes)),
     checkBundle: async (digest) => (bundles.peek(digest) ?? (await restoreBundle(digest))).check(),
-    loadFacts: async (id, bytes) => (await snapshots.add(id, bytes)).time,
+    async loadFacts(id, bytes) {
+      if (unpackedSize(bytes) > maxFactsBytes)
+        throw new BundleError(
+          'too-large',
+          `the snapshot has more than the ${maxFactsBytes} bytes allowed: bind fewer params`,
+        );
+      return (await snapshots.add(id, bytes)).time;
+    },
     async decide(task, onWait) {
       const { cluster, phase, text, digest, facts, budgetMs, listsMatches = false, failsOpen = false, probe } = task;
       const deadline = now() + budgetMs;

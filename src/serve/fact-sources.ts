@@ -1,5 +1,5 @@
 /** Where a decider gets the facts of a cluster: from a snapshot that it holds, or from the cluster's API. */
-import { gunzip, type LiveFacts, unseal } from '#bundle';
+import { gunzipText, type LiveFacts, unseal } from '#bundle';
 import {
   answerFrom,
   atHandIn,
@@ -40,7 +40,7 @@ export type Miss = 'expected' | 'possible' | 'evicted';
 
 /** Decodes a stored snapshot. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or `BundleError`. */
 export async function decodeSnapshot(bytes: Uint8Array<ArrayBuffer>, unsealingKey = ''): Promise<Snapshot> {
-  const document = parseJson(new TextDecoder().decode(await gunzip(bytes, MAX_FACTS_BYTES)));
+  const document = parseJson(await gunzipText(bytes, MAX_FACTS_BYTES));
   const sealed = stringAt(document, 'secrets');
   const secrets = sealed === '' ? undefined : await unseal(unsealingKey, sealed).then(parseJson, () => undefined);
   const snapshot = readSnapshot(

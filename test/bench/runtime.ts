@@ -2,9 +2,10 @@
 import { loadavg } from 'node:os';
 import { burst } from './burst.ts';
 import { cost } from './cost.ts';
-import { plateau, workerMemory } from './memory.ts';
+import { plateau } from './memory.ts';
 import { report } from './report.ts';
 import { reads } from './usage.ts';
+import { workerMemory } from './worker-memory.ts';
 
 const BENCHMARKS = new Map(Object.entries({ burst, reads, cost, worker: workerMemory, plateau, report }));
 

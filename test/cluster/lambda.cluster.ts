@@ -45,8 +45,14 @@ const runner = {
 let resources = {};
 
 function coldStart(changes = {}) {
-  const { Handler, FunctionName, Environment } = resources.AdmissionLambdaFunction.Properties;
-  const env = { ...Environment.Variables, ...aws, AWS_LAMBDA_FUNCTION_NAME: FunctionName, ...changes };
+  const { Handler, FunctionName, Environment, LoggingConfig } = resources.AdmissionLambdaFunction.Properties;
+  const env = {
+    ...Environment.Variables,
+    ...aws,
+    AWS_LAMBDA_FUNCTION_NAME: FunctionName,
+    AWS_LAMBDA_LOG_FORMAT: LoggingConfig.LogFormat,
+    ...changes,
+  };
   return lambda.coldStart(at('task'), Handler, env);
 }
 

@@ -40,11 +40,12 @@ it('reads the policies of `POSTERN_CLUSTERS`, so that the first review needs no 
     POSTERN_BUCKET: bucket,
     POSTERN_S3_PATH_STYLE: 'true',
     AWS_ENDPOINT_URL_S3: endpoint,
+    AWS_LAMBDA_LOG_FORMAT: 'JSON',
     AWS_REGION: region,
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   });
-  vi.spyOn(console, 'log').mockImplementation(() => undefined);
+  const write = vi.spyOn(process.stdout, 'write').mockImplementation(() => true);
 
   const { handler } = await import(pathToFileURL(resolve('dist/lambda/index.mjs')).href);
   expect(double.log).toContain(`GET ${bundleKey(bundle.digest)} 200`);
@@ -54,5 +55,8 @@ it('reads the policies of `POSTERN_CLUSTERS`, so that the first review needs no 
   const { body } = await handler(httpApiEvent({ method: 'POST', path, headers, body: review({}) }));
   expect(JSON.parse(body)).toMatchObject({ response: { allowed: true } });
   expect(double.log.length).toBe(read);
+  // In the JSON log format, Lambda would make one string of a record from `console.log`.
+  expect(JSON.parse(write.mock.lastCall[0])).toMatchObject({ event: 'review', result: 'allowed' });
+  write.mockRestore();
   await double.close();
 });

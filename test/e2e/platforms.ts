@@ -69,11 +69,7 @@ const workerIn = (folder: string) => ({
 });
 
 /** The built worker in workerd, over TLS. It has the bucket, or the Worker of `wrangler.store.toml` in its place. */
-export async function startWorker(
-  settings: Settings,
-  has: 'bucket' | 'store worker' = 'bucket',
-  more: { inspectorPort?: number } = {},
-): Promise<Platform> {
+export async function startWorker(settings: Settings, has: 'bucket' | 'store worker' = 'bucket'): Promise<Platform> {
   const { cert, key } = selfSigned(['127.0.0.1'], Date.now());
   const bucketBinding = { r2Buckets: { BUNDLES: 'bundles' } };
   const binding = has === 'bucket' ? bucketBinding : { serviceBindings: { BUNDLES: 'postern-store' } };
@@ -87,7 +83,6 @@ export async function startWorker(
     host: '127.0.0.1',
     port: 0,
     cf: false,
-    ...more,
     handleRuntimeStdio: (stdout, stderr) => {
       stdout.resume();
       stderr.resume();

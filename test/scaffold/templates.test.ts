@@ -63,6 +63,14 @@ describe('AWS, with every optional setting', () => {
     });
   });
 
+  it("drops Lambda's own lines, and keeps lines without a level, which feed the alarms", () => {
+    expect(resources.AdmissionLambdaFunction.Properties.LoggingConfig).toEqual({
+      LogFormat: 'JSON',
+      SystemLogLevel: 'WARN',
+      ApplicationLogLevel: 'INFO',
+    });
+  });
+
   it('the role reaches the prefix, and the secret that the printed step creates', () => {
     const role = JSON.stringify(resources.IamRoleLambdaExecution);
     expect(new Set(role.match(/(?<=s3:::)[^"]+/g))).toEqual(

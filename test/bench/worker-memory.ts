@@ -1,0 +1,78 @@
+/** The peak memory of the built Worker under a heap limit, with 300 clusters that have a snapshot of 4.5 MB each. */
+import { readFileSync } from 'node:fs';
+import pMap from 'p-map';
+import { createSigningKey, factsKey, gzip, publish, readSigningKey, signedStore, toBytes } from '#bundle';
+import { memoryStore } from '#store/memory';
+import { build, namespace, object, policy, requestOf } from '../fleet/manifests.ts';
+import { random } from '../fuzz/random.ts';
+import { putCluster, review, TOKEN } from '../serve/fixtures.ts';
+import { startLimitedWorker } from './limited-worker.ts';
+
+const CLUSTERS = 300;
+const source = random(1);
+const word = (): string => (1e8 + source.int(9e8)).toString(36);
+
+/** A list of about so many bytes of JSON. */
+function fill<T>(bytes: number, item: (index: number) => T): readonly T[] {
+  return Array.from({ length: bytes / (JSON.stringify(item(10_000)).length + 1) }, (_, index) => item(index));
+}
+
+/** A Worker that keeps 130 MB, and makes garbage so that V8 collects. The benchmark must notice it. */
+const hoarder = (megabyte: string): string => `export default { fetch() {
+  globalThis.kept = Array.from({ length: 130 }, () => ${megabyte});
+  for (let count = 0; count < 100; count++) globalThis.garbage = new Array(125_000).fill(0.5);
+  return new Response('survived');
+} }`;
+
+interface Load {
+  readonly name: string;
+  readonly reviews: number;
+  readonly items?: () => readonly unknown[];
+  readonly script?: string;
+}
+
+const LOADS: readonly Load[] = [
+  { name: 'control: 130 MB of arrays', reviews: 1, script: hoarder('new Array(125_000).fill(0.5)') },
+  { name: 'control: 130 MB of buffers', reviews: 1, script: hoarder('new Uint8Array(1e6).fill(1)') },
+  { name: 'small reviews', reviews: CLUSTERS },
+  { name: '3 MB of long strings', reviews: 48, items: () => fill(3e6, () => word().repeat(160)) },
+  { name: '3 MB of small objects', reviews: 48, items: () => fill(3e6, () => ({ name: word(), value: word() })) },
+  { name: '3 MB of objects with distinct keys', reviews: 48, items: () => fill(3e6, () => ({ [`f:${word()}`]: {} })) },
+  { name: '3 MB of empty objects', reviews: 48, items: () => fill(3e6, () => ({})) },
+];
+
+/** Each load gets a new process, and 16 reviews at a time, each from another cluster. */
+export async function workerMemory(): Promise<readonly object[]> {
+  const signer = await readSigningKey(await createSigningKey());
+  const bucket = memoryStore();
+  const store = signedStore(bucket, { trusted: [signer.publicKey], signer });
+  const time = new Date().toISOString();
+  const { bundle } = await build([policy('a', "namespaceObject.metadata.labels.env == 'prod'")]);
+  await publish(store, 'stable', bundle, time);
+  // Snapshots that are decoded at the same time must not share their strings.
+  const snapshots = Array.from({ length: 6 }, () => {
+    const namespaces = fill(4.5e6, (index) => namespace(`n${index}`, { env: 'prod', team: word(), owner: word() }));
+    return gzip(toBytes(JSON.stringify({ facts: 1, time, namespaces })));
+  });
+  for (let index = 0; index < CLUSTERS; index++) {
+    await putCluster(store, `c${index}`, [TOKEN], { facts: { source: 'snapshot' } });
+    await store.putIfAbsent(factsKey(`c${index}`), snapshots[index % snapshots.length]);
+  }
+  const rows: object[] = [];
+  for (const { name, reviews, items, script = readFileSync('dist/worker/index.mjs', 'utf8') } of LOADS) {
+    const worker = await startLimitedWorker(script, bucket, signer.publicKey);
+    // One character beyond Latin-1 doubles the size of a string.
+    const body = review(requestOf(object('ConfigMap', 'a', 'n1', { note: '€', items: items?.() })));
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const send = (index: number): Promise<string> =>
+      fetch(`${worker.url}/v1/clusters/c${index}/${TOKEN}/validate?timeout=30s`, request).then(
+        (answer) => answer.text(),
+        String,
+      );
+    const answers = await pMap(Array(reviews).keys(), send, { concurrency: 16 });
+    const decided = answers.filter((answer) => answer.includes('"allowed":true')).length;
+    rows.push({ load: name, reviews, decided, ...(await worker.stop()) });
+    console.error(`${name}: ${answers.find((answer) => !answer.includes('"allowed":true')) ?? 'all decided'}`);
+  }
+  return rows;
+}
