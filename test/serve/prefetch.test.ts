@@ -49,7 +49,7 @@ async function quietFleet(size, padding = '') {
     return { waited, denied };
   };
   for (let count = 0; count < 8; count++) await round();
-  return { names, calls, faults, logs, tick, round, lock: (name) => send(name, { locked: 'yes' }) };
+  return { store, names, calls, faults, logs, tick, round, lock: (name) => send(name, { locked: 'yes' }) };
 }
 
 it.each([14, 60])('%i unchanged snapshots cost one listing', async (size) => {
@@ -118,4 +118,19 @@ it('skips failing snapshots and idle clusters until they call', async () => {
   expect(calls.sort()).toEqual([factsKey('c0'), factsKey('c2'), HEAD_KEY]);
   await Promise.all(['c1', 'c2'].map(lock));
   expect(await round(300)).toEqual({ waited: ['c0', 'c1', 'c2'], denied: ['c1', 'c2'] });
+});
+
+it('skips a cluster whose documents are read in each period anyway', async () => {
+  const { store, round, calls } = await quietFleet(2);
+  await putCluster(store, 'c1', [TOKEN], { facts: { source: 'snapshot' } });
+  await round(3_601);
+  await round(16, ['c0']);
+  expect(calls.sort()).toEqual([factsKey('c0'), HEAD_KEY]);
+});
+
+it('a snapshot that was read in the middle of a period joins the others', async () => {
+  const { round } = await quietFleet(2);
+  await round(301, ['c0']);
+  for (const seconds of [10, 6]) expect((await round(seconds, ['c1'])).waited).toEqual(['c1']);
+  expect((await round(14)).waited).toEqual([]);
 });
