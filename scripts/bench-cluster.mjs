@@ -1,5 +1,5 @@
 /**
- * `npm run bench:cluster [-- --rounds 3 --requests 300 --platforms --peers --write]`: admission in a real API server, native and by webhook. Needs Go for
+ * `npm run bench:cluster [-- --rounds 3 --requests 600 --platforms --peers --write]`: admission in a real API server, native and by webhook. Needs Go for
  * the first run, and `npm run build`. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
  * `--platforms` adds the Worker, the Lambda handler and network delays.
  * `--write` puts the figures into docs/benchmarks.md, and without `--peers` into its chart.
@@ -14,7 +14,7 @@ import { importSource, root } from './bundle-module.mjs';
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
-    requests: { type: 'string', default: '300' },
+    requests: { type: 'string', default: '600' },
     peers: { type: 'boolean', default: false },
     platforms: { type: 'boolean', default: false },
     write: { type: 'boolean', default: false },
@@ -64,7 +64,10 @@ for (const [mode, ...rest] of [head, ...cells])
 if (values.write) {
   writeTable(values.peers ? 'bench:peers' : 'bench:cluster', [head, ...cells], note);
   if (!values.peers)
-    writeFileSync(join(root, 'docs/benchmarks.svg'), chart(rows.filter(({ mode }) => mode !== 'no policies')));
+    writeFileSync(
+      join(root, 'docs/benchmarks.svg'),
+      chart(rows.filter(({ mode }) => mode !== 'no policies' && !mode.endsWith('away'))),
+    );
 }
 
 /** Bars for the latency that each way of admission adds, with eight requests in flight. */

@@ -1,4 +1,8 @@
-/** 1,000 bad creates at once under fail-open: how many get past postern, and past a webhook that denies without looking. */
+/**
+ * 1,000 bad creates at once under fail-open: how many get past postern, and past a webhook that denies without looking. Each round starts
+ * both anew, so that they have neither connections nor optimized code.
+ */
+import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { webhookConfigurations } from '#webhook';
 import { startCluster } from '../cluster/cluster.ts';
@@ -6,9 +10,11 @@ import { clusterPrograms } from '../cluster/programs.ts';
 import { compile, policy } from '../fleet/manifests.ts';
 import { connect } from '../webhook/api-client.ts';
 import { shippedDocuments, shippedForPods } from './shipped.ts';
-import { startPostern, startScript } from './webhooks.ts';
+import { startPostern, startScript, type Webhook } from './webhooks.ts';
 
 const CREATES = 1_000;
+/** For each round: the number of processes that compete for the cores. */
+const BUSY = [0, 4, 8, 12, 16];
 const CONFIGURATIONS = 'apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 const BAD = { metadata: { name: 'bad' }, spec: { containers: [{ name: 'a', image: 'a' }] } };
 
@@ -22,28 +28,31 @@ export async function burst(): Promise<readonly object[]> {
   const cluster = await startCluster(programs);
   const client = connect({ url: cluster.url, token: 'admin' });
   const webhooks = {
-    'deny-all': await startScript('allow-all.mjs', '--deny'),
-    postern: await startPostern('node', compiled),
+    'deny-all': () => startScript('allow-all.mjs', '--deny'),
+    postern: () => startPostern('node', compiled),
   };
   const create = async (): Promise<string> => {
     const { status, text } = await client.send('POST', 'api/v1/namespaces/shop/pods?dryRun=All', BAD);
     if (status === 201) return 'admitted';
     return text.includes('denied the request') ? 'denied' : text;
   };
-  const all = (): Promise<string[]> => Promise.all(Array.from({ length: CREATES }, create));
+  const all = (length = CREATES): Promise<string[]> => Promise.all(Array.from({ length }, create));
   const until = async (expected: string): Promise<void> => {
     for (let tries = 0; (await create()) !== expected; tries++) {
       if (tries === 300) throw new Error(`a Pod is not ${expected}`);
       await sleep(100);
     }
   };
+  let running: Webhook | undefined;
   try {
     await client.create('api/v1/namespaces', { metadata: { name: 'shop' } });
     // Opens the connections of the client, so that its requests arrive together.
-    await all();
+    for (let open = 200; open <= CREATES; open += 200) await all(open);
     const rows: object[] = [];
-    for (const round of [1, 2, 3]) {
-      for (const [webhook, { url, certificate }] of Object.entries(webhooks)) {
+    for (const busy of BUSY) {
+      for (const [webhook, start] of Object.entries(webhooks)) {
+        running = await start();
+        const { url, certificate } = running;
         const { documents } = webhookConfigurations(compiled, {
           url,
           caBundle: certificate,
@@ -54,16 +63,27 @@ export async function burst(): Promise<readonly object[]> {
           if (object.kind.startsWith('Validating')) await client.create(CONFIGURATIONS, object);
         await until('denied');
         const started = performance.now();
-        const results = await all();
+        const results = await besideOthers(busy, all);
         const [admitted, denied] = ['admitted', 'denied'].map((kind) => results.filter((one) => one === kind).length);
-        rows.push({ round, webhook, admitted, denied, seconds: (performance.now() - started) / 1000 });
+        rows.push({ busy, webhook, admitted, denied, seconds: (performance.now() - started) / 1000 });
         await client.send('DELETE', CONFIGURATIONS);
+        await running.stop();
+        running = undefined;
         await until('admitted');
       }
     }
     return rows;
   } finally {
     client.close();
-    await Promise.all([cluster, ...Object.values(webhooks)].map(({ stop }) => stop()));
+    await Promise.all([cluster.stop(), running?.stop()]);
+  }
+}
+
+async function besideOthers<T>(count: number, run: () => Promise<T>): Promise<T> {
+  const others = Array.from({ length: count }, () => spawn('sh', ['-c', 'while :; do :; done']));
+  try {
+    return await run();
+  } finally {
+    for (const other of others) other.kill();
   }
 }

@@ -38,7 +38,7 @@ export interface Options {
   readonly policies: readonly string[];
   /** Others to compare with. Then all policies must be such that they can run them, and that `BAD` breaks. */
   readonly peers: readonly Peer[];
-  /** Whether to add the Worker, the Lambda handler, and the Node server at a distance. */
+  /** Whether to add the Worker and the Lambda handler, and each platform at a distance. */
   readonly platforms: boolean;
   readonly rounds: number;
   readonly requests: number;
@@ -106,9 +106,10 @@ export async function measureCluster(programs: string, options: Options): Promis
   const postern = await startPostern('node', compiled);
   const lanes: Record<string, Webhook> = { postern };
   if (options.platforms) {
-    for (const delay of [10, 40]) lanes[`postern, ${delay} ms away`] = await atDistance(postern, delay);
     lanes['postern as a Worker'] = await startPostern('worker', compiled);
     lanes['postern on Lambda'] = await startPostern('lambda', compiled);
+    for (const [name, lane] of Object.entries(lanes))
+      for (const delay of [10, 40]) lanes[`${name}, ${delay} ms away`] = await atDistance(lane, delay);
   }
   try {
     await client.create('api/v1/namespaces', { metadata: { name: 'shop' } });
@@ -232,9 +233,10 @@ type Run = Omit<Figures, 'mode' | 'spread'>;
 
 async function measure(client: Client, requests: number, apiServer: number, webhook: number): Promise<Run> {
   const first = await callsSoFar(client);
-  const alone = await send(client, requests, 1);
+  const serial = Math.ceil(requests / IN_FLIGHT);
+  const alone = await send(client, serial, 1);
   const [mutating = 0, validating = 0] = (await callsSoFar(client)).map(
-    (calls, index) => (calls - (first[index] ?? 0)) / requests,
+    (calls, index) => (calls - (first[index] ?? 0)) / serial,
   );
   const before = [cpuSeconds(apiServer), cpuSeconds(webhook)] as const;
   const busy = await send(client, requests, IN_FLIGHT);

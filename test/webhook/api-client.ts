@@ -25,7 +25,7 @@ export interface Client {
 
 export function connect({ url, token }: ApiServer): Client {
   // test clusters have certificates of their own making
-  const agent = new https.Agent({ keepAlive: true, rejectUnauthorized: false });
+  const agent = new https.Agent({ keepAlive: true, maxFreeSockets: 1_000, rejectUnauthorized: false });
   const send: Client['send'] = (method, path, body, headers = {}) =>
     new Promise((resolve, reject) => {
       const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
