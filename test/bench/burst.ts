@@ -14,7 +14,7 @@ import { startPostern, startScript, type Webhook } from './webhooks.ts';
 
 const CREATES = 1_000;
 /** For each round: the number of processes that compete for the cores. */
-const BUSY = [0, 4, 8, 12, 16];
+const BUSY = [0, 4, 8, 12].flatMap((count) => [count, count, count]);
 const CONFIGURATIONS = 'apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 const BAD = { metadata: { name: 'bad' }, spec: { containers: [{ name: 'a', image: 'a' }] } };
 

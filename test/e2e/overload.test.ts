@@ -7,7 +7,7 @@ import { review } from '../serve/fixtures.ts';
 
 it.each([
   ['many reviews for long', 200, 10, 0, true],
-  ['a few slow reviews', 10, 1_000, 0, false],
+  ['a few slow reviews', 5, 1_000, 0, false],
   ['many fast reviews', 200, 1, 0, false],
   ['many reviews with pauses', 200, 10, 0.1, false],
 ])('overload: %s', (_, length, work, pause, expected) => {

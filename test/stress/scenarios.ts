@@ -165,6 +165,27 @@ async function neighbours(scale: number): Promise<Result> {
   });
 }
 
+/** One cluster opens many connections and keeps them busy. Then another one opens its first. */
+async function crowd(scale: number): Promise<Result> {
+  return withServer({ busy: 1, quiet: 0 }, async ({ connect }) => {
+    const connected = connect(1);
+    await connected.send('/healthz');
+    const many = connect(1_000);
+    const load = Array.from({ length: 1_000 * scale }, () => inTurn(many, pathOf('busy'), 15_000 * scale));
+    // This process needs a while to open them.
+    await connected.send('/healthz');
+    const steady = inTurn(connected, pathOf('quiet'), 15_000 * scale);
+    const first = await connect(1).send(pathOf('quiet'), review());
+    const answers = await steady;
+    await Promise.all(load);
+    const failed = [first, ...answers].filter(({ status }) => status !== 200);
+    return {
+      seen: `another cluster ${percentile(answers, 0.99).toFixed(0)} ms at p99; ${first.milliseconds.toFixed(0)} ms on a new connection`,
+      wrong: failed.length > 0 ? [`the other cluster got ${statuses(failed)}`] : [],
+    };
+  });
+}
+
 /** Clients that open a connection and never send anything. */
 async function idle(scale: number): Promise<Result> {
   return withServer({ prod: 0 }, async ({ port, connect }) => {
@@ -289,6 +310,7 @@ function spoiled(text: string, source: Random): string {
 export const SCENARIOS: Readonly<Record<string, (scale: number) => Promise<Result>>> = {
   'four times more requests than can be decided': overload,
   'another cluster whose reviews compute for long': neighbours,
+  'another cluster with very many connections': crowd,
   'connections that do nothing': idle,
   'a new bundle all the time': switches,
   'reviews with random mistakes': mistakes,

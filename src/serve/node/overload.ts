@@ -1,12 +1,12 @@
 /**
- * Whether reviews arrive faster than they are answered. The length of a queue does not show that: Node accepts one connection in each turn
- * of its event loop, so most of a burst waits in the kernel. A loop that is never idle shows it.
+ * Whether reviews arrive faster than they are answered. The length of a queue does not show that: most of a burst waits in the API
+ * server, for a connection. An event loop that is never idle shows it.
  */
 import { performance } from 'node:perf_hooks';
 
 /** Both must pass without a pause. One slow review is no overload, and neither are many fast ones. */
-const REVIEWS = 50;
-const BUSY_MS = 500;
+const REVIEWS = 10;
+const BUSY_MS = 250;
 
 /** Milliseconds that the event loop has waited and worked so far. */
 export type LoopTimes = () => { readonly idle: number; readonly active: number };
