@@ -9,6 +9,14 @@ export interface Turns {
 }
 
 const SLICE_MS = 2;
+/**
+ * In a burst, a slice is extended to so many times what the sockets took before it. Otherwise TLS handshakes would leave no time for
+ * answers, and each answer frees a connection that the API server can use again.
+ */
+const EXTENSION = 4;
+/** A token bucket for the jobs in extensions. In a lasting overload, long slices would only make other clusters wait. */
+const BURST_JOBS = 2_000;
+const REFILL_MS = 60_000;
 /** So many jobs of a cluster may be under way. More than a few are only while they wait for its API. */
 const SHARE = 32;
 /** A short job is still of use so long after its deadline, which is within the margin of `deadline.ts`. */
@@ -21,21 +29,31 @@ interface Job extends Waiting {
 export function createTurns(): Turns {
   const queue = createFairQueue<Job>({ share: SHARE, now: () => performance.now() });
   let isScheduled = false;
+  let slice = { start: 0, extendedMs: 0 };
+  let credit = BURST_JOBS;
 
   const schedule = (): void => {
     if (isScheduled || queue.size() === 0) return;
     isScheduled = true;
-    setImmediate(runSlice);
+    const since = performance.now();
+    setImmediate(() => {
+      isScheduled = false;
+      const start = performance.now();
+      credit = Math.min(BURST_JOBS, credit + ((start - slice.start) / REFILL_MS) * BURST_JOBS);
+      slice = { start, extendedMs: EXTENSION * (start - since) };
+      runSlice();
+    });
   };
 
   const runSlice = (): void => {
-    isScheduled = false;
-    const end = performance.now() + SLICE_MS;
-    do {
+    for (;;) {
+      const elapsed = performance.now() - slice.start;
+      if (elapsed >= SLICE_MS && (elapsed >= slice.extendedMs || credit < 1)) break;
       const job = queue.take();
       if (!job) return;
+      if (elapsed >= SLICE_MS) credit -= 1;
       job.start();
-    } while (performance.now() < end);
+    }
     schedule();
   };
 
@@ -48,7 +66,7 @@ export function createTurns(): Turns {
         const timer = setTimeout(() => queue.remove(job) && resolve('shed'), left);
         const done = (): void => {
           queue.done(cluster);
-          schedule();
+          runSlice();
         };
         const start = (): void => {
           clearTimeout(timer);
