@@ -1,5 +1,5 @@
 /**
- * `npm run bench:cluster [-- --rounds 3 --requests 600 --platforms --peers --write]`: admission in a real API server, native and by webhook. Needs Go for
+ * `npm run bench:cluster [-- --rounds 7 --requests 300 --platforms --peers --write]`: admission in a real API server, native and by webhook. Needs Go for
  * the first run, and `npm run build`. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
  * `--platforms` adds the Worker, the Lambda handler and network delays.
  * `--write` puts the figures into docs/benchmarks.md, and without `--peers` into its chart.
@@ -13,8 +13,8 @@ import { importSource, root } from './bundle-module.mjs';
 
 const { values } = parseArgs({
   options: {
-    rounds: { type: 'string', default: '3' },
-    requests: { type: 'string', default: '600' },
+    rounds: { type: 'string', default: '7' },
+    requests: { type: 'string', default: '300' },
     peers: { type: 'boolean', default: false },
     platforms: { type: 'boolean', default: false },
     write: { type: 'boolean', default: false },
@@ -59,7 +59,7 @@ const note = `${policies.length} policies, medians of ${values.rounds} rounds of
 
 console.log(`${note}\n`);
 for (const [mode, ...rest] of [head, ...cells])
-  console.log(mode.padEnd(28) + rest.map((cell, index) => cell.padStart(head[index + 1].length + 4)).join(''));
+  console.log(mode.padEnd(32) + rest.map((cell, index) => cell.padStart(head[index + 1].length + 4)).join(''));
 
 if (values.write) {
   writeTable(values.peers ? 'bench:peers' : 'bench:cluster', [head, ...cells], note);
