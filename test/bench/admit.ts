@@ -65,6 +65,7 @@ const REVIEW = JSON.stringify({
         restartPolicy: 'Always',
         terminationGracePeriodSeconds: 30,
         dnsPolicy: 'ClusterFirst',
+        enableServiceLinks: true,
         schedulerName: 'default-scheduler',
       },
       status: {},
