@@ -19,6 +19,9 @@ export default {
       store: trustedStore(withReserve(r2Store(env.BUNDLES), reserve), env),
       // Half of the 128 MB of an isolate. A snapshot takes several times its size while it is decoded.
       decider: createDecider({ memoryBytes: 64_000_000, maxFactsBytes: 16_000_000 }),
+      // A review is in memory as bytes, as a string of up to twice that size, and as objects.
+      maxBodyBytes: 8 * 1024 * 1024,
+      maxContainers: 500_000,
       background: (work, { executionCtx }) => {
         executionCtx.waitUntil(work);
         return true;

@@ -37,11 +37,20 @@ export async function readBody(request: Request, maxBytes: number): Promise<stri
     const { done, value } = await reader.read();
     if (done) return Math.max(size, length || 0) > maxBytes ? tooLarge(text) : text + decoder.decode();
     size += value.byteLength;
-    if (size <= maxBytes || text.length < HEAD) {
+    if (Math.max(size, length || 0) <= maxBytes || text.length < HEAD) {
       text += decoder.decode(value, { stream: true });
     } else if (Number.isNaN(length) || size > MAX_DRAINED_BYTES) {
       reader.cancel().catch(() => undefined);
       return tooLarge(text);
     }
   }
+}
+
+/** Whether a JSON text opens more objects and arrays than that. Brackets in strings count too. */
+export function hasMoreContainers(text: string, most: number): boolean {
+  if (text.length <= most) return false;
+  const opening = /[[{]/g;
+  let count = 0;
+  while (count <= most && opening.test(text)) count += 1;
+  return count > most;
 }

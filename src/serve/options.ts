@@ -24,6 +24,8 @@ export interface AppOptions {
   readonly refreshSeconds?: number;
   /** While the store fails, a bundle is used no longer than this after its last check; without limit by default. */
   readonly maxStaleSeconds?: number;
+  /** The most JSON objects and arrays in a request body; by default any number. An empty one takes ten times its size in memory. */
+  readonly maxContainers?: number;
   /** Largest request body in bytes; 32 MiB by default, which holds every review of an API server. */
   readonly maxBodyBytes?: number;
   /** Writes to the store what policies denied, warned of or audited, and what could not be decided. Off by default. */

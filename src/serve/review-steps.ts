@@ -5,7 +5,7 @@ import type { Phase } from '#policy';
 import { headOf, NOT_FOUND, type Rejection, reject } from '#review';
 import { type Caller, PROBE } from '#webhook/caller';
 import { type Answered, tooMuch } from './answer-review.ts';
-import { readBody } from './body.ts';
+import { hasMoreContainers, readBody } from './body.ts';
 import { type Clusters, RECHECK_SECONDS } from './clusters/clusters.ts';
 import { TooManyLookups } from './clusters/lookups.ts';
 import { type ClusterState, clusterOf, freshAt, isFailing, servedAt } from './clusters/state.ts';
@@ -59,6 +59,7 @@ export function reviewSteps(
     now = Date.now,
     maxStaleSeconds,
     maxBodyBytes = DEFAULT_BODY_BYTES,
+    maxContainers = Number.POSITIVE_INFINITY,
     refreshSeconds = REFRESH_SECONDS,
   } = options;
   const room = createRoom(sharesOf(decider.memoryBytes).bodies, now);
@@ -102,6 +103,8 @@ export function reviewSteps(
     const text = await readBody(asked.request, maxBodyBytes);
     if (typeof text !== 'string')
       return text.kind === 'rejection' ? { rejection: text } : tooMuch(headOf(text.head), text.rejection);
+    if (hasMoreContainers(text, maxContainers))
+      return tooMuch(headOf(text), reject(413, `the review has more than ${maxContainers} objects and arrays`));
     const { deadline } = asked;
     const task = {
       text,

@@ -38,7 +38,15 @@ const LOADS: readonly Load[] = [
   { name: '3 MB of long strings', reviews: 48, items: () => fill(3e6, () => word().repeat(160)) },
   { name: '3 MB of small objects', reviews: 48, items: () => fill(3e6, () => ({ name: word(), value: word() })) },
   { name: '3 MB of objects with distinct keys', reviews: 48, items: () => fill(3e6, () => ({ [`f:${word()}`]: {} })) },
+  {
+    name: '4.5 MB of objects with distinct keys',
+    reviews: 16,
+    items: () => fill(4.5e6, () => ({ [`field${word()}`]: {} })),
+  },
   { name: '3 MB of empty objects', reviews: 48, items: () => fill(3e6, () => ({})) },
+  // Go writes six characters for each `<`. An object and its stored version have up to 4.5 MB, which is denied.
+  { name: '8 MB of escapes', reviews: 16, items: () => fill(1.38e6, () => '<'.repeat(1_000)) },
+  { name: '27 MB of escapes', reviews: 16, items: () => fill(4.5e6, () => '<'.repeat(1_000)) },
 ];
 
 /** Each load gets a new process, and 16 reviews at a time, each from another cluster. */
@@ -62,7 +70,10 @@ export async function workerMemory(): Promise<readonly object[]> {
   for (const { name, reviews, items, script = readFileSync('dist/worker/index.mjs', 'utf8') } of LOADS) {
     const worker = await startLimitedWorker(script, bucket, signer.publicKey);
     // One character beyond Latin-1 doubles the size of a string.
-    const body = review(requestOf(object('ConfigMap', 'a', 'n1', { note: '€', items: items?.() })));
+    const body = review(requestOf(object('ConfigMap', 'a', 'n1', { note: '€', items: items?.() }))).replaceAll(
+      '<',
+      '\\u003c',
+    );
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     const send = (index: number): Promise<string> =>
       fetch(`${worker.url}/v1/clusters/c${index}/${TOKEN}/validate?timeout=30s`, request).then(
@@ -71,7 +82,8 @@ export async function workerMemory(): Promise<readonly object[]> {
       );
     const answers = await pMap(Array(reviews).keys(), send, { concurrency: 16 });
     const decided = answers.filter((answer) => answer.includes('"allowed":true')).length;
-    rows.push({ load: name, reviews, decided, ...(await worker.stop()) });
+    const tooLarge = answers.filter((answer) => /"allowed":false.*"code":413/.test(answer)).length;
+    rows.push({ load: name, reviews, decided, 'denied as too large': tooLarge, ...(await worker.stop()) });
     console.error(`${name}: ${answers.find((answer) => !answer.includes('"allowed":true')) ?? 'all decided'}`);
   }
   return rows;

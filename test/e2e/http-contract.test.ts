@@ -246,6 +246,16 @@ describe.each(platforms)('%s', (name, start) => {
     });
   });
 
+  it.each([
+    ['9 MB', 'x'.repeat(9e6)],
+    ['600,000 arrays', Array(600_000).fill([])],
+  ])('only the Worker denies a review of %s, which could exceed its memory', async (_, more) => {
+    const { response } = await ask('validate', { object: { ...pod({}), more } });
+    expect(response).toMatchObject(
+      name.includes('Worker') ? { allowed: false, status: { code: 413 } } : { allowed: true },
+    );
+  });
+
   it('a fact that the snapshot lacks is a 500 that names it', async () => {
     const answer = await post(`${PATH}/validate`, review({ namespace: 'unheard-of', object: pod({}) }));
     expect(answer.status).toBe(500);

@@ -275,6 +275,7 @@ describe('requests that are too much', () => {
   const deep = `${'['.repeat(2_000)}1.5${']'.repeat(2_000)}`;
   const rows: readonly (readonly [string, string, Parameters<typeof testApp>[0]])[] = [
     ['too large', review({ name: 'x'.repeat(5_000) }), { maxBodyBytes: 4_000 }],
+    ['too many objects', review({ object: { items: Array(60).fill([{}]) } }), { maxContainers: 100 }],
     ['nested too deeply', review().replace('"containers":[]', `"deep":${deep}`), {}],
     [
       'too complex for the policies',
