@@ -1,16 +1,23 @@
 import { oneLine } from './escape.ts';
 import { COLUMNS } from './layout.ts';
 
+/** The last column keeps so many characters, however wide the others are. */
+const LEAST_WIDTH = 30;
+
 /** Lines of a table whose columns are as wide as their content. The last column is cut at the width of the terminal. */
 export function table(cells: readonly (readonly string[])[]): string {
   const rows = cells.map((row) => row.map(oneLine));
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)));
+  const limit = Math.max(
+    COLUMNS,
+    widths.slice(0, -1).reduce((sum, width) => sum + width + 2, LEAST_WIDTH),
+  );
   return rows
     .map((row) => {
       const line = row
         .map((cell, column) => (column === row.length - 1 ? cell : cell.padEnd(widths[column] ?? 0)))
         .join('  ');
-      return `${line.length > COLUMNS ? `${line.slice(0, COLUMNS - 1)}…` : line.trimEnd()}\n`;
+      return `${line.length > limit ? `${line.slice(0, limit - 1)}…` : line.trimEnd()}\n`;
     })
     .join('');
 }
