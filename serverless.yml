@@ -124,6 +124,13 @@ resources:
         AlarmDescription: Reviews could not be decided. Run `postern doctor --all`.
         Namespace: postern
         MetricName: Undecided
+    InternalErrorsAlarm:
+      Type: AWS::CloudWatch::Alarm
+      Properties:
+        <<: *alarm
+        AlarmDescription: The function has an internal error, or cannot read its secret. Its log says why.
+        Namespace: postern
+        MetricName: Errors
     StoreFailuresAlarm:
       Type: AWS::CloudWatch::Alarm
       Properties:

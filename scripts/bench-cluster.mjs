@@ -83,7 +83,7 @@ function chart(bars) {
     ].join('\n');
   });
   const height = 70 + bars.length * 40;
-  const title = `What ${policies.length} policies add to the creation of a Pod`;
+  const title = `What ${policies.length} policies add to the creation of a Pod, with 8 in flight`;
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 730 ${height}" font-family="system-ui, sans-serif" font-size="14" fill="#1f2328" role="img" aria-labelledby="title">
   <title id="title">${title}: ${bars.map(({ mode, busy }) => `${mode} ${number(busy)} ms`).join(', ')}</title>
   <rect width="730" height="${height}" rx="12" fill="#f6f8fa"/>

@@ -13,6 +13,7 @@ Parameters:
     Default: ""
     Description: A KMS key for the objects. Without one, S3 encrypts them with its own.
   ViolationDays: {Type: Number, Default: 30, MinValue: 1}
+  OldVersionDays: {Type: Number, Default: 90, MinValue: 1}
 
 Conditions:
   HasKey: {"Fn::Not": [{"Fn::Equals": [{Ref: KmsKeyArn}, ""]}]}
@@ -51,7 +52,7 @@ Resources:
           NoncurrentVersionExpiration: {NoncurrentDays: 1}
         - Id: old-versions
           Status: Enabled
-          NoncurrentVersionExpiration: {NoncurrentDays: 90}
+          NoncurrentVersionExpiration: {NoncurrentDays: {Ref: OldVersionDays}}
   OnlyTls:
     Type: AWS::S3::BucketPolicy
     Properties:

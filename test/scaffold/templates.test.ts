@@ -71,6 +71,16 @@ describe('AWS, with every optional setting', () => {
     });
   });
 
+  it('each metric of a failure has an alarm', () => {
+    const alarms = Object.values(resources).filter(({ Properties }) => Properties?.Namespace === 'postern');
+    expect(alarms.map(({ Properties }) => Properties.MetricName).sort()).toEqual([
+      'Errors',
+      'Refused',
+      'StoreFailures',
+      'Undecided',
+    ]);
+  });
+
   it('the role reaches the prefix, and the secret that the printed step creates', () => {
     const role = JSON.stringify(resources.IamRoleLambdaExecution);
     expect(new Set(role.match(/(?<=s3:::)[^"]+/g))).toEqual(

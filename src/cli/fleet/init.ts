@@ -20,7 +20,7 @@ export const init: Verb = defineVerb({
     'The store decides what the folder has. Without --store, bundles are in a folder and `postern serve` answers the',
     'clusters: this needs no account, and you can try everything. With r2:// there is a Cloudflare Worker, with s3:// an',
     'AWS Lambda function, and with a bucket and the --url of a Service a Helm chart. It prints the steps that deploy them.',
-    'The keys are in .postern, and Git ignores them. Nothing is overwritten.',
+    'The keys are in .postern, and Git ignores them. Only --upgrade overwrites files: those in postern/.',
   ].join(' '),
   flags: {
     context: { value: 'context', many: true, help: 'a cluster for postern.yaml, by its context in the kubeconfig' },
