@@ -76,7 +76,13 @@ describe('openStore', () => {
   it('a path is a folder, `s3://` is a bucket, an empty address is an error', async () => {
     expect(Object.keys(await openStore('/tmp/nowhere')).sort()).toEqual(Object.keys(fileStore('/tmp/nowhere')).sort());
     for (const address of ['s3://bucket/some/prefix', 'r2://account/bucket']) {
-      expect(Object.keys(await openStore(address)).sort()).toEqual(['get', 'list', 'putIfAbsent', 'putIfMatch']);
+      expect(Object.keys(await openStore(address)).sort()).toEqual([
+        'get',
+        'list',
+        'listEtags',
+        'putIfAbsent',
+        'putIfMatch',
+      ]);
     }
     await expect(openStore('ftp://x/y')).rejects.toThrow('invalid store `ftp://x/y`');
     await expect(openStore('')).rejects.toThrow('no store is given');
