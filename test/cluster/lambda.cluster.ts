@@ -134,10 +134,10 @@ it('the workflow plans, connects the cluster with live facts, and checks it', as
   expect(await store.list('fleet/bundles/')).toContain('fleet/bundles/conditional-writes');
 });
 
-it('without its secret the function feeds the alarm for undecided reviews', async () => {
+it('without its secret the function feeds the alarms for undecided reviews and errors', async () => {
   await coldStart({ POSTERN_UNSEALING_KEY_SECRET: 'missing' });
   await create('default');
-  await soon(() => expect(alarmsFed()).toEqual(['UndecidedAlarm']));
+  await soon(() => expect(alarmsFed()).toEqual(['UndecidedAlarm', 'InternalErrorsAlarm']));
   await expect(runJob('doctor')).rejects.toThrow('lacks facts');
 });
 
