@@ -67,7 +67,7 @@ it('a request that comes while the server stops is answered, and its connection 
   expect(await ask()).toBe('close');
 });
 
-it('a closed pipe of the log is no uncaught error', () => {
+it('a closed log pipe does not crash the server', () => {
   const output = new Writable();
   createLog(output);
   expect(() => output.emit('error', new Error('EPIPE'))).not.toThrow();

@@ -298,7 +298,7 @@ describe.each(platforms)('%s', (name, start) => {
     for (const folders of [names, names.slice(1), names]) {
       await platform.frozen(async () => {
         await publish(platform.store, 'stable', await bundleOf(folders), new Date().toISOString());
-        // The refresh interval must pass on the clock of a function that does nothing: there is no event for that.
+        // Waits for the refresh interval to end. A frozen function sends no event to wait for.
         await sleep(1_100);
       });
       const { response } = await ask('validate', { object: pod({ securityContext: { privileged: true } }) });

@@ -65,7 +65,7 @@ it('in an overload an admitted request gets all its warnings', async () => {
 it.each([
   [true, false],
   [false, true],
-])('a shortened review is no difference to the shadow: %s, %s', async (...overloads) => {
+])('the shadow reports nothing during an overload: %s, %s', async (...overloads) => {
   const { pool, task, digest } = await poolOf(...overloads);
   expect(await compareShadow(pool, task('bad'), digest, await pool.decide(task('bad')))).toBeUndefined();
 });

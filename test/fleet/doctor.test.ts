@@ -124,7 +124,7 @@ it('a function that has lost access to the store is failing, with and without a 
     expect(await status(probes)).toMatchObject({ state: 'failing', reason: expect.stringContaining('denied') });
 });
 
-it('a function that this machine may not or cannot ask is no outage', async () => {
+it('reports no outage when this machine cannot ask the function', async () => {
   const status = (changes) => fleetStatus(world.fleet(changes), false);
   expect(await status({ statusToken: 'wrong' })).toMatchObject({
     healthy: true,
@@ -140,7 +140,7 @@ it('a function that this machine may not or cannot ask is no outage', async () =
 it.each([
   [200, 'is not postern'],
   [403, 'answers 403: <html>'],
-])('a page with status %i is no answer to a probe', async (status, reason) => {
+])('a probe does not accept a page with status %i', async (status, reason) => {
   world.project.url = 'https://127.0.0.1';
   expect((await connectCluster(world.fleet(answering(status, '<html>')), 'prod', {})).failure.reason).toContain(reason);
 });

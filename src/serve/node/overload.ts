@@ -4,7 +4,7 @@
  */
 import { performance } from 'node:perf_hooks';
 
-/** Both must pass without a pause. One slow review is no overload, and neither are many fast ones. */
+/** The server is overloaded when it exceeds both limits without being idle. */
 const REVIEWS = 10;
 const BUSY_MS = 250;
 
