@@ -10,7 +10,10 @@ const WIDTH = 100;
 const SHORT = 26;
 
 export function separated(docs: readonly Doc[], ...separator: readonly Doc[]): readonly Doc[] {
-  return docs.flatMap((doc, index) => (index === 0 ? [doc] : [...separator, doc]));
+  // A loop, because `flatMap` took a tenth of the time to compile a prefilter.
+  const result = docs.slice(0, 1);
+  for (let index = 1; index < docs.length; index++) result.push(...separator, docs[index] as Doc);
+  return result;
 }
 
 export function bracketed(open: string, docs: readonly Doc[], close: string, first: Doc = SOFT_LINE): Doc {

@@ -13,8 +13,8 @@ import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
 import { translator } from './translate/translate.ts';
 import { asCondition, literal, sure, type Translated } from './translate/values.ts';
-import { AND, and, not, OR, operands, or } from './tree/logic.ts';
-import { FALSE, findNode, ident, isCall, type Node, TooComplex, TRUE, unknown } from './tree/node.ts';
+import { AND, and, junctionOf, not, OR, operands, or } from './tree/logic.ts';
+import { FALSE, findNode, ident, type Node, TooComplex, TRUE, unknown } from './tree/node.ts';
 
 export interface BindingFilter {
   readonly cases: readonly CaseFilter[];
@@ -145,9 +145,9 @@ const SPLIT_SHARE = 0.9;
 
 /** Conditions of which one holds if this one does, so that policies can share them: `a && (b || c)` gives `a && b` and `a && c`. */
 function alternativesOf(tree: Node): readonly Node[] {
-  if (isCall(tree, OR)) return tree.args.flatMap(alternativesOf);
+  if (junctionOf(tree) === OR) return tree.args.flatMap(alternativesOf);
   const terms = operands(AND, tree);
-  const large = terms.find((term) => isCall(term, OR) && term.text.length > SPLIT_SHARE * tree.text.length);
+  const large = terms.find((term) => junctionOf(term) === OR && term.text.length > SPLIT_SHARE * tree.text.length);
   if (!large) return tree.value === false ? [] : [tree];
   return large.args.map((one) => and(...terms.filter((term) => term !== large), one));
 }

@@ -40,7 +40,8 @@ export interface Case {
   /** `CREATE apps/deployments/`, with the subresource last. For a rule with wildcards, only the operation. */
   readonly key: string;
   readonly operation: string;
-  /** Absent for a rule with wildcards. */
+  /** Both are absent for a rule with wildcards. */
+  readonly group?: string;
   readonly resource?: string;
   /** Its requests can belong to a workload without showing that in `ownerReferences`, as `exec` and claims do (`exempts`). */
   readonly mayLackOwner: boolean;
@@ -99,7 +100,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const { resource, subresource } = splitResource(entry);
   const key = `${operation} ${group}/${resource}/${subresource}`;
   const mayLackOwner = resource === 'pods' ? !POD_SUBRESOURCES.includes(subresource) : CLAIMS.includes(resource);
-  const place = { key, operation, resource, mayLackOwner };
+  const place = { key, operation, group, resource, mayLackOwner };
   if (!hasGoTypes(group)) return untypedCase(place, subresource === 'scale' ? ANY : PLAIN);
   const named = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
   const row = named.find((one) => one.group === group);

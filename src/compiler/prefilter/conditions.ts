@@ -5,14 +5,17 @@ import type { Case } from './cases.ts';
 import { EXCEPTED } from './exceptions/marks.ts';
 import { familyCondition, type IsCase, keysOf } from './family.ts';
 import { CONDITION_PASSES, runPasses } from './passes/index.ts';
+import { joinChoices } from './passes/join-choices.ts';
+import { simplify } from './passes/simplify.ts';
 import type { Test } from './tests.ts';
 import { and, not, or } from './tree/logic.ts';
-import { among, binding, constant, ident, type Node, select, source } from './tree/node.ts';
+import { among, binding, constant, ident, type Node, select, source, TRUE } from './tree/node.ts';
 
 const CASE = ident('c');
 const CASE_KEY =
   "request.operation + ' ' + request.resource.group + '/' + request.resource.resource + '/' + request.?subResource.orValue('')";
 const OPERATION = select(ident('request'), 'operation');
+const GROUP = select(ident('request'), 'resource', 'group');
 const RESOURCE = select(ident('request'), 'resource', 'resource');
 
 export interface ConditionOptions {
@@ -33,13 +36,28 @@ export function conditionsOf(
   { failsClosed, also, lookUp }: ConditionOptions,
 ): readonly string[] {
   if (tests.length === 0) return also.value === false ? [] : [also.text];
-  const sets = resourceSets(tests);
-  return sets.map((resources, index) => {
-    const own = tests.filter((one) => ['', ...resources].includes(resourceOf(one)));
-    const isOther = index === 0 ? among(RESOURCE, sets.slice(1).flat()) : not(among(RESOURCE, resources));
-    const holds = runPasses(CONDITION_PASSES, someHolds(own, failsClosed), undefined);
-    return or(isOther, also, binding(EXCEPTED.name, lookUp(own), holds)).text;
+  const wildcards = tests.filter((one) => resourceOf(one) === '');
+  const sets = resourceSets(tests).map((resources) => {
+    const named = tests.filter((one) => resources.includes(resourceOf(one)));
+    const groups = [...new Set(named.flatMap(({ of }) => of.group ?? []))];
+    const isInGroups = wildcards.length > 0 ? among(GROUP, groups) : TRUE;
+    return { resources, isInGroups, isOwn: and(among(RESOURCE, resources), isInGroups) };
   });
+  return sets.map(({ resources, isInGroups, isOwn }, index) => {
+    const own = tests.filter((one) => ['', ...resources].includes(resourceOf(one)));
+    // The first condition decides all that the others leave, so only those can drop the wildcards of other API groups.
+    const needed = index === 0 ? own : own.flatMap((one) => assuming(isInGroups, one));
+    const isOther = index === 0 ? joinChoices(or(...sets.slice(1).map((set) => set.isOwn))) : not(isOwn);
+    const holds = runPasses(CONDITION_PASSES, someHolds(needed, failsClosed), undefined);
+    return or(isOther, also, binding(EXCEPTED.name, lookUp(needed), holds)).text;
+  });
+}
+
+/** The test for requests of which a fact is known; none if it cannot hold for them. */
+function assuming(fact: Node, test: Test): readonly Test[] {
+  if (resourceOf(test) !== '') return [test];
+  const when = simplify(test.when, fact);
+  return when.value === false ? [] : [{ ...test, when }];
 }
 
 /** Empty for wildcards. */

@@ -1,6 +1,7 @@
 /** The condition for the cases of one family. A test that several cases, policies or revisions share is written once. */
 import { groupsOf } from '#engine/values';
 import { type Case, TEMPLATE_NAMES } from './cases.ts';
+import { type Alternative, joinLoops } from './join-loops.ts';
 import { factor } from './passes/factor.ts';
 import { FAMILY_PASSES, runPasses } from './passes/index.ts';
 import { NOTHING, oneOf, type Roots, type Shape } from './shapes.ts';
@@ -40,7 +41,7 @@ export interface FamilyOptions {
 export function familyCondition(tests: readonly Test[], { isAnyCase, limit, failsClosed }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
   const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
-  const alternatives = groupsOf(sharedTests(tests, isCase), ({ when }) => when.text).map((group) =>
+  const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
   const context = { roots: rootsOf(cases), limit, failsClosed };
@@ -57,7 +58,7 @@ export function familyCondition(tests: readonly Test[], { isAnyCase, limit, fail
 const PLAIN_SHARE = 0.2;
 
 /** Each `objects` once, with the condition under which some binding asks for it. */
-function sharedTests(tests: readonly Test[], isCase: IsCase): readonly { when: Node; objects: Node }[] {
+function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternative[] {
   return groupsOf(tests, ({ objects }) => objects.text).flatMap((same) => {
     const byException = groupsOf(same, ({ unexcepted }) => unexcepted.text).map((group) => ({
       when: byCase(group, isCase),

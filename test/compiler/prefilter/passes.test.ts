@@ -1,6 +1,7 @@
 /** Each pass of the prefilter's compiler, as CEL before and after. */
 import { expect, it } from 'vitest';
 import { wholeLanguage } from '#compiler/compile/language-features.ts';
+import { joinLoops } from '#compiler/prefilter/join-loops.ts';
 import { CLAUSE_PASSES, CONDITION_PASSES, FAMILY_PASSES } from '#compiler/prefilter/passes/index.ts';
 import { listOf, NOTHING, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
 import { and, not, or } from '#compiler/prefilter/tree/logic.ts';
@@ -42,6 +43,12 @@ const ROWS = [
     "a && c.startsWith('a/long/shared/prefix') || b && c.startsWith('a/long/shared/prefix')",
     "(a || b) && c.startsWith('a/long/shared/prefix')",
   ],
+  ['simplifyInOrder', 'c in [1, 2] && (a || c == 3)', 'c in [1, 2] && a'],
+  ['simplify', '(!has(a.b) || a.b == c) && has(a.b)', 'a.b == c && has(a.b)'],
+  ['simplifyInOrder', '(!has(a.b) || a.b == c) && has(a.b)', '(!has(a.b) || a.b == c) && has(a.b)'],
+  ['joinChoices', 'c == 1 || a || c in [2, 3]', 'c in [1, 2, 3] || a'],
+  ['joinChoices', "a.exists(i, i != 'x' && 'y' != i)", "a.exists(x0, !(x0 in ['x', 'y']))"],
+  ['joinChoices', "c == 1 || c == 'x' || c != 2", "c == 1 || c == 'x' || c != 2"],
   ['shorten', 'has(a.b) && has(a.b.c)', 'has(a.?b.c)'],
   ['shorten', '(has(a.b) ? a.b : c) == 1', 'a.?b.orValue(c) == 1'],
   [
@@ -70,4 +77,23 @@ it.each(ROWS)('%s: %s', (pass, before, after, context = undefined) => {
 
 it('each pass has a row', () => {
   expect([...new Set(ROWS.map(([pass]) => pass))]).toEqual(Object.keys(PASSES));
+});
+
+const badIn = (item) => `${item}.matches('a long pattern, which is well worth writing only once, and not twice')`;
+const [BAD, IS_NEW] = [badIn('i'), '!(i in old)'];
+
+it.each([
+  [
+    'a create and an update share their test',
+    ['c == 0', `a.exists(i, ${BAD})`, 'c == 1', `b && a.exists(i, ${BAD} && ${IS_NEW})`],
+    [`c == 0 || c == 1: a.exists(x0, ${badIn('x0')} && (c == 0 || c == 1 && b && !(x0 in old)))`],
+  ],
+  ['loops over other lists stay', ['c == 0', `a.exists(i, ${BAD})`, 'c == 1', `b.exists(i, ${BAD})`]],
+  ['a later test stays behind', ['c == 0', `a.exists(i, ${BAD})`, 'c == 1', `a.exists(i, ${IS_NEW} && ${BAD})`]],
+  ['a short test stays', ['c == 0', 'a.exists(i, i.b)', 'c == 1', `a.exists(i, i.b && ${IS_NEW})`]],
+])('joinLoops: %s', (_, texts, after = undefined) => {
+  const trees = texts.map(treeOf);
+  const before = [0, 2].map((index) => ({ when: trees[index], objects: trees[index + 1] }));
+  const written = (all) => all.map(({ when, objects }) => `${when.text}: ${objects.text}`);
+  expect(written(joinLoops(before))).toEqual(after ?? written(before));
 });

@@ -114,6 +114,10 @@ it.each([
   ['!has(object.spec.a.b)', { a: 1 }, [{}, { a: [] }]],
   ['object.spec.a[1] > 0', { a: [0, 1] }, [{ a: [1] }, { a: {} }, { a: [0, 'a'] }]],
   ['int(object.spec.a) < 5', { a: '4' }, [{ a: 'x' }, { a: '9'.repeat(20) }, { a: 1e30 }]],
+  ["object.spec.a.split('/')[0] != 'x'", { a: '' }, [{ a: 'x/y' }, { a: 1 }]],
+  ["object.spec.a.split('/')[1] != 'x'", { a: '/' }, [{ a: '' }]],
+  ["object.spec.a.split('')[0] != 'x'", { a: 'a' }, [{ a: '' }]],
+  ["object.spec.a.split('/', 0)[0] != 'x' || object.spec.a == 'a'", { a: 'a' }, [{ a: 'b' }]],
   ['object.spec.a * 4 > 0', { a: 1 }, [{ a: 2n ** 62n }, { a: 0.5 }]],
   ['4 / object.spec.a > 0', { a: 1 }, [{ a: 0 }]],
   ["quantity(object.spec.a).isLessThan(quantity('1'))", { a: '5m' }, [{ a: 'x' }, { a: 0 }]],
@@ -304,4 +308,27 @@ it('what does not fit into `kubectl apply` runs unfiltered, warnings first', () 
   expect(new Set(judge.obstacles)).toEqual(new Set(['the webhook configuration has no room left']));
   expect(judge.routing.entries[0].prefilter.closing).toHaveLength(20);
   expect(judge.sent(GOOD)).toEqual({ calls: ['ignore'], errors: [] });
+});
+
+it('a rule with wildcards holds in each condition of a filter that is split by resource', () => {
+  const long = Array.from(
+    { length: 500 },
+    (_, index) => `object.metadata.name != 'name-${index}'.lowerAscii() + request.name`,
+  );
+  const of = (...args) => ({ matchConstraints: { resourceRules: [rule(...args)] } });
+  const objects = [
+    ...policy('pods', long.slice(0, 250).join(' && ')),
+    ...policy('widgets', long.slice(250).join(' && '), WIDGETS),
+    ...policy('own-group', '!has(object.spec.a)', of('*', ['example.com'])),
+    ...policy('other-group', '!has(object.spec.b)', of('*', ['other.example.com'])),
+  ];
+  const inOtherGroup = (request) => {
+    const group = 'other.example.com';
+    const object = { ...request.object, apiVersion: `${group}/v1` };
+    return { ...request, kind: { ...request.kind, group }, resource: { ...request.resource, group }, object };
+  };
+  const widgets = [{}, { a: 1 }, { b: 1 }].map((spec) => ({ ...widget(spec), name: 'a' }));
+  const [, { object }] = configurationsOf(judgeOf(compile(objects)).routing, { url: 'https://postern.test' });
+  expect(object.webhooks[0].matchConditions.map(({ name }) => name)).toContain('postern/prefilter-2');
+  expect(calls(objects, [...widgets, ...widgets.map(inOtherGroup)])).toBe('- fail - - - fail');
 });

@@ -1,5 +1,6 @@
 /** Operators of the intermediate form. Each folds constants, so that front ends can state the general case. */
 
+import { builderFor, type Nodes } from '#compiler/cel-logic';
 import { folded } from './constants.ts';
 import {
   arg,
@@ -25,22 +26,18 @@ export function termsOf(expr: Expr, operator: string): readonly Expr[] {
   return isOperator(expr, operator) ? expr.args : [expr];
 }
 
-export function junction(operator: string, given: readonly Expr[]): Expr {
-  const neutral = operator === '&&';
-  const terms = given
-    .flatMap((term) => termsOf(term, operator))
-    .filter((term, index, all) => term.value !== neutral && all.findIndex((other) => same(other, term)) === index);
-  if (terms.some(({ value }) => value === !neutral)) return literal(!neutral);
-  return terms.length > 1 ? node('operator', operator, terms, BOOL) : (terms[0] ?? literal(neutral));
-}
+export const NODES: Nodes<Expr> = {
+  bool: literal,
+  operatorOf: ({ kind, name }) => (kind === 'operator' ? name : undefined),
+  operation: (symbol, operands) => node('operator', symbol, operands, BOOL),
+  // The name of a loop variable is only a proposal.
+  hashOf: ({ kind, name, id }) => (id ? kind : `${kind} ${name}`),
+  isSame: (a, b) => same(a, b),
+  opposite,
+};
 
-export function and(...terms: readonly Expr[]): Expr {
-  return junction('&&', terms);
-}
-
-export function or(...terms: readonly Expr[]): Expr {
-  return junction('||', terms);
-}
+export const BUILDER = builderFor(NODES);
+export const { and, or, not, joined: junction } = BUILDER;
 
 export function implies(premise: Expr, conclusion: Expr): Expr {
   return or(not(premise), conclusion);
@@ -55,11 +52,9 @@ const OPPOSITES: Readonly<Record<string, string>> = {
   '<=': '>',
 };
 
-export function not(expr: Expr): Expr {
+/** A reader follows `a >= b` and `all(x, !y)` more easily than a `!` in front. */
+function opposite(expr: Expr): Expr | undefined {
   if (expr.kind === 'literal') return literal(!expr.value);
-  if (isOperator(expr, '!')) return arg(expr, 0);
-  if (isOperator(expr, '&&')) return or(...expr.args.map(not));
-  if (isOperator(expr, '||')) return and(...expr.args.map(not));
   if (isOperator(expr, '?')) return choose(arg(expr, 0), not(arg(expr, 1)), not(arg(expr, 2)));
   if (expr.kind === 'loop')
     return {
@@ -67,8 +62,8 @@ export function not(expr: Expr): Expr {
       name: expr.name === 'all' ? 'exists' : 'all',
       args: expr.args.with(-1, not(expr.args.at(-1) ?? NULL)),
     };
-  const opposite = expr.kind === 'operator' && OPPOSITES[expr.name];
-  return opposite ? { ...expr, name: opposite } : node('operator', '!', [expr], BOOL);
+  const name = expr.kind === 'operator' && OPPOSITES[expr.name];
+  return name ? { ...expr, name } : undefined;
 }
 
 /** `test ? yes : no`. */
@@ -76,8 +71,7 @@ export function choose(test: Expr, yes: Expr, no: Expr): Expr {
   if (test.kind === 'literal') return test.value ? yes : no;
   if (same(yes, no)) return yes;
   const type = commonType([yes.type, no.type]) ?? DYN;
-  if (type.kind === 'bool' && yes.kind === 'literal') return yes.value ? or(test, no) : and(not(test), no);
-  if (type.kind === 'bool' && no.kind === 'literal') return no.value ? implies(test, yes) : and(test, yes);
+  if (type.kind === 'bool' && (yes.kind === 'literal' || no.kind === 'literal')) return BUILDER.either(test, yes, no);
   return node('operator', '?', [test, yes, no], type);
 }
 

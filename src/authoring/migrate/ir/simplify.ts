@@ -1,8 +1,9 @@
 /** Removes the guards that an expression does not need, and writes the others as optional chains. */
 
+import { type Simplifier, simplifierFor } from '#compiler/cel-logic';
 import type { Json } from '#engine/values';
-import { arg, EMPTY, FALSE, isOperator, literal, method, NULL, same, TRUE } from './expr.ts';
-import { and, choose, junction, not, or, rebuild, substitute, termsOf } from './logic.ts';
+import { arg, EMPTY, isOperator, literal, method, NULL, same, TRUE } from './expr.ts';
+import { and, BUILDER, choose, junction, NODES, not, or, rebuild, substitute, termsOf } from './logic.ts';
 import { BOOL, type Expr, type Type } from './types.ts';
 import { fieldOf, known, optionalOf, orElse } from './value.ts';
 
@@ -12,53 +13,30 @@ export function simplify(expr: Expr): Expr {
 
 /** The expression where `fact` is known to hold. */
 export function assuming(fact: Expr, expr: Expr): Expr {
-  return prune(expr, learn([], prune(fact, [])));
+  return prune(expr, prune(fact));
 }
 
-/** Expressions with their known values. */
-type Facts = readonly (readonly [Expr, Expr])[];
+/** An operand only decides those after it, so each guard stays in front of what it guards, where a reader looks for it. */
+const prune: Simplifier<Expr> = simplifierFor(NODES, BUILDER, { descend });
 
-function learn(facts: Facts, fact: Expr): Facts {
-  return [
-    ...facts,
-    ...termsOf(fact, '&&').flatMap(
-      (term): Facts => [
-        [term, TRUE],
-        [not(term), FALSE],
-      ],
-    ),
-  ];
-}
-
-function prune(expr: Expr, facts: Facts): Expr {
-  if (expr.kind === 'literal') return expr;
-  const lookUp = (one: Expr): Expr | undefined => facts.find(([fact]) => same(fact, one))?.[1];
-  const result =
-    lookUp(expr) ?? (expr.kind === 'named' ? prunedVariable(expr) : rebuild(expr, prunedArgs(expr, facts)));
-  return lookUp(result) ?? result;
+function descend(expr: Expr, inner: Simplifier<Expr>): Expr {
+  if (expr.kind === 'named') return prunedVariable(expr);
+  if (!isOperator(expr, '?'))
+    return rebuild(
+      expr,
+      expr.args.map((one) => inner(one)),
+    );
+  const test = inner(arg(expr, 0));
+  return choose(test, inner(arg(expr, 1), test), inner(arg(expr, 2), not(test)));
 }
 
 const prunedVariables = new WeakMap<Expr, Expr>();
 
 /** A variable has one definition for all its uses, so no fact applies inside of it. */
 function prunedVariable(expr: Expr): Expr {
-  const result = prunedVariables.get(expr) ?? rebuild(expr, [prune(arg(expr, 0), [])]);
+  const result = prunedVariables.get(expr) ?? rebuild(expr, [prune(arg(expr, 0))]);
   prunedVariables.set(expr, result).set(result, result);
   return result;
-}
-
-function prunedArgs(expr: Expr, facts: Facts): readonly Expr[] {
-  if (isOperator(expr, '?')) {
-    const test = prune(arg(expr, 0), facts);
-    return [test, prune(arg(expr, 1), learn(facts, test)), prune(arg(expr, 2), learn(facts, not(test)))];
-  }
-  let before = facts;
-  return expr.args.map((one) => {
-    const term = prune(one, before);
-    if (isOperator(expr, '&&')) before = learn(before, term);
-    if (isOperator(expr, '||')) before = learn(before, not(term));
-    return term;
-  });
 }
 
 function shorten(expr: Expr): Expr {
@@ -78,15 +56,16 @@ function shorten(expr: Expr): Expr {
 
 /** `(a || b) && (a || c)` is `a || (b && c)`, and the same with the operators swapped. */
 function factored(expr: Expr): Expr | undefined {
-  if (!isOperator(expr, '&&') && !isOperator(expr, '||')) return undefined;
-  const inner = expr.name === '&&' ? '||' : '&&';
+  const outer = BUILDER.junctionOf(expr);
+  if (!outer) return undefined;
+  const inner = outer === '&&' ? '||' : '&&';
   const rows = expr.args.map((one) => termsOf(one, inner));
   const guard = rows[0]?.[0] ?? NULL;
   if (!rows.every(([first = NULL]) => same(first, guard))) return undefined;
   return junction(inner, [
     guard,
     junction(
-      expr.name,
+      outer,
       rows.map((row) => junction(inner, row.slice(1))),
     ),
   ]);

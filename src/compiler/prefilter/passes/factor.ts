@@ -1,14 +1,14 @@
 /** Writes and evaluates once what several alternatives share. Guards stay in front of what they guard, so no error is built in vain. */
 import { type Group, groupsOf } from '#engine/values';
-import { AND, and, exists, isExists, not, OR, operands, or } from '../tree/logic.ts';
+import { AND, and, exists, isExists, junctionOf, not, OR, operands, or } from '../tree/logic.ts';
 import { arg, bodiesOf, freshVariable, isCall, type Node } from '../tree/node.ts';
 
 /** `a && b || a && c` becomes `a && (b || c)`, `a && c || b && c` becomes `(a || b) && c`, and loops over one list become one loop. */
 export function factor(tree: Node): Node {
-  if (isCall(tree, AND)) return not(factor(not(tree)));
+  if (junctionOf(tree) === AND) return not(factor(not(tree)));
   if (isCall(tree, '!_')) return not(factor(arg(tree)));
   if (isExists(tree)) return exists(...openLoops([tree], factor));
-  if (!isCall(tree, OR)) return tree;
+  if (junctionOf(tree) !== OR) return tree;
   const alternatives = withLaterOperands(groupsOf(tree.args, startOf).map(withFirstOperand));
   return or(...alternatives.map(factor));
 }

@@ -7,11 +7,12 @@ import type { Node } from '../tree/node.ts';
 import { cheapFirst } from './cheap-first.ts';
 import { factor } from './factor.ts';
 import { guardSizes, type SizeContext } from './guard-sizes.ts';
+import { joinChoices } from './join-choices.ts';
 import { nameTemplates } from './name-templates.ts';
 import { sendInDoubt } from './send-in-doubt.ts';
 import { shareConstants, shareContainers } from './share.ts';
 import { shorten } from './shorten.ts';
-import { simplify } from './simplify.ts';
+import { simplify, simplifyInOrder } from './simplify.ts';
 
 type Passes<Context> = Readonly<Record<string, (tree: Node, context: Context) => Node>>;
 
@@ -24,7 +25,14 @@ export const CLAUSE_PASSES: Passes<Pick<Case, 'template'>> = {
 };
 
 /** For the clauses of all bindings for one family of cases, joined by `||`. */
-export const FAMILY_PASSES: Passes<SizeContext> = { factor, shorten, guardSizes, shareContainers };
+export const FAMILY_PASSES: Passes<SizeContext> = {
+  factor,
+  simplifyInOrder: (tree) => simplifyInOrder(tree),
+  joinChoices,
+  shorten,
+  guardSizes,
+  shareContainers,
+};
 
 /** For one whole match condition. */
 export const CONDITION_PASSES: Passes<undefined> = { shareConstants };

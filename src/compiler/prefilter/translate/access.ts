@@ -79,13 +79,20 @@ function itemOf(of: Computed, key: Computed): Translated {
   const node = call('_[_]', dyn(of.node), key.node);
   const isInside = and(
     typeof name === 'number' ? constant(name >= 0) : call('_>=_', key.node, constant(0)),
-    call('_<_', key.node, call('size', of.node)),
+    name === 0 && isNeverEmpty(of.node) ? TRUE : call('_<_', key.node, call('size', of.node)),
   );
   const isKey = and(hasType(of.node, of.shape, 'map'), call('@in', key.node, dyn(of.node)));
   return branch(
     isList,
     guarded(hasType(key.node, key.shape, 'int'), item(isInside, node, of.shape.item())),
     guarded(hasType(key.node, key.shape, 'string'), item(isKey, node, of.shape.item())),
+  );
+}
+
+/** `''.split('/')` is `['']`. Only an empty separator, or a limit of 0, gives an empty list. */
+function isNeverEmpty({ kind, name, args: [, separator, limit] }: Node): boolean {
+  return (
+    kind === 'method' && name === 'split' && !limit && typeof separator?.value === 'string' && separator.value !== ''
   );
 }
 

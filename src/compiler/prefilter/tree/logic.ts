@@ -1,39 +1,24 @@
-/**
- * Builds conditions. In CEL, `error || true` is true and `error && false` is false, in either order. So a guard protects its
- * neighbours wherever it stands. INVARIANT: a rewrite may turn an error into a value, and never changes a value.
- */
-import { arg, call, FALSE, isCall, isOpen, loop, type Node, node, TRUE } from './node.ts';
+/** Builds conditions by the rules of `#compiler/cel-logic`. */
+import { builderFor, type Nodes } from '#compiler/cel-logic';
+import { call, FALSE, isOpen, loop, type Node, TRUE } from './node.ts';
+import { symbolOf } from './text.ts';
 
-export const AND = '_&&_';
-export const OR = '_||_';
-export type Junction = typeof AND | typeof OR;
+export const AND = '&&';
+export const OR = '||';
 
-export const and = (...terms: readonly Node[]): Node => joined(AND, terms);
-export const or = (...terms: readonly Node[]): Node => joined(OR, terms);
+export const NODES: Nodes<Node> = {
+  bool: (value) => (value ? TRUE : FALSE),
+  operatorOf: symbolOf,
+  operation: (symbol, args) => call(args.length === 1 ? `${symbol}_` : `_${symbol}_`, ...args),
+  hashOf: ({ text }) => text,
+  isSame: () => true,
+  isOpaque: ({ hasUnknown }) => hasUnknown,
+};
 
-/** The operands of a chain of `&&` or `||`. */
-export function operands(junction: Junction, condition: Node): readonly Node[] {
-  return isCall(condition, junction) ? condition.args : [condition];
-}
+export const BUILDER = builderFor(NODES);
+export const { and, or, not, either, joined, junctionOf, operands } = BUILDER;
 
-export function joined(junction: Junction, terms: readonly Node[]): Node {
-  const [decisive, neutral] = junction === OR ? [TRUE, FALSE] : [FALSE, TRUE];
-  const kept = new Map<string, Node>();
-  for (const term of terms) {
-    if (term.value === decisive.value) return decisive;
-    if (term.value !== neutral.value) for (const one of operands(junction, term)) kept.set(one.text, one);
-  }
-  const args = [...kept.values()];
-  if (args.length < 2) return args[0] ?? neutral;
-  const isDecided = args.some((one) => isNegative(one) && kept.has(not(one).text) && !one.hasUnknown);
-  return isDecided ? decisive : node({ kind: 'call', name: junction, args });
-}
-
-export function junctionOf(tree: Node): Junction | undefined {
-  return isCall(tree, AND) ? AND : isCall(tree, OR) ? OR : undefined;
-}
-
-/** The condition with each operand of its `&&` and `||` changed that is no such chain itself. */
+/** The condition with each operand of its `&&` and `||` changed that is not such a chain itself. */
 export function mapTerms(condition: Node, change: (term: Node) => Node): Node {
   const junction = junctionOf(condition);
   if (!junction) return change(condition);
@@ -41,37 +26,6 @@ export function mapTerms(condition: Node, change: (term: Node) => Node): Node {
     junction,
     condition.args.map((one) => mapTerms(one, change)),
   );
-}
-
-function isNegative(condition: Node): boolean {
-  return isCall(condition, '!_') || isCall(condition, '_!=_');
-}
-
-const negations = new WeakMap<Node, Node>();
-
-/** Negation moves inwards, up to comparisons and loops. */
-export function not(condition: Node): Node {
-  const negation = negations.get(condition) ?? negated(condition);
-  negations.set(condition, negation).set(negation, condition);
-  return negation;
-}
-
-function negated(condition: Node): Node {
-  if (condition.kind === 'const') return condition.value === true ? FALSE : TRUE;
-  if (isCall(condition, '!_')) return arg(condition);
-  if (isCall(condition, AND)) return joined(OR, condition.args.map(not));
-  if (isCall(condition, OR)) return joined(AND, condition.args.map(not));
-  if (isCall(condition, '_==_')) return call('_!=_', ...condition.args);
-  if (isCall(condition, '_!=_')) return call('_==_', ...condition.args);
-  return call('!_', condition);
-}
-
-/** `test ? yes : no` of conditions. */
-export function either(test: Node, yes: Node, no: Node): Node {
-  if (yes.text === no.text) return yes;
-  if (yes.value === true) return or(test, no);
-  if (no.value === true) return or(not(test), yes);
-  return or(and(test, yes), and(not(test), no));
 }
 
 export function isExists({ kind, name }: Node): boolean {

@@ -35,8 +35,14 @@ const OPERATORS: ReadonlyMap<string, string> = new Map(
     .map((name) => [name, name.replace(/[_@:]/g, '')]),
 );
 
-function levelOf({ kind, name, args }: Written): number {
-  const symbol = kind === 'call' ? OPERATORS.get(name) : undefined;
+/** `undefined` for a node that is not an operator. */
+export function symbolOf({ kind, name }: Written): string | undefined {
+  return kind === 'call' ? OPERATORS.get(name) : undefined;
+}
+
+function levelOf(written: Written): number {
+  const { kind, name, args } = written;
+  const symbol = symbolOf(written);
   if (symbol !== undefined) return operatorLevel(symbol, args.length);
   return kind !== 'call' && name.startsWith('-') ? LEVELS.unary : LEVELS.member;
 }

@@ -1,0 +1,88 @@
+/**
+ * Writes a long test of a list's items once, where several cases have it in loops of their own. Most policies let an update keep what
+ * the old object had, so their filter has `list.exists(x, bad(x))` for a create, and `list.exists(x, bad(x) && isNew(x))` for an update.
+ */
+import { type Group, groupsOf } from '#engine/values';
+import { factor } from './passes/factor.ts';
+import { AND, and, isExists, operands, or } from './tree/logic.ts';
+import { arg, bodiesOf, freshVariable, loop, type Node } from './tree/node.ts';
+
+/** It holds if both conditions do. */
+export interface Alternative {
+  readonly when: Node;
+  readonly objects: Node;
+}
+
+/** An alternative that ends in a loop, taken apart. */
+interface Search {
+  readonly whole: Alternative;
+  /** The operands of `&&` in front of the loop, those of `when` among them. */
+  readonly outer: readonly Node[];
+  readonly range: Node;
+  /** The operands of `&&` in its body. */
+  readonly inner: readonly Node[];
+}
+
+interface Beginning extends Search {
+  /** The first operands of `inner`. */
+  readonly shared: readonly Node[];
+}
+
+/** In characters. Less is not worth a second evaluation of what stands in front of the loops. */
+const LEAST_GAIN = 60;
+
+/**
+ * `a && l.exists(x, s) || b && l.exists(x, s && n)` becomes `(a || b) && l.exists(x, s && (a || b && n))`, the most rewarding loops first.
+ * Only a beginning of the bodies is shared, so a cheap test stays in front of an expensive one (`cheapFirst`). Loops with the same
+ * `when` are left to `factor`.
+ */
+export function joinLoops(alternatives: readonly Alternative[]): readonly Alternative[] {
+  const item = freshVariable();
+  const beginnings = alternatives
+    .flatMap((whole) => searchIn(whole, item))
+    .flatMap((search) => search.inner.map((_, index) => ({ ...search, shared: search.inner.slice(0, index + 1) })));
+  const candidates = groupsOf(beginnings, ({ range, shared }) => [range, ...shared].map(({ text }) => text).join('\n'))
+    .filter((group) => groupsOf(group, ({ whole }) => whole.when.text).length === group.length)
+    .map((group) => ({ group, gain: gainOf(group) }))
+    .filter(({ gain }) => gain >= LEAST_GAIN)
+    .sort((a, b) => b.gain - a.gain);
+  const replacements = new Map<Alternative, readonly Alternative[]>();
+  for (const { group } of candidates) {
+    if (group.some(({ whole }) => replacements.has(whole))) continue;
+    for (const { whole } of group) replacements.set(whole, whole === group[0].whole ? [joinedLoop(group, item)] : []);
+  }
+  return alternatives.flatMap((one) => replacements.get(one) ?? one);
+}
+
+function searchIn(whole: Alternative, item: Node): readonly Search[] {
+  const terms = operands(AND, whole.objects);
+  const end = terms.at(-1) as Node;
+  if (!isExists(end)) return [];
+  const outer = [...operands(AND, whole.when), ...terms.slice(0, -1)];
+  return [{ whole, outer, range: arg(end), inner: operands(AND, and(...bodiesOf(end, [item]))) }];
+}
+
+function gainOf(group: Group<Beginning>): number {
+  const lengthOf = (nodes: readonly Node[]): number => nodes.reduce((sum, { text }) => sum + text.length, 0);
+  const common = commonTo(group);
+  const repeated = group.flatMap(({ outer }) => without(outer, common));
+  return (group.length - 1) * lengthOf(group[0].shared) - lengthOf(repeated);
+}
+
+function joinedLoop(group: Group<Beginning>, item: Node): Alternative {
+  const [{ range, shared }] = group;
+  const common = commonTo(group);
+  const rests = group.map(({ outer, inner }) => and(...without(outer, common), ...inner.slice(shared.length)));
+  const when = factor(or(...group.map(({ whole }) => whole.when)));
+  const guards = without(common, operands(AND, when));
+  return { when, objects: and(...guards, loop('exists', range, [item], and(...shared, or(...rests)))) };
+}
+
+/** The operands that stand in front of each of the loops. */
+function commonTo(group: Group<Beginning>): readonly Node[] {
+  return group.reduce<readonly Node[]>((common, { outer }) => without(common, without(common, outer)), group[0].outer);
+}
+
+function without(terms: readonly Node[], others: readonly Node[]): readonly Node[] {
+  return terms.filter(({ text }) => !others.some((one) => one.text === text));
+}

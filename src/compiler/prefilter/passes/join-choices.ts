@@ -1,0 +1,33 @@
+/** Tests a value once against all its constants. The API server finds an item of a literal list by a hash. */
+import { type Choice, choiceOf } from '#compiler/cel-logic';
+import { groupsOf } from '#engine/values';
+import { isExists, joined, junctionOf, NODES, not, OR } from '../tree/logic.ts';
+import { among, arg, isCall, mapArgs, type Node } from '../tree/node.ts';
+
+/** `a == 1 || a in [2, 3]` becomes `a in [1, 2, 3]`, and `a != 'x' && a != 'y'` becomes `!(a in ['x', 'y'])`. */
+export function joinChoices(tree: Node): Node {
+  if (isCall(tree, '!_')) return not(joinChoices(arg(tree)));
+  if (isExists(tree)) return mapArgs(tree, joinChoices);
+  const junction = junctionOf(tree);
+  if (!junction) return tree;
+  const terms = tree.args.map(joinChoices).map((term) => {
+    const choice = choiceOf(term, NODES);
+    return { term, choice: choice?.isAmong === (junction === OR) ? choice : undefined };
+  });
+  const groups = groupsOf(terms, ({ term, choice }) => (choice && keyOf(choice)) ?? term.text);
+  return joined(
+    junction,
+    groups.map(([{ term, choice }, ...others]) => {
+      if (!choice || others.length === 0) return term;
+      const values = new Set([choice, ...others.map((one) => one.choice)].flatMap((one) => one?.values ?? []));
+      const isAmong = among(choice.subject, [...values]);
+      return choice.isAmong ? isAmong : not(isAmong);
+    }),
+  );
+}
+
+/** k8s: the items of a literal list must have one type. */
+function keyOf({ subject, values }: Choice<Node>): string | undefined {
+  const [type, other] = new Set(values.map((value) => typeof value));
+  return other ? undefined : `${type}: ${subject.text}`;
+}
