@@ -44,7 +44,7 @@ spec:
     expression: >-
       oldObject == null || object.kind != 'Pod' ? [] :
         (oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) +
-          oldObject.spec.?ephemeralContainers.orValue([])).map(c, c.image) +
+          oldObject.spec.?ephemeralContainers.orValue([])).map(c, c.?image.orValue('')) +
         oldObject.spec.?volumes.orValue([]).map(v, v.?image.?reference.orValue(''))
   - name: images
     # Each new image with its place: a container of any type, or a volume.

@@ -41,11 +41,12 @@ spec:
   - name: containers-or-images-are-new
     expression: >-
       oldObject == null || object.kind != 'Pod' ||
-      object.spec.containers.map(c, c.image) != oldObject.spec.containers.map(c, c.image) ||
-      object.spec.?initContainers.orValue([]).map(c, c.image) !=
-      oldObject.spec.?initContainers.orValue([]).map(c, c.image) ||
+      object.spec.containers.map(c, c.?image.orValue('')) != oldObject.spec.containers.map(c, c.?image.orValue('')) ||
+      object.spec.?initContainers.orValue([]).map(c, c.?image.orValue('')) !=
+      oldObject.spec.?initContainers.orValue([]).map(c, c.?image.orValue('')) ||
       !object.spec.?ephemeralContainers.orValue([]).all(c,
-        oldObject.spec.?ephemeralContainers.orValue([]).exists(old, old.name == c.name && old.image == c.image))
+        oldObject.spec.?ephemeralContainers.orValue([]).exists(old,
+          old.name == c.name && old.?image.orValue('') == c.?image.orValue('')))
   variables:
   - name: version
     expression: params.?data.?version.orValue('v1.36').trim()
