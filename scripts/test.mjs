@@ -1,4 +1,6 @@
-/** `npm test`: every check there is, one after the other, all of them even when one fails; the counts come last. */
+/**
+ * `npm test`: every check there is, one after the other, all of them even when one fails; the counts come last. Arguments go to vitest.
+ */
 import { spawnSync } from 'node:child_process';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,6 +25,7 @@ const steps = [
       '--reporter=default',
       '--reporter=json',
       `--outputFile.json=${report}`,
+      ...process.argv.slice(2),
     ],
   ],
   ['dead code', bin('knip'), []],

@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 /** A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow. */
 function kept(was) {
@@ -113,59 +113,62 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
     fs.rmSync(folder, { recursive: true, maxRetries: 3 });
   });
 
-  it.each(reviews)('review: $name', async ({ route, review, status, answer }) => {
-    const got = await ask(route, review);
-    expect(got.status).toBe(status);
-    if (!answer) return;
-    const effect = ({ response: { patch = btoa('[]'), warnings = [], ...rest } }) => [
-      { ...rest, warnings },
-      fastJsonPatch.applyPatch(structuredClone(review.request.object), JSON.parse(moved(atob(patch)))).newDocument,
-    ];
-    const [response, object] = effect(answer);
-    expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
-  });
+  // The log is that of the reviews, and the last tests write to the store.
+  describe(release, { shuffle: false }, () => {
+    it.each(reviews)('review: $name', async ({ route, review, status, answer }) => {
+      const got = await ask(route, review);
+      expect(got.status).toBe(status);
+      if (!answer) return;
+      const effect = ({ response: { patch = btoa('[]'), warnings = [], ...rest } }) => [
+        { ...rest, warnings },
+        fastJsonPatch.applyPatch(structuredClone(review.request.object), JSON.parse(moved(atob(patch)))).newDocument,
+      ];
+      const [response, object] = effect(answer);
+      expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
+    });
 
-  it('/status, /metrics and the log keep their fields', async () => {
-    expect(JSON.parse((await ask('/status')).body)).toEqual(kept(recorded.json['/status']));
-    const labels = {};
-    for (const [, name, rest] of (await ask('/metrics')).body.matchAll(/^(?:# TYPE )?(postern_\w+)(.*)/gm)) {
-      labels[name] ??= {};
-      for (const [, label] of rest.matchAll(/(\w+)="/g)) labels[name][label] = true;
-    }
-    expect(labels).toEqual(kept(recorded.json['/metrics']));
-    const denial = () => JSON.parse(running.log.split('\n').find((line) => line.includes('"denied"')));
-    await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recorded.json.log));
-  });
+    it('/status, /metrics and the log keep their fields', async () => {
+      expect(JSON.parse((await ask('/status')).body)).toEqual(kept(recorded.json['/status']));
+      const labels = {};
+      for (const [, name, rest] of (await ask('/metrics')).body.matchAll(/^(?:# TYPE )?(postern_\w+)(.*)/gm)) {
+        labels[name] ??= {};
+        for (const [, label] of rest.matchAll(/(\w+)="/g)) labels[name][label] = true;
+      }
+      expect(labels).toEqual(kept(recorded.json['/metrics']));
+      const denial = () => JSON.parse(running.log.split('\n').find((line) => line.includes('"denied"')));
+      await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recorded.json.log));
+    });
 
-  it.each(recorded.commands)('%s', command);
+    it.each(recorded.commands)('%s', command);
 
-  it('the JavaScript API keeps its names, types and results', async () => {
-    fs.mkdirSync(at('node_modules'));
-    fs.symlinkSync(resolve('.'), at('node_modules/postern'));
-    const { code, out, err } = await node(['program.mjs']);
-    expect(code, err).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1))).toEqual(kept(recorded.json.library));
-    const types = fs.readFileSync('dist/library/index.d.mts', 'utf8');
-    expect(types.match(/\w+/g)).toEqual(expect.arrayContaining(recorded.types));
-  });
+    it('the JavaScript API keeps its names, types and results', async () => {
+      fs.mkdirSync(at('node_modules'));
+      fs.symlinkSync(resolve('.'), at('node_modules/postern'));
+      const { code, out, err } = await node(['program.mjs']);
+      expect(code, err).toBe(0);
+      expect(JSON.parse(out.trim().split('\n').at(-1))).toEqual(kept(recorded.json.library));
+      const types = fs.readFileSync('dist/library/index.d.mts', 'utf8');
+      expect(types.match(/\w+/g)).toEqual(expect.arrayContaining(recorded.types));
+    });
 
-  it('its variables are documented', () => {
-    const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
-    const named = pages.flatMap((name) => fs.readFileSync(join('docs', name), 'utf8').match(/POSTERN_\w+/g) ?? []);
-    expect(named).toEqual(expect.arrayContaining(recorded.variables));
-  });
+    it('its variables are documented', () => {
+      const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
+      const named = pages.flatMap((name) => fs.readFileSync(join('docs', name), 'utf8').match(/POSTERN_\w+/g) ?? []);
+      expect(named).toEqual(expect.arrayContaining(recorded.variables));
+    });
 
-  it('its URLs follow a promotion, a rollback and the end of an exception', async () => {
-    for (const write of recorded.writes) await command(...write);
-    await serve(20);
-    for (const [name, allowed] of Object.entries(afterWrites)) {
-      const { route, review } = reviews.find((one) => one.name === name);
-      expect(JSON.parse((await ask(route, review)).body).response.allowed, name).toBe(allowed);
-    }
-  });
+    it('its URLs follow a promotion, a rollback and the end of an exception', async () => {
+      for (const write of recorded.writes) await command(...write);
+      await serve(20);
+      for (const [name, allowed] of Object.entries(afterWrites)) {
+        const { route, review } = reviews.find((one) => one.name === name);
+        expect(JSON.parse((await ask(route, review)).body).response.allowed, name).toBe(allowed);
+      }
+    });
 
-  it('a changed document is refused', async () => {
-    fs.writeFileSync(at('store/clusters/prod.json'), read('store/clusters/prod.json').replace('self-managed', 'eks'));
-    await command('verify', 1);
+    it('a changed document is refused', async () => {
+      fs.writeFileSync(at('store/clusters/prod.json'), read('store/clusters/prod.json').replace('self-managed', 'eks'));
+      await command('verify', 1);
+    });
   });
 }

@@ -66,7 +66,8 @@ const pod = (container: object, name = 'web'): object => ({
   spec: { containers: [{ name: 'app', image: 'registry.example.com/app:1', ...container }] },
 });
 
-describe.each(platforms)('%s', (name, start) => {
+// One instance serves all tests: an early one needs its first review, and the last ones publish other policies.
+describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
   let platform: Platform;
 
   beforeAll(async () => {

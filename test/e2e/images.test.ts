@@ -85,6 +85,7 @@ it('on Node, 200 Pods of one image share a verification, also in threads, and ot
   const first = some(60);
   const other = once(() => ask({ pinned: 'nginx' }, large).then(() => ask({ pinned: 'nginx' })));
   registry.options.fault = () => other().then(() => undefined);
+  onTestFinished(() => void delete registry.options.fault);
   expect(await other()).toBe('admitted');
   expect(new Set(await Promise.all([...first, ...some(140)]))).toEqual(new Set(['admitted']));
   const blobs = registry.requests.filter(

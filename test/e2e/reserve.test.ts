@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Miniflare } from 'miniflare';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
@@ -96,7 +96,8 @@ it('a Node server', async () => {
 });
 
 it('a Lambda function', async () => {
-  Object.assign(process.env, { ...bucket(), POSTERN_BUCKET: 'bundles' });
+  onTestFinished(() => void vi.unstubAllEnvs().restoreAllMocks());
+  for (const [name, value] of Object.entries({ ...bucket(), POSTERN_BUCKET: 'bundles' })) vi.stubEnv(name, value);
   vi.spyOn(console, 'log').mockImplementation(() => undefined);
   const { handler } = await import(pathToFileURL(join(folder, 'lambda/index.mjs')).href);
   const { body } = await handler(httpApiEvent({ method: 'POST', path: PATH, headers, body: review(untagged) }));

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { HOOK_TEXT } from '#fleet/scaffold/workflow.ts';
@@ -45,8 +45,11 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'postern-ci-'));
   const project = join(folder, 'fleet');
   await postern(['init', project, '--store', 's3://bundles'], testIo());
-  clone = join(folder, 'clone');
-  await sh(`git init -q -b main && git add -A && git commit -qm first && git clone -q . ${clone}`, project);
+  await sh('git init -q -b main && git add -A && git commit -qm first', project);
+});
+beforeEach(async () => {
+  clone = await mkdtemp(join(folder, 'clone-'));
+  await sh(`git clone -q fleet ${clone}`, folder);
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
@@ -71,7 +74,6 @@ it('the hook refuses a commit with a mistake in a policy', async () => {
   const { code, out } = await sh('git commit -qam wrong', clone);
   expect(code).toBe(1);
   expect(out).toContain('objct');
-  await sh('git checkout -q policies', clone);
 });
 
 it('the step of docs/guides/ci.md that compares with the target branch writes a table', async () => {

@@ -41,6 +41,7 @@ const check = (folder, { tagged }, ...flags) => run(['check', '-', '-f', folder,
 const saying = (code, text) => ({ code, text: expect.stringContaining(text) });
 
 it('check calls registries only with --verify-images', async () => {
+  registry.requests.length = 0;
   const folder = join(home, 'added');
   await run(['add', 'image-signatures', 'image-pinning', '--deny', '--to', folder]);
   await run(['add', 'latest-tag', '--to', folder]);

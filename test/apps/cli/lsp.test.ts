@@ -78,7 +78,8 @@ async function complete(text: string): Promise<readonly string[]> {
   return (Array.isArray(found) ? found : (found?.items ?? [])).map(({ label, detail }) => `${label} ${detail}`);
 }
 
-describe('an editor', () => {
+// One editor stays open, and its folder gets more files from test to test.
+describe('an editor', { shuffle: false }, () => {
   it('shows errors and warnings at their place', async () => {
     const { diagnostics } = (await published[0]) ?? { diagnostics: [] };
     expect(diagnostics.map(({ range, severity }) => [range.start.line, severity])).toContainEqual([10, 1]);

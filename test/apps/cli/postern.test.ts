@@ -435,7 +435,7 @@ describe('bad input', () => {
     ],
     [
       'an invalid regular expression',
-      async () => ['test', at('tests.yaml'), '--run', '('],
+      async () => ['test', 'policies/latest-tag', '--run', '('],
       /[Ii]nvalid regular expression/,
     ],
   ];

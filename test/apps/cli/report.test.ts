@@ -2,7 +2,7 @@
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
@@ -60,7 +60,7 @@ const batch = (...violations: readonly Violation[]): ViolationBatch => ({
 });
 
 let folder = '';
-beforeAll(async () => {
+beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'postern-report-'));
   await writeFile(join(folder, 'postern.yaml'), 'store: store\n');
   const store = fileStore(join(folder, 'store'));
@@ -77,7 +77,7 @@ beforeAll(async () => {
   await put('2026-11-29', 'b', batch(violation({ count: 4 }), violation({ name: 'api', message: '<b>' })));
   await put('2026-10-01', 'old', batch(violation({ count: 1000 })));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function report(...flags: readonly string[]): Promise<string> {
   const io = testIo();
@@ -153,6 +153,10 @@ test.each([
 });
 
 test('--prune deletes old violations from a folder, and nothing else', async () => {
+  const store = fileStore(join(folder, 'store'));
+  await store.putIfAbsent(violationsKey('prod', Date.parse('2026-11-30T10:00:00Z'), 'odd'), toBytes('odd'));
+  // A report writes the roll-ups.
+  await report();
   expect(await report('--prune', '30d')).toBe('deleted the violations of 1 hour before 2026-10-31T12:00Z\n');
   expect(await readdir(join(folder, 'store/violations/prod'))).toEqual([
     '2026-11-28t10',

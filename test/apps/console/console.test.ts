@@ -137,7 +137,8 @@ esac
   });
 });
 
-describe.skipIf(!browserPath)('the page', () => {
+// One page stays open, and each test goes on from where the last one ended.
+describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
   let browser: Browser;
   let page: Page;
   const faults: string[] = [];

@@ -1,5 +1,5 @@
 /** Attestors in a fleet: the warning of `sync`, `doctor`, groups and rollbacks. */
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, afterEach, expect, it } from 'vitest';
 import { diagnose } from '#fleet/operations';
 import { createImageVerifier } from '#runtime/images';
 import { attestorOf, compiledOf, podOf } from '../../runtime/images/documents.ts';
@@ -10,6 +10,10 @@ import { createWorld } from './world.ts';
 
 const [registry, key] = [await startRegistry(), newKey()];
 afterAll(registry.close);
+afterEach(() => {
+  delete registry.options.login;
+  delete registry.options.token;
+});
 const attestor = ({ pem }) => attestorOf({ images: [`${registry.host}/*`], key: pem, transparencyLog: false }, 'shop');
 const SIGNED = policy('signed', "object.spec.containers.all(c, images.verify(c.image, 'shop').verified)", {
   resources: ['pods'],

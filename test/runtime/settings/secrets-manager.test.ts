@@ -8,13 +8,15 @@ const key = (await createSealingKey()).privateKey.trim();
 it('works without the key while the secret is missing or wrong, and picks it up later', async () => {
   const { secrets, asked, endpoint, close } = await startSecretsDouble();
   onTestFinished(close);
-  Object.assign(process.env, {
+  onTestFinished(() => void vi.unstubAllEnvs().restoreAllMocks());
+  const aws = {
     AWS_ENDPOINT_URL_SECRETS_MANAGER: endpoint,
     AWS_REGION: 'eu-test-1',
     AWS_ACCESS_KEY_ID: 'test',
     AWS_SECRET_ACCESS_KEY: 'test',
     AWS_EC2_METADATA_DISABLED: 'true',
-  });
+  };
+  for (const [name, value] of Object.entries(aws)) vi.stubEnv(name, value);
   let time = Date.now();
   vi.spyOn(Date, 'now').mockImplementation(() => time);
   const logs = [];
