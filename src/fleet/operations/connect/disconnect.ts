@@ -4,17 +4,16 @@ import { join } from 'node:path';
 import { ClusterError, type ObjectReference, referenceOf } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
-import { liveRights } from '../facts/rights.ts';
-import { providedScope } from '../facts/send.ts';
 import { senderKey } from '../facts/sender.ts';
 import type { Fleet } from '../fleet.ts';
 import { exportFolder, leavingFix } from '../hints.ts';
 import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { whenUnbound } from '../objects/suspend.ts';
+import { assumedRights, hasUnmarkedRights } from '../older-formats/rights.ts';
 import { recentSender } from '../proof/witness.ts';
 import { changeCluster, existingCluster } from '../stored/clusters.ts';
-import { connectionOf, contextOf, declaredIn, hasUnmarkedRights, senderKeyOf } from '../stored/connection.ts';
+import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../stored/connection.ts';
 import { withLease } from '../stored/lease.ts';
 import { removeExport } from '../sync/export-files.ts';
 import { record } from './apply.ts';
@@ -118,10 +117,6 @@ async function observeSame(fleet: Fleet, name: string, cluster: Cluster, context
   );
 }
 
-/** Store format 1 kept no record of the account. */
 function rightsOf(name: string, cluster: Cluster): readonly ObjectReference[] {
-  return (
-    connectionOf(name, cluster).record.rights ??
-    (cluster.facts?.source === 'live' ? liveRights(providedScope([])).map(referenceOf) : [])
-  );
+  return connectionOf(name, cluster).record.rights ?? assumedRights(cluster);
 }

@@ -4,20 +4,10 @@ import { gunzipSync } from 'node:zlib';
 import { hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
-import {
-  type BundleStore,
-  type Cluster,
-  canonicalJson,
-  factsKey,
-  gzip,
-  readChannel,
-  seal,
-  toBytes,
-} from '#runtime/bundle';
+import { type BundleStore, type Cluster, canonicalJson, factsKey, gzip, seal, toBytes } from '#runtime/bundle';
 import { FactError, type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
 import type { Fleet } from '../fleet.ts';
-import { inFirstFormat } from '../older-formats/snapshot.ts';
-import { presentPins } from '../revisions/pins.ts';
+import { assumedRoutings, inFirstFormat, withWholeParams } from '../older-formats/snapshot.ts';
 import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
@@ -94,15 +84,7 @@ export function providedScope(routings: readonly { readonly facts?: FactsScope }
 
 async function snapshotScope(fleet: Fleet, name: string, cluster: Cluster): Promise<FactsScope> {
   if (cluster.routings) return providedScope(cluster.routings, connectionOf(name, cluster).secretParams);
-  const { store, archive } = fleet;
-  const pins = await presentPins(archive, (await readChannel(store, cluster.channel))?.channel, name, {
-    connection: {},
-    ...cluster,
-  });
-  const scope = providedScope(await Promise.all(pins.map(({ routing }) => archive.routing(routing))));
-  // In format 1 a kind of params is there whole, or not at all.
-  const params = scope.params.map(({ namespace: _, name: __, ...kind }) => ({ ...kind, selector: '' }));
-  return joinScopes([{ namespaces: scope.namespaces, access: scope.access, params }]);
+  return withWholeParams(providedScope(await assumedRoutings(fleet, name, cluster)));
 }
 
 /** A right or a definition that is missing will still be missing at the next try, and a list still too large. */

@@ -9,9 +9,10 @@ import { clusterConfigurations, timeoutOf } from '../connect/configurations.ts';
 import type { Fleet } from '../fleet.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
 import { isBackstopDue, nativeChanges, wantedBackstop } from '../objects/backstop.ts';
-import { asObject, entriesOf, failsClosed, type Installed, installedIn, isLate } from '../objects/installed.ts';
+import { asObject, failsClosed, type Installed, installedIn, isLate } from '../objects/installed.ts';
 import { isCurrent } from '../objects/objects.ts';
 import { isSuspended } from '../objects/suspend.ts';
+import { hasOldWebhooks, oldWebhooksProblem } from '../older-formats/webhooks.ts';
 import type { Probed } from '../proof/probe.ts';
 import { isWitness, type Silence, type Witness } from '../proof/witness.ts';
 import { presentPins } from '../revisions/pins.ts';
@@ -132,7 +133,7 @@ async function stateOf(fleet: Fleet, subject: Subject, seen: Installed | undefin
         state: 'failing',
         reason: `AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`,
       };
-    if (seen && hasOldWebhooks(seen)) return await judgeOldWebhooks(fleet, subject, seen);
+    if (seen && hasOldWebhooks(seen)) return await withoutProbe(fleet, subject, seen);
     const probed = await probeSettled(fleet, subject, witness);
     if (probed.kind === 'failed')
       return {
@@ -168,20 +169,10 @@ function isExempting({ configurations }: Installed, { name, cluster }: Subject):
   );
 }
 
-/** Those of store format 1, which have no probe entry. */
-function hasOldWebhooks({ configurations, routings }: Installed): boolean {
-  return configurations.length > 0 && routings.every((one) => one === undefined);
-}
-
-/** Checks what needs no probe. */
-async function judgeOldWebhooks(fleet: Fleet, subject: Subject, installed: Installed): Promise<Health> {
+async function withoutProbe(fleet: Fleet, subject: Subject, installed: Installed): Promise<Health> {
   const { cluster, fix } = subject;
-  if (!installed.tokenDigests.every((one) => cluster.tokens.includes(one)))
-    return { state: 'failing', reason: `the function does not accept the token of its webhooks: ${fix}` };
-  const { url } = fleet.project;
-  const urls = entriesOf(installed.configurations).flatMap(({ clientConfig }) => clientConfig.url ?? []);
-  if (url !== undefined && !urls.every((one) => one.startsWith(`${url}/`)))
-    return { state: 'failing', reason: `its webhooks call another address than ${url}: ${fix}` };
+  const problem = oldWebhooksProblem(fleet.project, cluster, installed);
+  if (problem !== undefined) return { state: 'failing', reason: `${problem}: ${fix}` };
   const reason = `its webhooks are of an older postern, and have no probe: ${fix}`;
   return { ...(await unverified(fleet, subject, reason)), lacksProbe: true };
 }

@@ -1,9 +1,11 @@
 /** A rollback changes the store and not Git. The next sync must not undo it by accident, not even with an unrelated commit. */
-import { type BundleStore, type Channel, readRevision, StoreError } from '#runtime/bundle';
+import type { BundleStore, Channel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
+import { rollbacksOf } from '../older-formats/history.ts';
 import { objectsOf } from '../revisions/changes.ts';
 import { labelsText, type Side, sideView } from '../revisions/views.ts';
 import { unlessLost } from '../stored/archive.ts';
+import { revisionIfKept } from '../stored/channels.ts';
 import type { Intent, Target } from './intent.ts';
 import type { Member } from './members.ts';
 
@@ -65,19 +67,4 @@ export async function rollbackFields(
     rollbacks: [...earlier, ...(restored ? [channel.revision + 1] : [])].slice(-MOST_KEPT),
     withdrawn: [...withdrawn].slice(-MOST_KEPT),
   };
-}
-
-/** Before format 3, only the history has them. */
-async function rollbacksOf(store: BundleStore, name: string, channel: Channel | undefined): Promise<readonly number[]> {
-  if (!channel || channel.labels || !(channel.restored || channel.candidate)) return channel?.rollbacks ?? [];
-  const earlier = await rollbacksOf(store, name, await revisionIfKept(store, name, channel.revision - 1));
-  return channel.restored ? [...earlier, channel.revision] : earlier;
-}
-
-/** A copy can be damaged, or signed by a key that no longer counts. */
-function revisionIfKept(store: BundleStore, name: string, revision: number): Promise<Channel | undefined> {
-  return readRevision(store, name, revision).catch((error: unknown) => {
-    if (error instanceof StoreError && error.code === 'unavailable') throw error;
-    return undefined;
-  });
 }

@@ -1,7 +1,29 @@
 /** The snapshot for a cluster whose document has store format 1. */
 import type { JsonObject } from '#engine/values';
+import { type Cluster, readChannel } from '#runtime/bundle';
+import { type FactsScope, joinScopes } from '#runtime/facts';
+import type { Fleet } from '../fleet.ts';
+import { presentPins } from '../revisions/pins.ts';
+import type { FleetRouting } from '../stored/routings.ts';
 
 /** Until a sync, the function may still read only store format 1, and a sender cannot always ask it. All functions read this format. */
 export function inFirstFormat({ scope: _, created: __, ...sections }: JsonObject): JsonObject {
   return { ...sections, facts: 1 };
+}
+
+/** Its document does not say which facts it needs. These routings do. */
+export async function assumedRoutings(
+  { store, archive }: Fleet,
+  name: string,
+  cluster: Cluster,
+): Promise<readonly FleetRouting[]> {
+  const channel = (await readChannel(store, cluster.channel))?.channel;
+  const pins = await presentPins(archive, channel, name, { connection: {}, ...cluster });
+  return Promise.all(pins.map(({ routing }) => archive.routing(routing)));
+}
+
+/** In format 1 a kind of params is there whole, or not at all. */
+export function withWholeParams({ namespaces, access, params }: FactsScope): FactsScope {
+  const kinds = params.map(({ namespace: _, name: __, ...kind }) => ({ ...kind, selector: '' }));
+  return joinScopes([{ namespaces, access, params: kinds }]);
 }

@@ -2,8 +2,8 @@
 
 import { viewKey } from '#engine/policy';
 import { type Channel, type Cluster, digestFor, type Pin, pinFor, publishedPin, urlRoutingOf } from '#runtime/bundle';
-import { type Archive, unlessLost } from '../stored/archive.ts';
-import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
+import { assumedRouting } from '../older-formats/routing.ts';
+import type { Archive } from '../stored/archive.ts';
 import { isSameLabels, isSameView, type View } from './views.ts';
 
 /** What each routing of a cluster serves now, the newest routing last. */
@@ -22,19 +22,6 @@ export async function presentPins(
   const digest = digestFor(channel, name);
   const routing = await assumedRouting(archive, name, cluster, digest);
   return routing === undefined ? [] : [{ routing, legacy: true, revision: channel.revision, digest }];
-}
-
-/** The id of the routing that store format 1 has for a cluster and a bundle; `undefined` when the bundle is lost. */
-export async function assumedRouting(
-  archive: Archive,
-  name: string,
-  cluster: Cluster,
-  digest: string,
-): Promise<string | undefined> {
-  // That format has no prefilter, and compiling one here would cost each sync seconds.
-  const options = { ...routingOptionsOf(connectionOf(name, cluster)), prefilter: false };
-  const request = { ...options, labels: {}, lacksFacts: !cluster.facts };
-  return (await unlessLost(archive.makeRouting(digest, [], request)))?.id;
 }
 
 export interface PinTarget {

@@ -122,3 +122,11 @@ export async function revisionOf(store: BundleStore, name: string, number: numbe
   if (revision) return revision;
   throw new InputError(`the channel \`${name}\` has no revision ${number}; ${others}`);
 }
+
+/** A revision of the history. Its copy can be damaged, or signed by a key that no longer counts. */
+export function revisionIfKept(store: BundleStore, name: string, revision: number): Promise<Channel | undefined> {
+  return readRevision(store, name, revision).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'unavailable') throw error;
+    return undefined;
+  });
+}

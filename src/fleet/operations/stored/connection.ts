@@ -82,11 +82,6 @@ export function senderKeyOf(
   return ofSnapshots ?? connectionOf(name, cluster).record.senderKey;
 }
 
-/** Whether a cluster got its objects for facts in store format 1, which neither marked nor recorded them. */
-export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): boolean {
-  return cluster?.facts !== undefined && connectionOf(name, cluster).record.rights === undefined;
-}
-
 /** What `postern.yaml` says of a cluster. */
 export function declaredIn({ clusters }: Project, name: string): DeclaredCluster | undefined {
   return Object.hasOwn(clusters, name) ? clusters[name] : undefined;

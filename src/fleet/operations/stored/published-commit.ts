@@ -11,6 +11,7 @@ import type { Read } from '#engine/schema';
 import { type Checkout, COMMIT, type Commit } from '#fleet/project';
 import { isName, readChannel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
+import { commitOfRevision } from '../older-formats/history.ts';
 import { Overtaken } from './lease.ts';
 import { type Note, readNote } from './notes.ts';
 
@@ -71,7 +72,7 @@ async function missingCommit(
   recorded: Commit | undefined,
   trial: Trial | undefined,
 ): Promise<Commit | undefined> {
-  const published = recorded ?? (await commitOfRevision(fleet, channel));
+  const published = recorded ?? (await commitOfRevision(fleet.store, channel));
   if (published && !(await checkout.has(published).catch(refuseGitFailure))) return published;
   const { head, branch = trial?.branch } = checkout;
   if (!trial || branch !== trial.branch || !trial.commit.ancestors.includes(head.id)) return undefined;
@@ -94,11 +95,4 @@ function readNotes({ store }: Fleet, channel: string): Promise<readonly [Note<Co
 async function replace<Value>(channel: string, note: Note<Value>, value: Value): Promise<void> {
   if (!(await note.replace(value)))
     throw new Overtaken(`somebody else published ${channel} at the same time; try again`);
-}
-
-/** A store before format 3 knows only the id. */
-async function commitOfRevision({ store }: Fleet, name: string): Promise<Commit | undefined> {
-  const { reason, commit = '' } = (await readChannel(store, name))?.channel ?? {};
-  const [id] = /^[0-9a-f]{40,64}/.exec(commit) ?? [];
-  return id && reason === 'publish' ? { id, time: 0, ancestors: [], changes: [] } : undefined;
 }

@@ -1,0 +1,16 @@
+/** Store format 1 neither marked nor recorded the objects that it made in a cluster for facts. */
+import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import type { Cluster } from '#runtime/bundle';
+import { joinScopes } from '#runtime/facts';
+import { liveRights } from '../facts/rights.ts';
+import { connectionOf } from '../stored/connection.ts';
+
+/** Whether a cluster got its objects for facts in that format. */
+export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): boolean {
+  return cluster?.facts !== undefined && connectionOf(name, cluster).record.rights === undefined;
+}
+
+/** The objects that a cluster without a record of them is assumed to have. */
+export function assumedRights(cluster: Cluster): readonly ObjectReference[] {
+  return cluster.facts?.source === 'live' ? liveRights(joinScopes([])).map(referenceOf) : [];
+}

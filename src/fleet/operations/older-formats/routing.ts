@@ -1,0 +1,17 @@
+/** Store format 1 has no routings. A cluster is assumed to have the webhooks that a command of that format wrote for its bundle. */
+import type { Cluster } from '#runtime/bundle';
+import { type Archive, unlessLost } from '../stored/archive.ts';
+import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
+
+/** The id of the routing that store format 1 has for a cluster and a bundle; `undefined` when the bundle is lost. */
+export async function assumedRouting(
+  archive: Archive,
+  name: string,
+  cluster: Cluster,
+  digest: string,
+): Promise<string | undefined> {
+  // That format has no prefilter, and compiling one here would cost each sync seconds.
+  const options = { ...routingOptionsOf(connectionOf(name, cluster)), prefilter: false };
+  const request = { ...options, labels: {}, lacksFacts: !cluster.facts };
+  return (await unlessLost(archive.makeRouting(digest, [], request)))?.id;
+}
