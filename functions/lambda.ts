@@ -1,5 +1,6 @@
 /** AWS Lambda behind an HTTP API (payload 2.0) or a function URL: bundles from the S3 bucket `POSTERN_BUCKET`. */
 import { handle, type LambdaContext, type LambdaEvent } from 'hono/aws-lambda';
+import { orAfter } from '#runtime/facts';
 import { cloudWatchSink, createApp, createDecider, logLine, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { readSettings, trustedStore } from '#runtime/settings';
@@ -38,8 +39,8 @@ const app = await currentApp();
 
 // Lambda can start instances before there are requests for them. What each request needs is loaded by this one: the policies of
 // `POSTERN_CLUSTERS`, and the `Request` of Node, which takes 35 ms when it is first used.
-const limit = new Promise((resolve) => setTimeout(resolve, START_MS).unref());
-await Promise.race([app.fetch(new Request('http://localhost/readyz')), limit]);
+const ready = Promise.resolve(app.fetch(new Request('http://localhost/readyz')));
+await orAfter<unknown>(START_MS, ready, () => undefined);
 
 /** Responds to one event. Events that are not HTTP requests keep the function warm. */
 export async function handler(event: LambdaEvent, context?: LambdaContext): Promise<unknown> {

@@ -4,7 +4,7 @@ import { basename, resolve } from 'node:path';
 import { type Io, oneLine, someOf } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
 import { InputError, type Source } from '#engine/diagnostics';
-import { stringAt } from '#engine/values';
+import { groupBy, stringAt } from '#engine/values';
 import { excluding, filesAt, findManifests } from './find-files.ts';
 import { OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 import { findPackages, renderCommand } from './packages.ts';
@@ -31,7 +31,7 @@ export async function readManifests(
   const packages = await findPackages(files.flatMap(({ path, isDiscovered }) => (isDiscovered ? [path] : [])));
   const own = await ownOutputAmong(files);
   const sources: ManifestFile[] = [];
-  const skipped = new Map<string, string[]>();
+  const skipped: { readonly path: string; readonly reason: string }[] = [];
   const reasonToSkip = (path: string, text: string): string | undefined => {
     if (own.has(path)) return OWN_OUTPUT;
     if (text.startsWith('{"signatures":[')) return 'documents of a store';
@@ -49,9 +49,12 @@ export async function readManifests(
       continue;
     const reason = isDiscovered ? reasonToSkip(path, text) : undefined;
     if (reason === undefined) sources.push({ name: path, text: decodeText(bytes, path), isDiscovered });
-    else skipped.set(reason, [...(skipped.get(reason) ?? []), path]);
+    else skipped.push({ path, reason });
   }
-  for (const [reason, names] of skipped) io.err(`${oneLine(`skipped ${someOf(names, 'files')}: ${reason}`)}\n`);
+  for (const [reason, some] of groupBy(skipped, (one) => one.reason)) {
+    const names = some.map(({ path }) => path);
+    io.err(`${oneLine(`skipped ${someOf(names, 'files')}: ${reason}`)}\n`);
+  }
   if (sources.length === 0) throw new InputError(`found no Kubernetes object in \`${paths.join('`, `')}\``);
   return sources;
 }

@@ -15,7 +15,7 @@ import {
 import { InputError } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { readBy } from '#engine/schema';
-import { isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
+import { groupBy, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
 import { readSnapshot, type Snapshot } from '#runtime/facts';
 import { type Expectation, TEST, TEST_FILE } from './schema.ts';
 
@@ -118,15 +118,10 @@ function clusterOf(shared: JsonObject, test: JsonObject, kinds: Kinds): Snapshot
 }
 
 function byKind(manifests: readonly Json[], kinds: Kinds): JsonObject {
-  const params = new Map<string, Json[]>();
-  for (const manifest of manifests) {
-    const object = isObject(manifest)
-      ? storedObject(manifest, stringAt(manifest, 'metadata', 'namespace'), kinds)
-      : manifest;
-    const kind = `${stringAt(object, 'apiVersion')}/${stringAt(object, 'kind')}`;
-    params.set(kind, [...(params.get(kind) ?? []), object]);
-  }
-  return Object.fromEntries(params);
+  const objects = manifests.map((manifest) =>
+    isObject(manifest) ? storedObject(manifest, stringAt(manifest, 'metadata', 'namespace'), kinds) : manifest,
+  );
+  return Object.fromEntries(groupBy(objects, (one) => `${stringAt(one, 'apiVersion')}/${stringAt(one, 'kind')}`));
 }
 
 /** Throws `InputError` with all faults; `place` stands before them. */

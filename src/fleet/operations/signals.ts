@@ -1,5 +1,5 @@
 /** A last step before a signal ends the process. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { orAfter } from '#runtime/facts';
 
 /** Ctrl-C, a cancelled CI job, and a closed terminal. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -13,7 +13,7 @@ export function onSignal(cleanUp: () => Promise<unknown>): () => void {
   };
   const listener = (signal: NodeJS.Signals): void => {
     stop();
-    void Promise.race([cleanUp(), sleep(PATIENCE_MS)]).finally(() => process.kill(process.pid, signal));
+    void orAfter(PATIENCE_MS, cleanUp(), () => undefined).finally(() => process.kill(process.pid, signal));
   };
   for (const signal of SIGNALS) process.on(signal, listener);
   return stop;

@@ -1,6 +1,6 @@
 /** Answers access questions from the roles and bindings of a cluster, by the rules of its RBAC authorizer. */
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
-import { goQuote, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
+import { goQuote, groupBy, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
 import { FactError } from './fact-source.ts';
 
 export interface Rbac {
@@ -19,13 +19,9 @@ export function readRbac(value: Json): Rbac {
     if (isList(found) && found.every(isObject)) return found as readonly JsonObject[];
     throw new FactError('unavailable', `invalid facts: \`rbac.${key}\` is not a list of objects`);
   };
-  const bindings = new Map<string, JsonObject[]>();
-  for (const binding of [...list('clusterrolebindings'), ...list('rolebindings')]) {
-    const namespace = stringAt(binding, 'metadata', 'namespace');
-    const others = bindings.get(namespace);
-    if (others) others.push(binding);
-    else bindings.set(namespace, [binding]);
-  }
+  const bindings = groupBy([...list('clusterrolebindings'), ...list('rolebindings')], (binding) =>
+    stringAt(binding, 'metadata', 'namespace'),
+  );
   return {
     roles: new Map([...list('clusterroles'), ...list('roles')].map((role) => [keyOf(role), role])),
     bindings,

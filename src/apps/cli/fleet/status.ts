@@ -79,12 +79,12 @@ type Cluster = FleetStatus['clusters'][number];
 
 /** A reason that several clusters have stands once. */
 function reasonLines(clusters: readonly Cluster[]): readonly string[] {
-  const names = new Map<string, string[]>();
-  for (const { name, state, suspended, reason } of clusters) {
-    const text = `${suspended ? 'suspended' : state}: ${reason}`;
-    if (reason !== undefined) names.set(text, [...(names.get(text) ?? []), name]);
-  }
-  return [...names].map(([text, some]) => `${some.length > 1 ? 'each of ' : ''}${some.join(', ')} is ${text}`);
+  const textOf = ({ state, suspended, reason }: Cluster): string => `${suspended ? 'suspended' : state}: ${reason}`;
+  const withReason = clusters.filter(({ reason }) => reason !== undefined);
+  return [...groupBy(withReason, textOf)].map(([text, some]) => {
+    const names = some.map(({ name }) => name);
+    return `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} is ${text}`;
+  });
 }
 
 /** A sentence that several clusters share stands once. */

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { type Io, markdownCell, oneLine, paint, plain, plural, someOf, wrap } from '#authoring/output';
+import { groupBy } from '#engine/values';
 import { leavingFix, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
 import { candidateLines, moveLines } from './run-move.ts';
@@ -82,16 +83,19 @@ function textRows(rows: readonly Row[], io: Io): readonly string[] {
 
 /** A warning that many clusters have stands once. */
 function warningsOf({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
-  const names = new Map<string, string[]>();
-  const add = (text: string, name: string): void => void names.set(text, [...(names.get(text) ?? []), name]);
-  for (const { name, diagnostics } of clusters)
-    for (const { message, help } of diagnostics) add(help ? `${message}; ${help}` : message, name);
-  for (const name of undeclared) {
+  const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
+    diagnostics.map(({ message, help }) => ({ name, text: help ? `${message}; ${help}` : message })),
+  );
+  const ofUndeclared = undeclared.map((name) => {
     const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';
     const leave = out === undefined ? '`postern disconnect` removes it' : `or ${leavingFix(name)}`;
-    add(`${state}, but not in postern.yaml; ${adopt} adds it, ${leave}`, name);
-  }
-  return [...warnings, ...[...names].map(([text, some]) => `${someOf(some, 'clusters')}: ${text}`)];
+    return { name, text: `${state}, but not in postern.yaml; ${adopt} adds it, ${leave}` };
+  });
+  const shared = [...groupBy([...ofDeclared, ...ofUndeclared], ({ text }) => text)].map(([text, some]) => {
+    const names = some.map(({ name }) => name);
+    return `${someOf(names, 'clusters')}: ${text}`;
+  });
+  return [...warnings, ...shared];
 }
 
 function jsonOf({ moves, clusters, adopt: _, transitions: __, ...rest }: SyncResult, dryRun: boolean): object {

@@ -1,6 +1,7 @@
 /** The rows of a sync's report. What several clusters have in common stands once, so that the one that differs is seen. */
 import { sep } from 'node:path';
 import { plural } from '#authoring/output';
+import { groupBy, groupsOf } from '#engine/values';
 import { bindingText, type SyncResult } from '#fleet/operations';
 
 export type ClusterResult = SyncResult['clusters'][number];
@@ -22,10 +23,14 @@ const MOST_NAMED = 3;
 
 /** First the lines that clusters share, then the result of each cluster with its own lines. Nothing is left out. */
 export function rowsOf(clusters: readonly ClusterResult[], isDryRun: boolean): readonly Row[] {
-  const owners = new Map<string, string[]>();
-  for (const one of clusters) for (const line of linesOf(one)) append(owners, withoutName(line, one.name), one.name);
-  const shared = new Map<string, string[]>();
-  for (const [line, names] of owners) if (names.length > 1) append(shared, names.join(' '), line);
+  const all = clusters.flatMap((one) =>
+    linesOf(one).map((line) => ({ name: one.name, line: withoutName(line, one.name) })),
+  );
+  const owners = groupBy(all, ({ line }) => line);
+  const repeated = [...owners]
+    .filter(([, some]) => some.length > 1)
+    .map(([line, some]) => ({ line, names: some.map(({ name }) => name) }));
+  const shared = groupsOf(repeated, ({ names }) => names.join(' '));
   const heading = (names: readonly string[]): Pick<Row, 'title' | 'names'> => {
     if (names.length <= MOST_NAMED) return { title: names.join(', '), names: [] };
     const count = plural(names.length, 'cluster');
@@ -36,12 +41,12 @@ export function rowsOf(clusters: readonly ClusterResult[], isDryRun: boolean): r
     state: stateOf(one, isDryRun),
     lines: linesOf(one).filter((line) => owners.get(withoutName(line, one.name))?.length === 1),
   }));
-  const alike = new Map<string, string[]>();
-  for (const { title, state, lines } of own) if (lines.length === 0) append(alike, state.text, title);
+  const withoutLines = own.filter(({ lines }) => lines.length === 0);
+  const alike = groupBy(withoutLines, ({ state }) => state.text);
   return [
-    ...[...shared].map(([names, lines]) => ({ ...heading(names.split(' ')), lines })),
+    ...shared.map((some) => ({ ...heading(some[0].names), lines: some.map(({ line }) => line) })),
     ...own.flatMap((row) => {
-      const names = row.lines.length === 0 ? (alike.get(row.state.text) ?? []) : [];
+      const names = row.lines.length === 0 ? (alike.get(row.state.text) ?? []).map(({ title }) => title) : [];
       if (names.length <= MOST_ALIKE) return [row];
       return names[0] === row.title ? [{ ...row, ...heading(names) }] : [];
     }),
@@ -91,10 +96,4 @@ function stateOf(result: ClusterResult, isDryRun: boolean): NonNullable<Row['sta
   if (enforcing !== undefined) return { text: `enforcing revision ${enforcing}`, colour: 'green' };
   const planned = changesOf(result).length > 0 ? 'to change' : 'follows its channel without a change';
   return { text: isDryRun ? planned : 'exported, not verified', colour: 'bold' };
-}
-
-function append(groups: Map<string, string[]>, key: string, item: string): void {
-  const group = groups.get(key);
-  if (group) group.push(item);
-  else groups.set(key, [item]);
 }

@@ -4,7 +4,7 @@
  * the server nor other clusters.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { orAfter } from '#runtime/facts';
 import type { Credentials } from '#runtime/images';
 import { reject } from '#runtime/review';
 import type { Answered } from '../answer-review.ts';
@@ -110,7 +110,7 @@ export function createPool(options: PoolOptions): Pool {
     const helped = inThread(task, waiting).finally(() => {
       helping -= 1;
     });
-    const early = await Promise.race([helped, sleep(HEDGE_MS, 'late' as const)]);
+    const early = await orAfter<Answered | Unfinished | 'late'>(HEDGE_MS, helped, () => 'late');
     return typeof early === 'string' ? mainFirst(task, waiting) : early;
   };
 
