@@ -42,7 +42,7 @@ export function clusterConfigurations(
     const { webhooks = [] } = object;
     const comment = {
       path: ['webhooks', webhooks.length],
-      text: 'Only the probes of `postern doctor`, `status` and `sync` reach this entry.',
+      text: 'Only the probes of `postern doctor`, `status` and `sync` reach this webhook.',
     };
     return {
       object: { ...object, webhooks: [...webhooks, probeEntry('installed', address, timeoutOf(routing))] },

@@ -96,10 +96,12 @@ export function storeRouting(store: BundleStore, { id, routing }: MadeRouting): 
 
 /** Rejects with `StoreError` or `BundleError`. */
 export async function fetchRouting(store: BundleStore, id: string): Promise<FleetRouting> {
-  const got = await store.get(routingKey(id), { maxBytes: MAX_BUNDLE_BYTES });
-  if (got.kind !== 'object') throw new BundleError('missing', `the store has no routing ${id}`);
+  const key = routingKey(id);
+  const what = `the stored description of a cluster's webhooks, \`${key}\`,`;
+  const got = await store.get(key, { maxBytes: MAX_BUNDLE_BYTES });
+  if (got.kind !== 'object') throw new BundleError('missing', `${what} is missing`);
   const bytes = await gunzip(got.bytes, MAX_BUNDLE_BYTES);
-  if ((await idOf(bytes)) !== id) throw new BundleError('digest-mismatch', `the routing ${id} was changed`);
+  if ((await idOf(bytes)) !== id) throw new BundleError('digest-mismatch', `${what} was changed`);
   // INVARIANT: a signed document names this digest, so `encode` wrote the bytes.
   const routing = parseDocument(bytes, 'routing', FORMAT) as unknown as FleetRouting;
   return { ...routing, entries: routing.entries.map(withFormat3Parts) };
