@@ -51,6 +51,11 @@ export function didYouMean(name: string, known: readonly string[], prefix = ''):
   return found && `did you mean \`${prefix}${found}\`?`;
 }
 
+function unknownFlag(written: string, name: string, flags: Readonly<Record<string, Flag>>): InputError {
+  const hint = didYouMean(name, Object.keys(flags), '--') ?? '`--help` lists the flags';
+  return new InputError(`unknown flag \`${written}\`; ${hint}`);
+}
+
 function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { short, value, many }]) => [
@@ -66,10 +71,11 @@ function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>) {
   for (const token of parseArgs({ args: [...args], options, strict: false, tokens: true }).tokens) {
     if (token.kind !== 'option') continue;
     const { name, rawName, value } = token;
-    if (!Object.hasOwn(flags, name)) {
-      const hint = didYouMean(name, Object.keys(flags), '--') ?? '`--help` lists the flags';
-      throw new InputError(`unknown flag \`${rawName}\`; ${hint}`);
-    }
+    // `parseArgs` reads `-dry-run` as the flags `-d`, `-r` and so on, and `-namespace` as `-n amespace`.
+    const [, word] = /^-([^-=][^=]+)/.exec(args[token.index] ?? '') ?? [];
+    const isKnown = Object.hasOwn(flags, name);
+    if (word !== undefined && (!isKnown || Object.hasOwn(flags, word))) throw unknownFlag(`-${word}`, word, flags);
+    if (!isKnown) throw unknownFlag(rawName, name, flags);
     const earlier = given.get(name) ?? value;
     // `parseArgs` would keep the last value.
     if (value !== undefined && earlier !== value && !flags[name]?.many)
