@@ -9,6 +9,7 @@ import { parseAllDocuments } from 'yaml';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { parseSelectorText } from '#engine/kubernetes';
 import {
+  connectCluster,
   diagnose,
   disconnectCluster,
   fleetStatus,
@@ -339,4 +340,37 @@ it('an export replaces no file that it did not write', async () => {
   await writeFile(join(out, 'prod/kustomization.yaml'), 'resources: [apps.yaml]');
   expect((await sync([MAPS])).failure).toContain('postern did not write it');
   expect(await textOf('kustomization.yaml')).toBe('resources: [apps.yaml]');
+});
+
+describe('a folder without the files of a cluster', () => {
+  const warningsOf = async (more) =>
+    (await sync([MAPS], more)).diagnostics.filter(({ code }) => code === 'new-folder').map(({ message }) => message);
+
+  it('gets a warning that names the earlier folder, also in a plan', async () => {
+    const [typo, earlier] = [`${out}x`, relative('.', out)];
+    expect(await warningsOf({})).toEqual([]);
+    const plan = syncReport(await syncAll([MAPS], { out: typo, isDryRun: true }), 'text', true, testIo());
+    const message = `the folder \`${typo}\` is new: the last sync wrote to \`${earlier}\``;
+    expect(plan).toContain(`warning: prod: ${message}; if Flux or Argo CD applies`);
+    expect(plan).toContain(`postern sync --out ${earlier}\``);
+    expect(await warningsOf({ out: typo })).toEqual([message]);
+    expect(await warningsOf({})).toEqual([]);
+  });
+
+  it('gets a warning that names the folder of postern.yaml', async () => {
+    world.project.out = 'deploy';
+    expect(await warningsOf({})).toEqual([`the folder \`${out}\` is new: postern.yaml has \`deploy\``]);
+  });
+
+  it('gets a warning when the earlier place is not known', async () => {
+    await world.publish([MAPS]);
+    await connectCluster(world.fleet(), 'prod', {});
+    expect(await warningsOf({})).toEqual([expect.stringContaining('earlier manifests went to another place')]);
+  });
+
+  it('gets none when it is the earlier folder', async () => {
+    await sync([MAPS]);
+    await rm(out, { recursive: true });
+    expect(await warningsOf({})).toEqual([]);
+  });
 });

@@ -35,6 +35,7 @@ import {
   yamlOf,
 } from './export-files.ts';
 import { failingOpen } from './loosen.ts';
+import { newFolderWarnings } from './new-folder.ts';
 import { chartAnnotations, recoverExport } from './recover-export.ts';
 import type { ClusterResult } from './sync-cluster.ts';
 
@@ -70,7 +71,11 @@ export async function exportCluster(
     name,
     actions,
     ...(await outageIn(fleet, name, plan.document, plan.served)),
-    diagnostics: [...(connected?.plan ?? plan).diagnostics, ...notes(fleet, plan, backstop.leftOut)],
+    diagnostics: [
+      ...(connected?.plan ?? plan).diagnostics,
+      ...notes(fleet, plan, backstop.leftOut),
+      ...newFolderWarnings(fleet.project, plan, out, last),
+    ],
   };
   const files = filesFor(fleet, plan, last, backstop.objects, failure);
   if (failure && !failure.isFacts) {
