@@ -11,6 +11,10 @@ import { connectionOf, declaredIn } from './stored/connection.ts';
 
 type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
 
+/** For a cluster that does not answer. */
+export const NO_ACCESS_FIX =
+  'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
+
 /** Where the manifests of these clusters go, from the working folder; `undefined` when `sync` applies them itself. */
 export function exportFolder(project: Project, clusters: Clusters): string | undefined {
   if (project.out !== undefined) return project.out;

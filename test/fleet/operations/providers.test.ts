@@ -135,6 +135,7 @@ describe('doctor, for webhooks without a probe', () => {
     prod.client.dryRun = async () => ({ isAdmitted: false, text: 'ingressclasses is forbidden' });
     const { result, message } = (await diagnose(world.fleet())).clusters[0].findings.at(-1);
     expect(`${result}: ${message}`).toMatch(finding);
+    expect((await fleetStatus(world.fleet(), true)).healthy).toBe(result === 'skipped');
   });
 });
 

@@ -41,6 +41,12 @@ it.each([
   ],
   ['facts are stale', [(world) => world.tick(301)], 'failing', /stale/],
   ['facts are gone', [(world) => world.lost.add(factsKey('prod'))], 'failing', /facts are missing/],
+  [
+    'the store has lost what the webhooks send',
+    [async (world) => (await world.bucket.list('routings/')).map((key) => world.lost.add(key))],
+    'failing',
+    /^the stored description of a cluster's webhooks, `routings\/\w+\.json\.gz`, is missing/,
+  ],
   ['the webhooks are deleted', [(_, { objects }) => objects.delete(VALIDATING)], 'failing', /no validating webhook/],
   [
     'the mutating webhook is deleted',
@@ -95,9 +101,10 @@ it.each([
   const world = await createWorld({ prod: { facts: 'snapshot' } });
   await world.sync(POLICIES);
   for (const step of steps) await step(world, world.cluster('prod'));
-  const { clusters, healthy, exceptions } = await fleetStatus(world.fleet({ signer: undefined }), true);
+  const { clusters, healthy, undecided, exceptions } = await fleetStatus(world.fleet({ signer: undefined }), true);
   expect(clusters[0]).toMatchObject(reason ? { state, reason: expect.stringMatching(reason) } : { state, revision: 1 });
-  expect(healthy).toBe(state === 'enforcing' || state === 'not verified');
+  expect(healthy).toBe(state === 'enforcing');
+  expect(undecided).toBe(state === 'not verified' || undefined);
   if (!reason) expect(exceptions).toMatchObject([{ name: 'legacy', owner: 'team-shop' }]);
 });
 
@@ -113,4 +120,23 @@ it('live facts that the function may no longer read are a failure', async () => 
 
 it('an empty store is not healthy', async () => {
   expect(await fleetStatus((await createWorld()).fleet(), true)).toMatchObject({ healthy: false });
+});
+
+it('a cluster with a sender need not answer this machine', async () => {
+  const world = await createWorld({ prod: { sender: true } });
+  await world.sync(POLICIES);
+  world.cluster('prod').isDown = true;
+  const [prod] = (await fleetStatus(world.fleet(), true)).clusters;
+  expect([prod.state, prod.sender, prod.unanswered]).toEqual(['not verified', { isSilent: true }, undefined]);
+});
+
+it('a cluster that refuses the probe is undecided, and its context is not blamed', async () => {
+  const world = await createWorld({ prod: {} });
+  await world.sync(POLICIES);
+  const dryRun = async () => ({ isAdmitted: false, text: 'ingressclasses is forbidden' });
+  const client = { ...world.fleet().cluster('prod'), dryRun };
+  expect(await fleetStatus(world.fleet({ cluster: () => client }), true)).toMatchObject({
+    undecided: true,
+    clusters: [{ unanswered: true, reason: 'ingressclasses is forbidden' }],
+  });
 });

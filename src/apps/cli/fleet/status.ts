@@ -15,6 +15,7 @@ export const status: Verb = defineVerb({
     'Lists the channels and probes each cluster through its API server. A cluster is enforcing a revision, pending, failing, or',
     'not verified, when neither this machine nor a sender can probe it. It also names exceptions that end within two weeks. Exit code 1: a cluster',
     'is pending or failing, the function is down, facts are stale, a sender is silent, or the store is empty.',
+    '3: a cluster that `sync` reaches directly could not be probed.',
   ].join(' '),
   flags: {
     project: PROJECT_FLAG,
@@ -27,6 +28,7 @@ export const status: Verb = defineVerb({
     const found = await fleetStatus(await openFleet(project, io), !args.given('no-probe'));
     if (args.text('output') === 'json') io.out(`${JSON.stringify(found, null, 2)}\n`);
     else print(found, project, io);
+    if (found.undecided) return 3;
     return found.healthy ? 0 : 1;
   },
 });

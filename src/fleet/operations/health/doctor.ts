@@ -7,7 +7,7 @@ import { InputError } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
 import { digestFor } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { fixFor } from '../hints.ts';
+import { fixFor, NO_ACCESS_FIX } from '../hints.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { findWitness, isWitness } from '../proof/witness.ts';
 import { firstLabels, type View, wantedView } from '../revisions/views.ts';
@@ -20,9 +20,6 @@ import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { registryChecks } from './registry-checks.ts';
 import { senderChecks } from './sender-checks.ts';
-
-const NO_ACCESS_FIX =
-  'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
 
 export interface Diagnosis {
   readonly function: readonly Finding[];

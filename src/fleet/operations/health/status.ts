@@ -6,13 +6,13 @@ import type { Labels } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, isCanary, readChannel } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { fixFor, syncFix } from '../hints.ts';
+import { exportFolder, fixFor, NO_ACCESS_FIX, syncFix } from '../hints.ts';
 import { findWitness } from '../proof/witness.ts';
 import { firstLabels, wantedView } from '../revisions/views.ts';
 import { unlessLost } from '../stored/archive.ts';
 import { channelNames } from '../stored/channels.ts';
 import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, contextOf } from '../stored/connection.ts';
+import { connectionOf, contextOf, declaredIn } from '../stored/connection.ts';
 import { reserveWarnings } from '../stored/reserve.ts';
 import { type Health, healthOf, lastRouting } from './cluster-health.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
@@ -27,8 +27,10 @@ export interface FleetStatus {
   readonly fix: string;
   /** Why `/status` of the function could not be read. */
   readonly function?: string;
-  /** False when the store has no channel, a document cannot be used, a cluster is failing or pending, or a sender is silent. */
+  /** False when the store has no channel, a document cannot be used, a cluster is failing, pending or `unanswered`, or a sender is silent. */
   readonly healthy: boolean;
+  /** No failure is known, but a cluster is `unanswered`. */
+  readonly undecided?: true;
 }
 
 export interface ClusterStatus extends Health {
@@ -46,6 +48,8 @@ export interface ClusterStatus extends Health {
   readonly running?: Running | undefined;
   /** The `reason` of a cluster that is failing. */
   readonly problem?: string | undefined;
+  /** `sync` reaches it directly, but the probe could not be made. The state is `not verified`. */
+  readonly unanswered?: true;
 }
 
 export interface EndingException {
@@ -95,7 +99,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
       running,
       ...found,
-      ...(problem !== undefined && failing(problem)),
+      ...(problem === undefined ? probes && unanswered(fleet, name, cluster, found) : failing(problem)),
     };
   };
   const unconnected = Object.entries(project.clusters).filter(
@@ -109,6 +113,11 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     ...unconnected.map(([name, { channel = project.channel }]) => ({ name, channel, tokens: 0, ...notConnected })),
   ];
   const clusters = all.map((one) => (one.state === 'failing' ? { ...one, problem: one.reason } : one));
+  const hasNoFailure =
+    channels.size > 0 &&
+    [...channels.values()].every((one) => !('problem' in one)) &&
+    clusters.every(({ state, sender }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent));
+  const isUndecided = hasNoFailure && clusters.some((one) => one.unanswered);
   return {
     channels: Object.fromEntries(channels),
     clusters,
@@ -118,11 +127,25 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     fix,
     warnings: await reserveWarnings(store),
     ...(typeof instance === 'string' ? { function: instance } : {}),
-    healthy:
-      channels.size > 0 &&
-      [...channels.values()].every((one) => !('problem' in one)) &&
-      clusters.every(({ state, sender }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent)),
+    healthy: hasNoFailure && !isUndecided,
+    ...(isUndecided && { undecided: true }),
   };
+}
+
+/** No answer is expected from a cluster that gets files, from `sync --out` or from `connect`. */
+function unanswered(
+  { project }: Fleet,
+  name: string,
+  cluster: Cluster,
+  { state, reason, sender, lacksProbe, failClosed }: Health,
+): Pick<ClusterStatus, 'unanswered' | 'reason'> {
+  if (state !== 'not verified' || sender || lacksProbe) return {};
+  const getsFiles = !declaredIn(project, name) || exportFolder(project, [[name, cluster]]) !== undefined;
+  if (getsFiles) return {};
+  // With a fail mode, its webhooks were read: the context works, and something refuses the probe.
+  return failClosed === undefined
+    ? { unanswered: true, reason: `${reason?.replace(/\.$/, '')}. ${NO_ACCESS_FIX}` }
+    : { unanswered: true };
 }
 
 async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster): Promise<boolean> {

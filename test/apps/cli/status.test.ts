@@ -1,0 +1,45 @@
+/** The exit code of `postern status` on a machine that reaches no cluster. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { postern } from '#apps/cli/postern.ts';
+import { fileStore } from '#runtime/store/fs.ts';
+import { policy } from '../../fleet/operations/manifests.ts';
+import { createWorld } from '../../fleet/operations/world.ts';
+import { testIo } from './fake-io.ts';
+import { fakeKubectl } from './fake-kubectl.ts';
+
+const world = await createWorld({ prod: {} }, testIo().now());
+await world.sync([policy('maps')]);
+
+async function status(settings: object, ...flags: readonly string[]) {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-status-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const store = fileStore(join(folder, 'store'));
+  for (const key of await world.bucket.list('')) await store.putIfAbsent(key, (await world.bucket.get(key)).bytes);
+  const project = { store: 'store', publicKeys: world.project.publicKeys, clusters: { prod: {} }, ...settings };
+  await writeFile(join(folder, 'postern.yaml'), JSON.stringify(project));
+  const io = testIo('', { PATH: await fakeKubectl(folder, {}) });
+  return { code: await postern(['status', '-C', folder, ...flags], io), out: io.output() };
+}
+
+it('is 3 for a cluster that `sync` reaches directly, and the reason has the fix', async () => {
+  const { code, out } = await status({});
+  expect(out).toMatch(/^prod is not verified: .*refused.*Check its `context`.*`sender: true`/m);
+  expect(code).toBe(3);
+  expect(JSON.parse((await status({}, '-o', 'json')).out)).toMatchObject({
+    healthy: false,
+    undecided: true,
+    clusters: [{ state: 'not verified', unanswered: true }],
+  });
+});
+
+it.each([
+  ['no probe is asked for', {}, ['--no-probe'], 0],
+  ['the project writes files for GitOps', { out: 'clusters' }, [], 0],
+  ['postern.yaml does not declare the cluster', { clusters: {} }, [], 0],
+  ['another cluster is pending', { clusters: { prod: {}, dev: {} } }, [], 1],
+])('when %s', async (_, settings, flags, code) => {
+  expect(await status(settings, ...flags)).toMatchObject({ code, out: expect.stringContaining('not verified') });
+});
