@@ -16,6 +16,8 @@ it.each([
 it.each([
   ['http://auth.test/token', 'tokenHosts', 'not plain HTTPS'],
   ['http://registry.test/token', 'tokenHosts', 'not plain HTTPS'],
+  ['http://not-localhost/token', 'tokenHosts', 'not plain HTTPS', 'not-localhost'],
+  ['http://localhost.test/token', 'tokenHosts', 'not plain HTTPS', 'localhost.test'],
   ['https://user@auth.test/token', 'tokenHosts', 'not plain HTTPS'],
   ['https://:password@auth.test/token', 'tokenHosts', 'not plain HTTPS'],
   ['file:///token', 'tokenHosts', 'not plain HTTPS'],

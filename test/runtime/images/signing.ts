@@ -31,7 +31,7 @@ export function push(registry, repository = `shop/${randomUUID()}`) {
   return { registry, repository, digest, size, tagged, pinned: `${tagged}@${digest}` };
 }
 
-/** Options: `type` and `predicate` of an attestation, `annotations`, a wrong `digest` or `payloadType`, the number of `copies`, and `asReferrer` for a legacy signature. */
+/** Options: `type` and `predicate` of an attestation, `annotations`, a wrong `digest` or `payloadType`, the number of `copies`, and `asReferrer` for the legacy format. */
 export async function sign(image, signer, format = 'bundle', options = {}) {
   const {
     type = SIGNATURE,
@@ -66,10 +66,11 @@ export async function sign(image, signer, format = 'bundle', options = {}) {
         'dev.cosignproject.cosign/signature': sig,
         'dev.sigstore.cosign/certificate': signer.certificate,
         'dev.sigstore.cosign/bundle': entry && JSON.stringify(logged),
+        'dev.sigstore.cosign/rfc3161timestamp': await signer.stamp?.(sig),
       },
     };
     if (options.asReferrer) {
-      const config = { ...EMPTY, mediaType: 'application/vnd.dev.cosign.artifact.sig.v1+json' };
+      const config = { ...EMPTY, mediaType: `application/vnd.dev.cosign.artifact.${isPlain ? 'sig' : 'att'}.v1+json` };
       put('manifests', manifestOf({ config, layers: [layer], subject: { digest: image.digest } }));
       return image;
     }
@@ -121,12 +122,14 @@ function entryOf({
   };
 }
 
-/** Fulcio and Rekor in this process: their trusted root, and keyless signers. */
-export async function newSigstore() {
+/** Fulcio, Rekor and a timestamp authority in this process: their trusted root, and keyless signers. */
+export async function newSigstore({ usesCtLog = true } = {}) {
   const mock = await import('@sigstore/mock');
   const ctlog = await mock.initializeCTLog(newKey());
-  const ca = await mock.initializeCA(newKey(), ctlog, new Date(Date.now() - 5_000));
+  const ca = await mock.initializeCA(newKey(), usesCtLog ? ctlog : undefined, new Date(Date.now() - 5_000));
   const tlog = await mock.initializeTLog('https://rekor.test', newKey());
+  // In whole seconds, since the verifier reads a fraction only if it has three digits; and after the authority's certificates begin.
+  const tsa = await mock.initializeTSA(newKey(), new Date(new Date().setMilliseconds(0) + 60_000));
   const validFor = { start: '2020-01-01T00:00:00Z' };
   const described = ({ publicKey }) => ({
     baseUrl: 'https://rekor.test',
@@ -139,6 +142,19 @@ export async function newSigstore() {
     tlogs: [described(tlog)],
     ctlogs: [described(ctlog)],
     certificateAuthorities: [{ certChain: { certificates: [{ rawBytes: base64(ca.rootCertificate) }] }, validFor }],
+    timestampAuthorities: [
+      {
+        certChain: {
+          certificates: [tsa.intCertificate, tsa.rootCertificate].map((one) => ({ rawBytes: base64(one) })),
+        },
+        validFor,
+      },
+    ],
+  };
+  const stamp = async (signature) => {
+    const artifactHash = Buffer.from(hex(Buffer.from(signature, 'base64')), 'hex');
+    const request = { artifactHash, hashAlgorithmOID: '2.16.840.1.101.3.4.2.1', nonce: 1, policyOID: '1.2.3' };
+    return JSON.stringify({ SignedRFC3161Timestamp: base64(await tsa.timestamp(request)) });
   };
   /** `pem` is the signer's certificate or public key. */
   const logFor = (pem) => async (payload, signature, isPlain) => {
@@ -162,5 +178,5 @@ export async function newSigstore() {
     const certificate = `-----BEGIN CERTIFICATE-----\n${base64(issued)}\n-----END CERTIFICATE-----\n`;
     return { ...key, certificate, log: logFor(certificate) };
   };
-  return { root, signer, logFor };
+  return { root, signer, logFor, stamp };
 }
