@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type JsonObject, objectsAt, stringifyJson } from '#engine/values';
 import { WIDGETS } from '../../fuzz/kyverno-objects.ts';
-import { opaCommand } from '../../fuzz/opa.ts';
+import { askOpa, opaCommand } from '../../fuzz/opa.ts';
 import { fuzzRego } from '../../fuzz/rego.ts';
 import { deployment, pod, yaml } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
@@ -29,7 +29,8 @@ const widget = (spec: string): JsonObject => ({
 });
 const onWidgets = (rules: string) => [...regoDocuments(rules, { kinds: ['example.com/Widget'] }), WIDGETS];
 
-it.each<[string, string, boolean]>([
+/** A body, the `spec` of a Widget, and whether that violates it. */
+const BODIES: readonly (readonly [string, string, boolean])[] = [
   ['spec.a', 'a: null', true],
   ['spec.a', 'a: 0', true],
   ['spec.a', 'a: false', false],
@@ -59,9 +60,29 @@ it.each<[string, string, boolean]>([
   ['glob.match("*.a", [], spec.a)', 'a: b.c.a', false],
   ['regex.find_all_string_submatch_n(`^v(.*?)\\.v\\d+$`, spec.a, 1)[0][1] == "a.v1"', 'a: va.v1.v22', true],
   ['regex.split(`\\s*,\\s*`, spec.a) == [" a", "b "]', 'a: " a , b "', true],
-])('%s with {%s}: %s', (body, spec, isViolated) => {
+  ['regex.split(`[,;]+`, spec.a) == ["a", "b c"]', 'a: "a,;b c"', true],
+  ['regex.split(`[,;]+`, spec.a) == ["", "a", ""]', 'a: ",a;;"', true],
+  ['regex.split(`[,;]+`, spec.a) == ["", ""]', 'a: ","', true],
+  ['regex.split(`[,;]+`, spec.a) == [""]', 'a: ""', true],
+  ['regex.split(`[^\\w-]+`, spec.a) == ["a-b", "c"]', 'a: "a-b(/c"', true],
+  ['regex.split(`\\s+`, spec.a) == ["a", "b", ""]', 'a: "a \\t b\\n"', true],
+  ['object.get(input.review.object.metadata, "labels", false) == false', '', true],
+  ['object.get(input.review.object.metadata, "labels", "none") == {}', '', false],
+  ['upper(input.review.object.kind) == "WIDGET"', '', true],
+];
+
+it.each(BODIES)('%s with {%s}: %s', (body, spec, isViolated) => {
   const outcome = engineFor(onWidgets(denying(body)))('validate', { object: widget(spec) });
   expect(messagesOf(outcome)).toEqual(isViolated ? ['no'] : []);
+});
+
+it('OPA confirms these rows', { timeout: 600_000 }, async ({ skip }) => {
+  const questions = BODIES.map(([body, spec]) => ({
+    rules: `import future.keywords.every\n${denying(body)}`,
+    inputs: [{ review: { object: widget(spec) } }],
+  }));
+  const answers = await askOpa((await opaCommand()) ?? skip('micromamba is needed for `opa`'), questions);
+  expect(answers).toEqual(BODIES.map(([, , isViolated]) => [isViolated ? ['no'] : []]));
 });
 
 it('`lower` of a text that is not ASCII denies, and a note says so', () => {
@@ -134,6 +155,31 @@ it('one template judges several kinds', () => {
   expect(imported(documents).notes.join()).not.toContain('two values');
 });
 
+describe('a library that finds the Pod of any workload, also outside Gatekeeper', () => {
+  const documents = regoDocuments(
+    `in_cluster { object.get(input.review, "object", "none") != "none" }
+    subject := input.review.object { in_cluster }
+    subject := input { not in_cluster }
+    default template := false
+    template := subject { lower(subject.kind) == "pod" }
+    template := subject.spec.template { lower(subject.kind) == "deployment"; lower(subject.apiVersion) == "apps/v1" }
+    violation[{"msg": "no"}] { template.metadata.labels.team == "" }`,
+    { kinds: ['/Pod', 'apps/Deployment'] },
+  );
+
+  it('judges each kind', () => {
+    const objects = [pod('labels: {team: ""}'), pod(), deployment('team: ""'), deployment('team: b')];
+    const engine = engineFor(documents);
+    expect(objects.map((object) => messagesOf(engine('validate', { object })))).toEqual([['no'], [], ['no'], []]);
+  });
+
+  it('keeps the types of the kinds, and drops the tests that they decide', () => {
+    const { spec, notes } = imported(documents);
+    expect(stringifyJson(spec)).not.toMatch(/none|type\(|dyn\(|ascii:|kind\.lowerAscii/);
+    expect(notes.join()).not.toContain('ASCII');
+  });
+});
+
 describe('requests', () => {
   const rulesFor = (body: string, kinds = ['/Pod']): string =>
     stringifyJson(
@@ -194,6 +240,7 @@ describe('what has no exact translation', () => {
     [denying('crypto.md5(spec.nodeName) == ""'), '`crypto.md5` has no exact translation'],
     [denying('sprintf("%v", [spec.nodeSelector]) == "{}"'), 'the verdict depends on a text'],
     [denying('regex.find_all_string_submatch_n(`^(a*)(a*)`, spec.nodeName, 1)[0][1]'), 'CEL finds no groups'],
+    [denying('regex.split(`[,;]*`, spec.nodeName)[0]'), 'CEL cannot split'],
     [denying('x == 1'), 'nothing binds the variable `x`'],
     [denying('input.review.uid'), 'CEL does not see `review.uid`'],
     [`a = 1\na = 2\n${denying('a == 1')}`, '`a` always has two values'],

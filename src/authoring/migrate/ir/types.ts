@@ -16,6 +16,7 @@ export interface Type {
   /** A string that has no wildcards in practice: a name, a label, an enum. */
   readonly isPlain?: boolean;
   readonly isQuantity?: boolean;
+  readonly isAscii?: boolean;
   /** A host name, whose only wildcard can be a first label `*`. */
   readonly isHost?: boolean;
   /** Which of CEL's types a number has, if that is known. */

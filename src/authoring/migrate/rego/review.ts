@@ -5,7 +5,7 @@ import type { Json } from '#engine/values';
 import { SUBRESOURCES } from '../gatekeeper/subresources.ts';
 import { identifier, NULL, typed } from '../ir/expr.ts';
 import { and, not } from '../ir/logic.ts';
-import { DYN, type Expr, PLAIN, required, type Type } from '../ir/types.ts';
+import { DYN, type Expr, PLAIN, required, structType, type Type } from '../ir/types.ts';
 import { fieldOf } from '../ir/value.ts';
 import { type Matched, unique } from '../kinds.ts';
 import { isOneOf, REQUEST, requestNamespace, type Subject } from '../request.ts';
@@ -52,7 +52,8 @@ function typeOfObject(resources: readonly Matched[]): Type {
   const union = unionOf(types);
   const choices = unique(resources.map((resource) => sentKind(resource).kind));
   const kind = required(choices.includes('*') ? PLAIN : { ...PLAIN, choices });
-  return { ...union, field: (name) => (name === 'kind' ? kind : union.field?.(name)) };
+  const known = structType({ kind, apiVersion: required({ ...PLAIN, isAscii: true }) });
+  return { ...union, field: (name) => known.field?.(name) ?? union.field?.(name) };
 }
 
 function requestField(...path: readonly string[]): Field {

@@ -2,8 +2,8 @@
 
 import { RE2JS } from 're2js';
 import { refuse } from '../../input.ts';
-import { constant, literal, local, method } from '../../ir/expr.ts';
-import { concat, not } from '../../ir/logic.ts';
+import { constant, EMPTY, literal, local, method, typed } from '../../ir/expr.ts';
+import { choose, concat, not } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
 import { BOOL, type Expr, listType, STRING } from '../../ir/types.ts';
 import { all, bind, combined, type Flow, leavesOf, NONE, one, provided, when } from '../flow/flow.ts';
@@ -33,10 +33,27 @@ const MATCH = onKinds(['string', 'string'], ([pattern, text], note) => {
   return known === undefined || isValid(known) ? stringMethod(text, 'matches', BOOL, pattern) : NONE;
 });
 
-/** A plain text, or one character with optional white space around it such as `\s*,\s*`. */
+/** The class of all other characters, if the pattern is one class with a `+`, such as `[,;]+` or `\s+`. */
+function complementOf(pattern: string): string | undefined {
+  const [, letter] = /^\\([dswDSW])\+$/.exec(pattern) ?? [];
+  if (letter) return `[^\\${letter}]`;
+  const [, negation, members] = /^\[(\^?)((?!\^)(?:\\.|[^[\]\\])+)\]\+$/.exec(pattern) ?? [];
+  return members && `[${negation ? '' : '^'}${members}]`;
+}
+
+/** The parts are the runs of other characters. A separator at an end of the text has an empty part beside it. */
+function splitByClass(pattern: string, others: string, text: Expr): Value {
+  const emptyIf = (end: string): Expr => choose(stringMethod(text, 'matches', BOOL, end), literal(['']), EMPTY);
+  const runs = method(text, 'findAll', listType(STRING), `${others}+`);
+  return computed(typed(concat(emptyIf(`^(?:${pattern}|$)`), runs, emptyIf(`${pattern}$`)), listType(STRING)));
+}
+
+/** A plain text, a run of the characters of one class, or one character with optional white space around it such as `\s*,\s*`. */
 function splitBy(pattern: string, text: Expr): Value {
   if (/^(?:[^\\.+*?()|[\]{}^$]|\\[^\w\s])+$/.test(pattern))
     return split(text, literal(pattern.replace(/\\(.)/g, '$1')));
+  const others = complementOf(pattern);
+  if (others) return splitByClass(pattern, others, text);
   const [, separator] = /^\\s\*([,;:=/])\\s\*$/.exec(pattern) ?? [];
   if (separator === undefined) return refuse(`CEL cannot split by the regular expression \`${pattern}\``);
   // White space at the two ends of the text is beside no separator, and must stay. A character around the text protects it.

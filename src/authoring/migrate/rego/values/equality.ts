@@ -1,11 +1,12 @@
 /** Truth, equality and order of values. Unlike CEL, Rego compares values of any two types. */
 
 import { refuse } from '../../input.ts';
-import { constant, FALSE, literal, TRUE } from '../../ir/expr.ts';
+import { arg, constant, FALSE, literal, TRUE } from '../../ir/expr.ts';
 import { and, compare, holdsFor, not, or } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
 import { isOneOf } from '../../request.ts';
 import { bind, one, when } from '../flow/flow.ts';
+import { unnamed } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { toCel } from './materialize.ts';
 import { aligned, hasKind, KINDS, kindsOf, narrowed } from './types.ts';
@@ -59,9 +60,24 @@ function isEmptyConstant(value: Value): boolean {
 
 function equalInCel(left: Expr, right: Expr): Expr {
   const text = constant(right);
-  if (text !== undefined && left.type.choices) return isOneOf(left, [text]);
+  if (text !== undefined && left.type.choices) return isChoice(left, text);
   const align = aligned([left, right]);
   return compare(align(left), '==', right);
+}
+
+/** What CEL's methods of these names do to a text that is ASCII. */
+export const CASE_CHANGES: Readonly<Record<'lowerAscii' | 'upperAscii', (text: string) => string>> = {
+  lowerAscii: (text) => text.toLowerCase(),
+  upperAscii: (text) => text.toUpperCase(),
+};
+
+/** `lower(kind) == "pod"` is `kind == "Pod"`. */
+function isChoice(expr: Expr, text: string): Expr {
+  const call = unnamed(expr);
+  const change = call.name === 'lowerAscii' || call.name === 'upperAscii' ? CASE_CHANGES[call.name] : undefined;
+  const original = arg(call, 0);
+  const fitting = change && original.type.choices?.filter((choice) => change(choice) === text);
+  return fitting ? isOneOf(original, fitting) : isOneOf(expr, [text]);
 }
 
 function isSubset(part: Collection, whole: Collection): Expr {

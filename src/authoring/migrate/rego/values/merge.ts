@@ -37,7 +37,7 @@ import { isOpen, unnamed, usesOf, weightOf } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { isPlain, toCel } from './materialize.ts';
 import { asDouble } from './numbers.ts';
-import { constantExpr } from './types.ts';
+import { constantExpr, unionOf } from './types.ts';
 import { compareConstants, computed, isConstant, type Value } from './value.ts';
 
 /** In nodes. A shorter test reads better in place than under a name. */
@@ -55,7 +55,8 @@ export function isSameValue(a: Value, b: Value): boolean {
  * The first solution of the flow. Values whose structure is known stay in branches of their own, which exclude each other. `name` is that
  * of the rule. Throws `Unsupported`.
  */
-export function merged(flow: Flow<Value>, name?: string): Flow<Value> {
+export function merged(given: Flow<Value>, name?: string): Flow<Value> {
+  const flow = reachable(given);
   const leaves = leavesOf(flow);
   const [first] = leaves;
   if (!first || isStraight(flow)) return flow;
@@ -66,7 +67,29 @@ export function merged(flow: Flow<Value>, name?: string): Flow<Value> {
   const isComputed = leaves.every(isPlain) && leaves.some(({ kind }) => kind === 'computed');
   if (!isComputed && !hasLoop(flow)) return exclusive(flow);
   const exprs = mapLeaves(flow, toCel);
-  return asTable(exprs, name ?? 'table') ?? asChoice(exprs, name);
+  return withOwnDefault(flow, name) ?? asTable(exprs, name ?? 'table') ?? asChoice(exprs, name);
+}
+
+/**
+ * A default such as `false` for a rule whose other values are all objects, or all arrays, stays in a branch of its own. One value for both
+ * would have no type, and each field of it would need a guard.
+ */
+function withOwnDefault(flow: Flow<Value>, name: string | undefined): Flow<Value> | undefined {
+  const branches = branchesOf(flow);
+  const last = branches.at(-1);
+  if (last?.kind !== 'one' || last.leaf.kind !== 'computed' || !isConstant(last.leaf)) return undefined;
+  const others = all(branches.slice(0, -1));
+  const { kind } = unionOf(leavesOf(others).map((leaf) => toCel(leaf).type));
+  if ((kind !== 'map' && kind !== 'list') || last.leaf.expr.value === null) return undefined;
+  const found = merged(others, name);
+  return all([found, when(not(exists(found)), last)]);
+}
+
+/** No branch counts after one that always has a solution, such as the default of `object.get` for a field that is always there. */
+function reachable(flow: Flow<Value>): Flow<Value> {
+  const branches = branchesOf(flow);
+  const last = branches.findIndex(({ kind }) => kind === 'one');
+  return last < 0 ? flow : all(branches.slice(0, last + 1));
 }
 
 function asChoice(flow: Flow<Expr>, name: string | undefined): Flow<Value> {
