@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { testIo } from '../../apps/cli/fake-io.ts';
@@ -69,6 +69,31 @@ it('the empty namespace has no objects, although it means all in a look-up', () 
   expect([messages('shop'), messages('')]).toEqual([['no'], []]);
 });
 
+describe('a part of the inventory with several kinds', () => {
+  const synced = syncing(`${INGRESSES}, {group: "", version: v1, kind: ConfigMap}`);
+  const elsewhere = yaml('apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: blog}');
+  const stored = [[SETTINGS], [ingress('web')], [elsewhere]];
+  const own = 'data.inventory.namespace[input.review.namespace]';
+
+  // As in OPA, the part is undefined where it has no object.
+  it.each([
+    [`all := ${own}; all.v1.ConfigMap.settings`, [true, false, false]],
+    [`all := ${own}; not all.v1.ConfigMap.settings`, [false, true, false]],
+    [
+      `all := ${own}; all[version][kind][name]; [version, kind, name] == ["v1", "ConfigMap", "settings"]`,
+      [true, false, false],
+    ],
+    [`core := ${own}.v1; core.ConfigMap[name]; name == "settings"`, [true, false, false]],
+    [`not ${own}`, [false, false, true]],
+    [`not ${own}.v1`, [false, true, true]],
+    [`count(object.get(${own}, ["v1", "ConfigMap"], {})) == 0`, [false, true, false]],
+  ])('%s', (body, expected) => {
+    const engine = engineFor([...onPods(body), synced]);
+    const found = stored.map((params) => messagesOf(engine('validate', { object: pod(), params })));
+    expect(found).toEqual(expected.map((isViolated) => (isViolated ? ['no'] : [])));
+  });
+});
+
 it('a kind that Gatekeeper does not sync gets a note', () => {
   expect(imported([...NEEDS_SETTINGS, syncing(INGRESSES)]).notes.join()).toContain('does not sync ConfigMap');
 });
@@ -78,6 +103,8 @@ it.each([
   ['data.inventory.namespace[_][_].Ingress[_]', [], "give Gatekeeper's Config or SyncSet too"],
   ['data.inventory.cluster["example.com/v1"].Gadget[_]', [], 'give its CustomResourceDefinition too'],
   ['count(data.inventory.cluster) > 0', [], 'must go as far as the kind'],
+  ['all := data.inventory.namespace[_]; all.v1', [syncing(INGRESSES)], 'must go as far as the kind'],
+  ['count(data.inventory.namespace.shop) > 0', [syncing(INGRESSES)], 'must go as far as the kind'],
   [
     'data.inventory.namespace[_][_][input.review.object.metadata.labels.kind][_]',
     [syncing('{group: example.com, version: v1, kind: Widget}'), WIDGETS],

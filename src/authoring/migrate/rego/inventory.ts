@@ -123,6 +123,26 @@ export function inventoryObjects(
   return all(branches);
 }
 
+/**
+ * What has several kinds: a namespace, or an API version of a namespace or of the cluster. `keys` begin with `namespace` or `cluster`. It
+ * is defined if it has an object. Throws `Unsupported`.
+ */
+export function inventoryPart(inventory: Inventory, keys: readonly Value[]): Flow<Value> {
+  const [area, ...steps] = keys;
+  const isNamespaced = stringIn(area) === 'namespace';
+  const toKind = isNamespaced ? 3 : 2;
+  const objects = (wanted: readonly InventoryStep[]): Flow<Value> =>
+    mapLeaves(inventoryObjects(inventory, isNamespaced, wanted, { precision: 'members' }), ({ value }) => value);
+  const value: Value = {
+    kind: 'collection',
+    shape: 'object',
+    inventoryKeys: keys,
+    entries: () => refuse('a loop over `data.inventory` must go as far as the kind'),
+    lookUp: (key) => (steps.length + 1 < toKind ? inventoryPart(inventory, [...keys, key]) : objects([...steps, key])),
+  };
+  return when(exists(objects(Array.from({ length: toKind }, (_, index) => steps[index]))), one(value));
+}
+
 function candidates(
   { synced, note }: Inventory,
   apiVersion: string | undefined,

@@ -3,7 +3,7 @@
 import { type Note, refuse } from '../../input.ts';
 import { asArray, asObject } from '../builtins/collections.ts';
 import { all, bind, type Flow, mapLeaves, one, type Precision, provided, when } from '../flow/flow.ts';
-import { type InventoryStep, inventoryObjects } from '../inventory.ts';
+import { type InventoryStep, inventoryObjects, inventoryPart } from '../inventory.ts';
 import { type Comprehension, type Term, stringIn as textOf } from '../syntax/ast.ts';
 import { isPattern } from '../syntax/order.ts';
 import { isWildcard, writtenName } from '../syntax/resolve.ts';
@@ -112,6 +112,7 @@ function follow(from: Solution, path: readonly Term[], name: string | undefined)
   const [step, ...rest] = path;
   if (!step) return one(from);
   const { value, scope } = from;
+  if (value.kind === 'collection' && value.inventoryKeys) return inInventory(value.inventoryKeys, path, scope, name);
   const own = rest.length === 0 ? name : undefined;
   const next = (): Flow<Solution> => {
     if (!isPattern(step, scope.variables))
@@ -126,7 +127,7 @@ function follow(from: Solution, path: readonly Term[], name: string | undefined)
 
 function inData({ path }: Reference, scope: Scope, name: string | undefined): Flow<Solution> {
   const names = path.map(textOf);
-  if (names[0] === 'inventory') return inInventory(path.slice(1), scope, name);
+  if (names[0] === 'inventory') return inInventory([fromJson(names[1] ?? null)], path.slice(2), scope, name);
   for (let length = 1; length <= names.length && names[length - 1] !== undefined; length++) {
     const values = scope.evaluator.rule(
       ['data', ...names.slice(0, length)].join('.'),
@@ -151,36 +152,42 @@ function knownFields(step: Term | undefined, scope: Scope): ReadonlyMap<string, 
   return fields.length > 0 ? new Map(fields) : undefined;
 }
 
-/** `namespace[ns][version][kind][name]` or `cluster[version][kind][name]`. */
-function inInventory([area, ...path]: readonly Term[], start: Scope, name: string | undefined): Flow<Solution> {
-  const length = { namespace: 4, cluster: 3 }[textOf(area) === 'cluster' ? 'cluster' : 'namespace'];
+/**
+ * `namespace[ns][version][kind][name]` or `cluster[version][kind][name]`. `known` are the first of these keys, and `path` has the others.
+ */
+function inInventory(
+  known: readonly Value[],
+  path: readonly Term[],
+  start: Scope,
+  name: string | undefined,
+): Flow<Solution> {
+  const area = stringIn(known[0]);
+  const length = (area === 'cluster' ? 4 : 5) - known.length;
   const steps = path.slice(0, length);
   const isOpen = (step: Term): boolean => isPattern(step, start.variables);
-  if (!/^(?:namespace|cluster)$/.test(textOf(area) ?? '') || steps.length < length - 1)
-    refuse('a reference to `data.inventory` must go as far as the kind');
+  const isPart = steps.length < length - 1;
+  if (!/^(?:namespace|cluster)$/.test(area ?? '') || known.length + steps.length < 2 || (isPart && steps.some(isOpen)))
+    refuse('a reference to `data.inventory` must go as far as the kind, or name one namespace or version');
   if (steps.length < length && length === 4 && steps.slice(0, 1).some(isOpen))
     refuse('a reference to all namespaces of `data.inventory` must go as far as the name');
   const given = steps.filter((step) => !isOpen(step));
+  const { inventory } = start.evaluator;
   return bind(
     withAll(given, start, (values) => one(tuple(values))),
     ({ value: keys, scope }) => {
       const values = keys.kind === 'tuple' ? keys.items : [];
-      const wanted = steps.map((step): InventoryStep => values[given.indexOf(step)]);
-      const own = path.length === length ? name : undefined;
-      return bind(
-        inventoryObjects(scope.evaluator.inventory, length === 4, wanted, {
-          precision: scope.precision,
-          variable: own,
-        }),
-        (found) => {
-          const bound = steps.reduce(
-            (flow: Flow<Scope>, step, index) =>
-              isOpen(step) ? bind(flow, (before) => match(step, found.keys[index] ?? fromJson(null), before)) : flow,
-            one(scope),
-          );
-          return bind(bound, (after) => follow({ value: found.value, scope: after }, path.slice(length), name));
-        },
-      );
+      if (isPart) return within(scope, inventoryPart(inventory, [...known, ...values]));
+      const wanted = [...known.slice(1), ...steps.map((step): InventoryStep => values[given.indexOf(step)])];
+      const how = { precision: scope.precision, variable: path.length === length ? name : undefined };
+      return bind(inventoryObjects(inventory, area === 'namespace', wanted, how), (found) => {
+        const foundKeys = found.keys.slice(known.length - 1);
+        const bound = steps.reduce(
+          (flow: Flow<Scope>, step, index) =>
+            isOpen(step) ? bind(flow, (before) => match(step, foundKeys[index] ?? fromJson(null), before)) : flow,
+          one(scope),
+        );
+        return bind(bound, (after) => follow({ value: found.value, scope: after }, path.slice(length), name));
+      });
     },
   );
 }

@@ -52,6 +52,8 @@ export interface Collection {
   readonly name?: string;
   /** Of an object that can find a key without a loop. */
   readonly lookUp?: (key: Value) => Flow<Value>;
+  /** Of a part of `data.inventory` that holds several kinds: the keys that lead to it. */
+  readonly inventoryKeys?: readonly Value[];
 }
 
 export interface Entry {
