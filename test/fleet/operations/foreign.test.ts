@@ -1,5 +1,6 @@
 /** postern changes only what it made, and only in the cluster that is meant. */
 import { beforeEach, expect, it } from 'vitest';
+import { ClusterError } from '#authoring/cluster';
 import { changeCluster, diagnose, disconnectCluster, readCluster, uninstallCluster } from '#fleet/operations';
 import { mutation, NATIVE, NOT_BAD, policy } from './manifests.ts';
 import { createWorld } from './world.ts';
@@ -114,4 +115,29 @@ it.each([
     ({ message }) => /^the native (\w+ \w+), /.exec(message)?.[1] ?? [],
   );
   expect([failure, said]).toEqual([undefined, named ? [named, named] : []]);
+});
+
+it.each([
+  [
+    'forbidden',
+    'skipped',
+    /^not checked .* right to list validatingadmissionpolicies and validatingadmissionpolicybindings$/,
+  ],
+  ['other', 'failed', /^not checked .*: the cause$/],
+  ['not-served', undefined, undefined],
+] as const)('when listing native policies fails as %s, the result of doctor is %s', async (code, result, message) => {
+  await sync([MAPS]);
+  const fleet = world.fleet();
+  const cluster = (context) => {
+    const client = fleet.cluster(context);
+    const list = (query) =>
+      query.resource.includes('admissionpolicies')
+        ? Promise.reject(new ClusterError(code, 'the cause'))
+        : client.list(query);
+    return { ...client, list };
+  };
+  const { findings } = (await diagnose({ ...fleet, cluster }, 'prod')).clusters[0];
+  expect(findings.filter((finding) => finding.check === 'native policy')).toEqual(
+    result ? [{ check: 'native policy', result, message: expect.stringMatching(message) }] : [],
+  );
 });

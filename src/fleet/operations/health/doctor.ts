@@ -93,11 +93,17 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
   ];
 }
 
-/** None without a finding. Nor when the cluster or the bundle cannot be read: the checks before this one say that. */
+/** None if it has looked and found nothing. A missing right skips the check; any other error fails it. */
 async function twinChecks({ archive }: Fleet, client: ClusterReader, view: View): Promise<readonly Check[]> {
-  const twins = await archive
+  const findings = await archive
     .policies(view.digest)
     .then((compiled) => nativeTwins(client, viewOf(compiled, view)))
-    .catch(() => []);
-  return twins.map((sentence) => ['native policy', () => Promise.reject(new Error(sentence))]);
+    .then(
+      ({ found, unchecked }) => [
+        ...found.map((text) => new Error(text)),
+        ...unchecked.map((text) => new Skipped(text)),
+      ],
+      ({ message }: Error) => [new Error(`not checked whether a native policy overrules one of postern's: ${message}`)],
+    );
+  return findings.map((finding) => ['native policy', () => Promise.reject(finding)]);
 }

@@ -8,37 +8,52 @@ import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import { isOwn } from './objects.ts';
 
-/**
- * One sentence with the fix for each foreign native policy that denies or patches, and has the name or the expressions of one of
- * `compiled`. Throws `InputError`.
- */
-export async function nativeTwins(client: ClusterReader, compiled: CompiledPolicies): Promise<readonly string[]> {
-  const sentences: string[] = [];
+export interface NativeTwins {
+  /** A sentence with the fix for each. */
+  readonly found: readonly string[];
+  /** A sentence for each kind of native policy that the user may not list. */
+  readonly unchecked: readonly string[];
+}
+
+/** The foreign native policies that deny or patch, and have the name or the expressions of one of `compiled`. Throws `InputError`. */
+export async function nativeTwins(client: ClusterReader, compiled: CompiledPolicies): Promise<NativeTwins> {
+  const found: string[] = [];
+  const unchecked: string[] = [];
   for (const phase of ['validating', 'mutating'] as const) {
     if (compiled[phase].length === 0) continue;
-    const objects = (await nativeObjects(client, phase)).filter((one) => !isOwn(one));
+    const resources = [`${phase}admissionpolicies`, `${phase}admissionpolicybindings`];
+    const listed = await nativeObjects(client, resources);
+    if (!listed) {
+      unchecked.push(
+        `not checked whether a native ${phase} policy overrules one of postern's: that needs the right to list ${resources.join(' and ')}`,
+      );
+      continue;
+    }
+    const objects = listed.filter((one) => !isOwn(one));
     const enforced = objects.filter(isEnforcingBinding).map((one) => stringAt(one, 'spec', 'policyName'));
     for (const policy of objects.filter((one) => stringAt(one, 'kind').endsWith('Policy'))) {
       const [kind, name] = [stringAt(policy, 'kind'), stringAt(policy, 'metadata', 'name')];
       const twin = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
       if (!twin || !enforced.includes(name)) continue;
       const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
-      sentences.push(
+      found.push(
         `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: run \`${command}\`, and delete its bindings`,
       );
     }
   }
-  return sentences;
+  return { found, unchecked };
 }
 
-/** Older clusters do not serve them, and older roles cannot list the mutating ones. A missing hint must not stop a sync. */
-function nativeObjects(client: ClusterReader, phase: string): Promise<readonly JsonObject[]> {
-  return client
-    .list({ resource: `${phase}admissionpolicies,${phase}admissionpolicybindings` })
-    .catch((error: unknown) => {
-      if (hasCode(error, 'not-served', 'forbidden')) return [];
-      throw error;
-    });
+/** Older clusters do not serve them. `undefined` without the right to list them, which must not stop a sync. */
+function nativeObjects(
+  client: ClusterReader,
+  resources: readonly string[],
+): Promise<readonly JsonObject[] | undefined> {
+  return client.list({ resource: resources.join() }).catch((error: unknown) => {
+    if (hasCode(error, 'not-served')) return [];
+    if (hasCode(error, 'forbidden')) return undefined;
+    throw error;
+  });
 }
 
 function isEnforcingBinding(object: JsonObject): boolean {

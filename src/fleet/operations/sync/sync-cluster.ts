@@ -67,7 +67,7 @@ export async function syncCluster(fleet: Fleet, planned: ConnectionPlan, isDryRu
   ];
   const outage = await outageIn(fleet, name, planned.document, planned.served);
   const twins = await nativeTwins(client, viewOf(await fleet.archive.policies(planned.served.digest), planned.served));
-  const ofTwins = twins.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message }));
+  const ofTwins = twins.found.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message }));
   const resultOf = (done: ConnectionPlan): ClusterResult => ({
     name,
     actions,
