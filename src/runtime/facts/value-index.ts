@@ -8,7 +8,18 @@ interface Index {
   readonly positions: ReadonlyMap<string, readonly number[]>;
   /** All values, each written backwards, sorted. So the names below one domain are neighbours. Made for the first wildcard. */
   backwards?: readonly string[];
+  /** All values, sorted. Made for the first wildcard. */
+  sorted?: readonly string[];
+  /** The values with a wildcard, by their fixed beginning. Made for the first look-up with wildcards. */
+  patterns?: ReadonlyMap<string, readonly string[]>;
 }
+
+/** The values of the index that count as one of those asked for. The result may have repeats, and values that no object has. */
+const MATCHES: Readonly<Record<ValueFilter['match'], (asked: readonly string[], index: Index) => readonly string[]>> = {
+  equal: (asked) => asked,
+  host: (asked, index) => asked.flatMap((host) => overlapping(host, index)),
+  wildcards: withSameBeginning,
+};
 
 /** By list, then by field. INVARIANT: a list does not change once it has been looked up. */
 const indexes = new WeakMap<readonly JsonObject[], Map<string, Index>>();
@@ -16,8 +27,7 @@ const indexes = new WeakMap<readonly JsonObject[], Map<string, Index>>();
 /** The objects that pass a filter, in the order of the list. */
 export function objectsWhere(objects: readonly JsonObject[], filter: ValueFilter): readonly JsonObject[] {
   const index = indexOf(objects, filter.path);
-  const asked = [...new Set(filter.values)];
-  const values = new Set(filter.match === 'host' ? asked.flatMap((host) => overlapping(host, index)) : asked);
+  const values = new Set(MATCHES[filter.match]([...new Set(filter.values)], index));
   const found = new Set([...values].flatMap((value) => index.positions.get(value) ?? []));
   return [...found].sort((a, b) => a - b).map((position) => objects[position] as JsonObject);
 }
@@ -66,17 +76,59 @@ function overlapping(host: string, index: Index): readonly string[] {
 
 function endingIn(suffix: string, index: Index): readonly string[] {
   index.backwards ??= [...index.positions.keys()].map(reversed).sort();
-  const { backwards } = index;
-  const prefix = reversed(suffix);
-  return backwards.slice(firstFrom(backwards, prefix), firstFrom(backwards, `${prefix}\uffff`)).map(reversed);
+  return startingWith(reversed(suffix), index.backwards).map(reversed);
 }
 
-/** Binary search: the position of the first string that does not sort before `text`. */
-function firstFrom(sorted: readonly string[], text: string): number {
+/** Of a longer text before a wildcard, only so much is compared. That bounds the work for each value, and can only find more. */
+const MAX_BEGINNING = 256;
+
+/** The text before the first wildcard; `undefined` if there is none. */
+function fixedBeginning(value: string): string | undefined {
+  const end = value.search(/[*?]/);
+  return end < 0 ? undefined : value.slice(0, Math.min(end, MAX_BEGINNING));
+}
+
+/** The values themselves, the patterns that begin as one of them does, and for a pattern all values that begin as it does. */
+function withSameBeginning(asked: readonly string[], index: Index): readonly string[] {
+  index.patterns ??= patternsIn(index);
+  const beginnings = new Set(asked.flatMap((value) => fixedBeginning(value) ?? []));
+  const covered = [...beginnings].flatMap((beginning) => {
+    index.sorted ??= [...index.positions.keys()].sort();
+    return startingWith(beginning, index.sorted);
+  });
+  const covering = new Set<readonly string[]>();
+  for (const value of asked)
+    for (let length = Math.min(value.length, MAX_BEGINNING); length >= 0; length--) {
+      const patterns = index.patterns.get(value.slice(0, length));
+      if (patterns) covering.add(patterns);
+    }
+  return [...asked, ...covered, ...[...covering].flat()];
+}
+
+function patternsIn({ positions }: Index): ReadonlyMap<string, readonly string[]> {
+  const patterns = new Map<string, string[]>();
+  for (const value of positions.keys()) {
+    const beginning = fixedBeginning(value);
+    if (beginning === undefined) continue;
+    const known = patterns.get(beginning);
+    if (known) known.push(value);
+    else patterns.set(beginning, [value]);
+  }
+  return patterns;
+}
+
+function startingWith(prefix: string, sorted: readonly string[]): readonly string[] {
+  const start = firstFailing(sorted, (text) => text < prefix);
+  const end = firstFailing(sorted, (text) => text < prefix || text.startsWith(prefix));
+  return sorted.slice(start, end);
+}
+
+/** Binary search: the position of the first string that fails a test which all before it pass, and none after it. */
+function firstFailing(sorted: readonly string[], test: (text: string) => boolean): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((sorted[middle] ?? '') < text) low = middle + 1;
+    if (test(sorted[middle] ?? '')) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -52,6 +52,34 @@ it.each([
   expect(messages('a.b.wild.example.com')).toEqual(forWildcard);
 });
 
+it("Kyverno's rule for unique root paths judges among 10,000 Ingresses, with wildcards on both sides", () => {
+  const paths = 'items[].spec.rules[].http.paths[].path';
+  const root = `"/{{request.object.spec.rules[].http.paths[].path | [0] | to_string(@) | split(@, '/') | [1]}}"`;
+  const documents = [
+    clusterPolicy(`match: {any: [{resources: {kinds: [Ingress]}}]},
+      context: [
+        {name: everywhere, apiCall: {urlPath: /apis/networking.k8s.io/v1/ingresses, jmesPath: "${paths}"}},
+        {name: here, apiCall: {urlPath: "/apis/networking.k8s.io/v1/namespaces/{{request.namespace}}/ingresses", jmesPath: "${paths}"}}],
+      validate: {message: taken, deny: {conditions: [
+        {key: ${root}, operator: AnyIn, value: "{{everywhere}}"}, {key: ${root}, operator: AnyNotIn, value: "{{here}}"}]}}`),
+  ];
+  const withPath = (namespace: string, name: string, path: string): JsonObject => ({
+    ...ingress(name),
+    metadata: { name, namespace },
+    spec: { rules: [{ http: { paths: [{ path }] } }] },
+  });
+  const params = [
+    ...Array.from({ length: 10_000 }, (_, index) => withPath('blog', `i${index}`, `/app${index}`)),
+    withPath('blog', 'pattern', '/wild*d'),
+    withPath('shop', 'own', '/app8'),
+  ];
+  const engine = engineFor(documents);
+  const messages = (path: string) => messagesOf(engine('validate', { object: withPath('shop', 'new', path), params }));
+  expect(stringifyJson(imported(documents).spec)).not.toContain('resource.List(');
+  expect(['/free/a', '/app8/a', '/wilder'].map(messages)).toEqual([[], [], []]);
+  expect(['/app7/a', '/wildcard', '/app77?'].map(messages)).toEqual([['taken'], ['taken'], ['taken']]);
+});
+
 const onPods = (body: string) => regoDocuments(`violation[{"msg": "no"}] { ${body} }`);
 const NEEDS_SETTINGS = onPods('not data.inventory.namespace[input.review.namespace].v1.ConfigMap.settings');
 const SETTINGS = yaml('apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: shop}');
@@ -60,6 +88,15 @@ it('an object with a known name is read alone', () => {
   expect(stringifyJson(imported(NEEDS_SETTINGS).spec)).toContain('resource.Find');
   expect(messagesOf(engineFor(NEEDS_SETTINGS)('validate', { object: pod() }))).toEqual(['no']);
   expect(messagesOf(engineFor(NEEDS_SETTINGS)('validate', { object: pod(), params: [SETTINGS] }))).toEqual([]);
+});
+
+it('a value that is computed from the request is looked up only where it is defined', () => {
+  const documents = onPods(`not taken }
+    taken { data.inventory.namespace[_].v1.ConfigMap[_].metadata.name == trim_space(input.review.object.metadata.labels.home)`);
+  const messages = (metadata: string) =>
+    messagesOf(engineFor(documents)('validate', { object: pod(metadata), params: [SETTINGS] }));
+  expect(stringifyJson(imported(documents).spec)).toContain('resource.ListBy(');
+  expect(['labels: {home: settings}', 'labels: {home: other}', ''].map(messages)).toEqual([[], ['no'], ['no']]);
 });
 
 it('the empty namespace has no objects, although it means all in a look-up', () => {

@@ -41,3 +41,23 @@ it('hosts overlap as a scan of all pairs says', () => {
   });
   fc.assert(property, { seed: 1, numRuns: 500 });
 });
+
+it('values with wildcards are found as a scan of all pairs says', () => {
+  const texts = fc.array(fc.string({ unit: fc.constantFrom('a', 'b', '\uffff', '*', '?'), maxLength: 4 }), {
+    maxLength: 5,
+  });
+  const covers = (wide, narrow) => (/[*?]/.test(wide) ? narrow.startsWith(wide.split(/[*?]/)[0]) : wide === narrow);
+  const property = fc.property(texts, texts, (stored, values) => {
+    const objects = stored.map((path) => ({ path }));
+    expect(objectsWhere(objects, { path: ['path'], values, match: 'wildcards' })).toEqual(
+      objects.filter(({ path }) => values.some((value) => covers(path, value) || covers(value, path))),
+    );
+  });
+  fc.assert(property, { seed: 1, numRuns: 500 });
+});
+
+it('a wildcard after a long text matches on either side', () => {
+  const [pattern, text] = ['*', 'b'].map((end) => 'a'.repeat(1000) + end);
+  const found = (path, value) => objectsWhere([{ path }], { path: ['path'], values: [value], match: 'wildcards' });
+  expect([found(pattern, text), found(text, pattern)]).toEqual([[{ path: pattern }], [{ path: text }]]);
+});

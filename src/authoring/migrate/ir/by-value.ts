@@ -17,10 +17,11 @@ import {
   node,
   same,
   select,
+  TRUE,
 } from './expr.ts';
 import { and, choose, compare, not, or, substitute, termsOf } from './logic.ts';
 import { every, flattened, loop, some } from './loops.ts';
-import { like } from './strings.ts';
+import { comparedByLike, like } from './strings.ts';
 import { BOOL, type Expr, listType } from './types.ts';
 
 /** Loop variables, each with something that is known of it. */
@@ -30,9 +31,15 @@ type Known<Fact> = ReadonlyMap<symbol | undefined, Fact>;
 interface Demand {
   readonly field: string;
   readonly values: Expr;
-  /** `ListByHost` also finds the objects whose wildcard covers a value, or that a wildcard among the values covers. */
-  readonly lookUp: 'resource.ListBy' | 'resource.ListByHost';
+  readonly match: keyof typeof LOOK_UPS;
 }
+
+/** The function, and its option. The last two also find the objects whose wildcard covers a value, or that a wildcard among the values covers. */
+const LOOK_UPS = {
+  equal: ['resource.ListBy'],
+  host: ['resource.ListByHost'],
+  wildcards: ['resource.ListBy', 'wildcards'],
+} as const;
 
 export function withLookUpsByValue(expr: Expr): Expr {
   return hasListing(expr) ? narrowed(expr, new Map()) : expr;
@@ -67,7 +74,8 @@ function narrowed(expr: Expr, lists: Known<Expr>): Expr {
   const test = expr.name === 'all' ? not(arg(expr, 2)) : arg(expr, 2);
   const demand = demandOf(test, new Map([[item.id, '']]), lists);
   if (!demand) return { ...expr, args };
-  const found = call(demand.lookUp, listing.type, ...listing.args, demand.field, demand.values);
+  const [lookUp, ...options] = LOOK_UPS[demand.match];
+  const found = call(lookUp, listing.type, ...listing.args, demand.field, demand.values, ...options);
   const name = String(arg(listing, 1).value).replaceAll('-', '_');
   return { ...expr, args: args.with(0, named(name, select(found, 'items', items.type))) };
 }
@@ -106,34 +114,45 @@ function fieldRead(expr: Expr, fields: Known<string>): string | undefined {
   return /^[A-Za-z]\w*$/.test(key ?? '') ? `${parent}.${key}` : `${parent}["${key}"]`;
 }
 
-function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>): Demand | undefined {
-  const demand = (
-    field: string | undefined,
-    value: Expr,
-    lookUp: Demand['lookUp'] = 'resource.ListBy',
-  ): Demand | undefined => {
+/** The two values that the term compares: for equality, or with one or each of them as a pattern. */
+function comparisonIn(term: Expr): readonly [Expr, Expr, Demand['match']] | undefined {
+  if (isOperator(term, '==')) return [arg(term, 0), arg(term, 1), 'equal'];
+  const [text, pattern] = comparedByLike(termsOf(term, '||')[0] ?? term) ?? [];
+  if (!text || !pattern) return undefined;
+  const isCompared = same(term, like(text, pattern)) || same(term, or(like(text, pattern), like(pattern, text)));
+  return isCompared ? [text, pattern, text.type.isHost && pattern.type.isHost ? 'host' : 'wildcards'] : undefined;
+}
+
+/** `before`: the terms of the tests around this one that read no loop variable. They may guard the value. */
+function demandOf(test: Expr, fields: Known<string>, lists: Known<Expr>, before: Expr = TRUE): Demand | undefined {
+  const terms = termsOf(test, '&&');
+  const guard = and(before, ...terms.filter((term) => isClosed(term) && !hasListing(term)));
+  const demand = (field: string | undefined, value: Expr, match: Demand['match'] = 'equal'): Demand | undefined => {
     const isText = value.type.kind === 'string' && !value.type.isNullable;
     // A look-up by namespace would return all objects of that namespace, which can still be too many.
-    const values =
-      field?.startsWith('.') && field !== '.metadata.namespace' && isText ? allValues(value, lists) : undefined;
-    return field && values ? { field: field.slice(1), values, lookUp } : undefined;
+    if (!field?.startsWith('.') || field === '.metadata.namespace' || !isText) return undefined;
+    const values = allValues(value, lists) ?? computedValue(value, guard);
+    return values && { field: field.slice(1), values, match };
   };
   const inTerm = (term: Expr): Demand | undefined => {
+    const [first, second, match] = comparisonIn(term) ?? [];
+    if (first && second)
+      return demand(fieldRead(first, fields), second, match) ?? demand(fieldRead(second, fields), first, match);
     const [a, b] = [arg(term, 0), arg(term, 1)];
-    if (isOperator(term, '==')) return demand(fieldRead(a, fields), b) ?? demand(fieldRead(b, fields), a);
-    const [first, second] = [arg(a, 0), arg(b, 0)];
-    if (first.type.isHost && second.type.isHost && same(term, or(like(first, second), like(second, first))))
-      return (
-        demand(fieldRead(first, fields), second, 'resource.ListByHost') ??
-        demand(fieldRead(second, fields), first, 'resource.ListByHost')
-      );
     const list = fieldRead(withoutDefault(isOperator(term, 'in') ? b : a), fields);
     if (list === undefined) return undefined;
     if (isOperator(term, 'in')) return b.type.kind === 'list' ? demand(`${list}[*]`, a) : undefined;
     const isSearch = term.kind === 'loop' && term.name === 'exists' && term.arity === 1 && a.type.kind === 'list';
-    return isSearch ? demandOf(arg(term, 2), new Map(fields).set(b.id, `${list}[*]`), lists) : undefined;
+    return isSearch ? demandOf(arg(term, 2), new Map(fields).set(b.id, `${list}[*]`), lists, guard) : undefined;
   };
-  return termsOf(test, '&&').map(inTerm).find(Boolean);
+  return terms.map(inTerm).find(Boolean);
+}
+
+/** A value that is computed from the request alone. A constant, such as a phase, can be that of most objects. */
+function computedValue(value: Expr, guard: Expr): Expr | undefined {
+  return value.kind !== 'literal' && isClosed(value) && !hasListing(value)
+    ? choose(guard, listOf([value]), EMPTY)
+    : undefined;
 }
 
 /** A list with at least these items that needs no look-up, if filters are all that do. */

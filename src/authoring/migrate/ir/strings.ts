@@ -4,7 +4,7 @@ import { RE2JS } from 're2js';
 import { compareQuantities, parseQuantity } from '#engine/kubernetes';
 import { goJson, stringifyJson } from '#engine/values';
 import { refuse } from '../input.ts';
-import { call, constant, exprOf, FALSE, literal, method, NULL, type Operand, TRUE } from './expr.ts';
+import { arg, call, constant, exprOf, FALSE, literal, method, NULL, type Operand, same, TRUE } from './expr.ts';
 import { and, choose, compare, concat, holdsFor, isIn, or, termsOf } from './logic.ts';
 import { BOOL, DYN, type Expr, NUMBER, PLAIN, STRING } from './types.ts';
 import { perBranch } from './value.ts';
@@ -55,9 +55,25 @@ function likeComputed(text: Expr, glob: Expr): Expr {
   const last = constant(parts.at(-1) ?? NULL) ?? '';
   const prefix = concat(...parts.slice(0, -1), last.slice(0, -1));
   if (last.endsWith('*') && prefix.type.isPlain) return method(text, 'startsWith', BOOL, prefix);
-  // RE2 takes what is between \Q and \E literally.
-  const quoted = replaced(glob, ['\\E', '\\E\\\\E\\Q'], ['*', '\\E.*\\Q'], ['?', '\\E.\\Q']);
-  return method(text, 'matches', BOOL, concat('(?s)^\\Q', quoted, '\\E$'));
+  return matchesPattern(text, glob);
+}
+
+/** RE2 takes what is between \Q and \E literally. */
+const QUOTING: readonly (readonly [string, string])[] = [
+  ['\\E', '\\E\\\\E\\Q'],
+  ['*', '\\E.*\\Q'],
+  ['?', '\\E.\\Q'],
+];
+
+function matchesPattern(text: Expr, glob: Expr): Expr {
+  return method(text, 'matches', BOOL, concat('(?s)^\\Q', replaced(glob, ...QUOTING), '\\E$'));
+}
+
+/** The text and the pattern, if the test is what `like` makes of a pattern that is computed. */
+export function comparedByLike(test: Expr): readonly [text: Expr, pattern: Expr] | undefined {
+  const quoted = arg(arg(test, 1), 1);
+  const [text, pattern] = [arg(test, 0), QUOTING.reduce((expr) => arg(expr, 0), quoted)];
+  return same(test, matchesPattern(text, pattern)) ? [text, pattern] : undefined;
 }
 
 export function likeAny(text: Expr, globs: readonly string[]): Expr {

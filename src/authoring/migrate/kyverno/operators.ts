@@ -2,7 +2,8 @@
 
 import { isList } from '#engine/values';
 import { refuse } from '../input.ts';
-import { call, constant, FALSE, listOf, literal, method, TRUE, typed } from '../ir/expr.ts';
+import { hasListing } from '../ir/by-value.ts';
+import { call, constant, FALSE, listOf, literal, method, named, TRUE, typed } from '../ir/expr.ts';
 import { and, choose, compare, concat, isIn, not, or } from '../ir/logic.ts';
 import { every, mapped, some } from '../ir/loops.ts';
 import {
@@ -150,7 +151,8 @@ function membership(quantifier: typeof some, isWanted: boolean): Operator {
 function inList(item: Expr, list: Expr): Expr {
   const { kind } = item.type;
   if ((kind === 'number' || kind === 'bool') && kind === list.type.item?.kind) return isIn(item, list);
-  const text = stringOf(item);
+  // A look-up by value repeats the text, so one that is put together gets a name.
+  const text = hasListing(list) && item.kind === 'operator' ? named('key', stringOf(item)) : stringOf(item);
   if (!isList(list.value))
     return some(list, (one) => or(like(text, stringOf(one)), text.type.isPlain ? FALSE : like(stringOf(one), text)));
   const globs = list.value.map((one) => constant(stringOf(literal(one))) ?? '');

@@ -66,8 +66,11 @@ export interface ValueFilter {
   readonly path: readonly string[];
   /** Numbers and booleans are written as strings. */
   readonly values: readonly string[];
-  /** With `host`, a wildcard such as `*.example.com` on either side matches all names below it. */
-  readonly match: 'equal' | 'host';
+  /**
+   * With `host`, a wildcard such as `*.example.com` on either side matches all names below it. With `wildcards`, the first `*` or `?` on
+   * either side matches the whole rest of the other text.
+   */
+  readonly match: 'equal' | 'host' | 'wildcards';
 }
 
 /** A question about an image that is in the scope of the attestor. */

@@ -52,6 +52,11 @@ function listBy(match: ValueFilter['match']): Run {
   };
 }
 
+const listByOption: Run = (facts, place, rest, work) =>
+  rest[2] === 'wildcards'
+    ? listBy('wildcards')(facts, place, rest, work)
+    : new CelError("the only option of a look-up by value is 'wildcards'");
+
 function selectorOf(selector: unknown): Selector | CelError {
   const fault = labelSelector(selector, 'the selector');
   const parsed = fault === undefined ? parseSelector(selector as LabelSelector) : { error: fault };
@@ -99,6 +104,7 @@ export const lookups: Library = {
     overload('List', [], list),
     overload('List', ['map<string, string>'], list),
     overload('ListBy', ['string', 'list<dyn>'], listBy('equal')),
+    overload('ListBy', ['string', 'list<string>', 'string'], listByOption),
     overload('ListByHost', ['string', 'list<string>'], listBy('host')),
     {
       name: 'resource.Selects',
