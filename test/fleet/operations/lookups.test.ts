@@ -35,6 +35,7 @@ it.each([
   `${by('data.k', "['u', 'v']")}.map(c, c.data.l) == ['w'] && ${by('data.k', "['w']")} == []`,
   `size(${by('data[*]', "['v', 'w']")}) == 1 && ${by('data[*]', '[]')} == []`,
   `size(${by('metadata.labels["app"]', "['x']", 'a')}) == 1 && ${by('metadata.labels["app"]', "['x']", 'b')} == []`,
+  `size(${by('data.k', "['v*x'], 'wildcards'")}) == 1 && ${by('data.k', "['w*'], 'wildcards'")} == []`,
 ])('a snapshot has what %s reads, and no more', async (expression) => {
   const compiled = compile(policy('p', expression));
   const { document } = await readFacts({ list: async () => STORED }, scopeOf(compiled), 'self-managed');
@@ -49,6 +50,15 @@ it.each([
   ["'Pod'", 'unknown resource'],
 ])('a look-up of %s does not compile', (resource, message) => {
   expect(() => compile(policy('p', `resource.List('v1', ${resource}, '').items == []`))).toThrow(message);
+});
+
+it('an unknown option of a look-up by value is an error', async () => {
+  const compiled = compile(policy('p', `${by('data.k', "['w*'], 'glob'")} == []`));
+  const { document } = await readFacts({ list: async () => STORED }, scopeOf(compiled), 'self-managed');
+  expect((await decided(compiled, document)).outcome.verdict).toMatchObject({
+    allowed: false,
+    message: expect.stringContaining("the only option of a look-up by value is 'wildcards'"),
+  });
 });
 
 it('too many look-ups, and too many objects, are refused', async () => {
