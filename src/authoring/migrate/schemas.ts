@@ -25,7 +25,7 @@ const MERGE_KEYS: readonly (readonly [string, RegExp])[] = [
 ];
 
 /** Optional in Go, but no valid object lacks them. */
-const ALWAYS_THERE = /\.PodSpec\.containers$|Container\.image$/;
+const ALWAYS_THERE = /\.PodSpec\.containers$|Container\.image$|\.HTTPIngressRuleValue\.paths$/;
 const PLAIN_FIELDS =
   /^(?:name|namespace|kind|apiVersion|image|labels|matchLabels|nodeSelector|key|topologyKey|\w+Name)$/;
 

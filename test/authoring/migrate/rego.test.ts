@@ -68,6 +68,10 @@ const BODIES: readonly (readonly [string, string, boolean])[] = [
   ['regex.split(`\\s+`, spec.a) == ["a", "b", ""]', 'a: "a \\t b\\n"', true],
   ['object.get(input.review.object.metadata, "labels", false) == false', '', true],
   ['object.get(input.review.object.metadata, "labels", "none") == {}', '', false],
+  ['spec.a; is_boolean(spec.a)', 'a: false', false],
+  ['split(spec.a, "")[0] == ""', 'a: ""', false],
+  ['split(spec.a, "-")[1] == ""', 'a: b', false],
+  ['object.get(spec, "a", "none") == "none"', 'a: none', true],
   ['upper(input.review.object.kind) == "WIDGET"', '', true],
 ];
 
@@ -131,6 +135,35 @@ it('v1 with libs becomes CEL that keeps the names, and has no needless guard', (
     containers: 'object.spec.containers + object.spec.?initContainers.orValue([])',
     offending_containers: 'variables.containers.filter(c, variables.registries.all(item, !c.image.startsWith(item)))',
   });
+});
+
+it.each([
+  ['object.get(spec, "hostPID", "none") != "none"', '/Pod', '!has(object.spec.hostPID)'],
+  ['not object.get(spec, "hostPID", "none") == "none"', '/Pod', '!has(object.spec.hostPID)'],
+  ['split(input.review.object.metadata.name, "-")[0] == "a"', '/Pod', 'object.metadata.name.split("-")[0] != "a"'],
+  ['not spec.nodeName == "a"; spec.nodeName', '/Pod', '!has(object.spec.nodeName) || object.spec.nodeName == "a"'],
+  [
+    'spec; spec.a',
+    'example.com/Gadget',
+    '!has(object.spec) || type(object.spec) != map || !has(object.spec.a) || object.spec.a == false',
+  ],
+  [
+    'count(spec.rules[0].http.paths) > 2',
+    'networking.k8s.io/Ingress',
+    'size(object.spec.?rules.orValue([])) == 0 || !has(object.spec.rules[0].http) || size(object.spec.rules[0].http.paths) <= 2',
+  ],
+])('%s needs no other guard', (body, kind, expected) => {
+  const [validation] = objectsAt(imported(regoDocuments(denying(body), { kinds: [kind] })).spec, 'validations');
+  expect(String(validation?.['expression']).replace(/\s*\n\s*/g, ' ')).toBe(expected);
+});
+
+it('bodies that read the same field share it', () => {
+  const rules = `wanted = input.review.object.spec.replicas { input.review.kind.kind == "Deployment" }
+    wanted = input.review.object.spec.replicas { input.review.kind.kind == "StatefulSet" }
+    wanted = input.review.object.spec.parallelism { input.review.kind.kind == "Job" }
+    ${denying('wanted > 5')}`;
+  const { spec } = imported(regoDocuments(rules, { kinds: ['apps/Deployment', 'apps/StatefulSet', 'batch/Job'] }));
+  expect(stringifyJson(spec).match(/\? object\.spec\.replicas/g)).toHaveLength(1);
 });
 
 it("a caller binds a rule's variables", () => {

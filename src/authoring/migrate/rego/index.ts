@@ -16,6 +16,7 @@ import { withNamedLists } from './constants.ts';
 import { entriesOfClause, evaluatorFor } from './evaluate/rules.ts';
 import { mapLeaves } from './flow/flow.ts';
 import { inventoryOf } from './inventory.ts';
+import { withoutNeedlessTests } from './needless-tests.ts';
 import { inputOf } from './review.ts';
 import { at } from './syntax/ast.ts';
 import { programOf } from './syntax/program.ts';
@@ -48,10 +49,11 @@ export function fromRego(
     note('with these parameters and kinds, its Rego finds no violation in any request');
     return { validations: [{ expression: TRUE }] };
   }
+  const shortened = (expr: Expr): Expr => simplify(withoutNeedlessTests(expr));
   const simplified = checks.map((check) => ({
     ...check,
-    expression: simplify(check.expression),
-    messageExpression: check.messageExpression && simplify(check.messageExpression),
+    expression: shortened(check.expression),
+    messageExpression: check.messageExpression && shortened(check.messageExpression),
   }));
   const logic = withNamedLists(simplified, [[fromJson(parameters), 'parameters'], ...evaluator.namedConstants]);
   const length = lengthOf(logic.validations);

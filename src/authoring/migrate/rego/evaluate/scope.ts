@@ -1,12 +1,12 @@
 /** What the evaluation of terms, bodies and rules shares. They call each other through `Evaluator`. */
 
 import type { Note } from '../../input.ts';
-import { local, named } from '../../ir/expr.ts';
+import { isOperator, local, named } from '../../ir/expr.ts';
 import { binder, celName, type Flow, one, type Precision } from '../flow/flow.ts';
 import { isOpen, rootOf, unnamed, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
 import type { Body, Term } from '../syntax/ast.ts';
-import { isWildcard, writtenName } from '../syntax/resolve.ts';
+import { isWildcard, OPERAND, writtenName } from '../syntax/resolve.ts';
 import { isConstant, type Value } from '../values/value.ts';
 
 export interface Evaluator {
@@ -56,6 +56,8 @@ export function withName(value: Value, written: string, { namedConstants }: Eval
   if (value.kind === 'collection') return one({ ...value, name: isRule ? name : (value.name ?? name) });
   if (value.kind !== 'computed' || value.isPositive) return one(value);
   const { expr } = value;
+  // It is read once, and a comparison can only fold a choice that it sees.
+  if (written === OPERAND && isOperator(expr, '?') && expr.type.kind === 'dyn') return one(value);
   const isPath = rootOf(expr).args.length === 0;
   if (!isRule && ((isPath && !isOpen(expr)) || weightOf(expr) < LEAST_NAMED)) return one(value);
   if (!isOpen(expr))

@@ -17,6 +17,9 @@ import {
   type Term,
 } from './ast.ts';
 
+/** The name of the variable that holds an operand of a negated statement. */
+export const OPERAND = 'operand';
+
 /** The name of a variable as its author wrote it. */
 export function writtenName(name: string): string {
   return name.replace(/#\d+$/, '');
@@ -142,7 +145,7 @@ function negation(statement: Statement, scope: Scope): readonly Statement[] {
   const before: Statement[] = [];
   const moved = (term: Term): Term => {
     if (term.kind === 'scalar' || term.kind === 'variable' || term.kind === 'root') return term;
-    const left: Term = { kind: 'variable', name: scope.fresh('operand') };
+    const left: Term = { kind: 'variable', name: scope.fresh(OPERAND) };
     before.push({ kind: 'unify', left, right: term });
     return left;
   };

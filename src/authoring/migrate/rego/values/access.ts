@@ -1,7 +1,7 @@
 /** `value[key]`: it indexes an array, reads an object or tests a set. Where the type does not say which, the request does. */
 
 import { refuse } from '../../input.ts';
-import { call, constant, local, node, same, select, TRUE, typed } from '../../ir/expr.ts';
+import { arg, call, constant, local, node, same, select, TRUE, typed } from '../../ir/expr.ts';
 import { and, compare, not, or, sizeOf } from '../../ir/logic.ts';
 import { keysOf } from '../../ir/loops.ts';
 import { BOOL, DYN, type Expr, INTEGER, listType, STRING } from '../../ir/types.ts';
@@ -105,10 +105,17 @@ function itemOf(list: Expr, key: Value): Flow<Value> {
     if (known !== undefined && (known < 0 || !Number.isInteger(known))) return NONE;
     const isWhole = number.type.numeric === 'int';
     const index = isWhole ? number : call('int', INTEGER, number);
-    const inRange = and(compare(number, '>=', 0), compare(sizeOf(list), '>', number));
+    const isThere = known === 0 && isSplit(list);
+    const inRange = isThere ? TRUE : and(compare(number, '>=', 0), compare(sizeOf(list), '>', number));
     const test = and(inRange, isWhole ? TRUE : compare(dynamic(index), '==', number));
     return when(test, one(computed(select(list, index, checked(list.type.item ?? DYN)))));
   });
+}
+
+/** A text that is split at a separator has at least one part. */
+function isSplit(list: Expr): boolean {
+  const parts = unnamed(list);
+  return parts.kind === 'method' && parts.name === 'split' && Boolean(constant(arg(parts, 1)));
 }
 
 function structField({ fields, base, unavailable }: Struct, key: Value): Flow<Value> {

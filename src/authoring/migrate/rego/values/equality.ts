@@ -1,8 +1,8 @@
 /** Truth, equality and order of values. Unlike CEL, Rego compares values of any two types. */
 
 import { refuse } from '../../input.ts';
-import { arg, constant, FALSE, literal, TRUE } from '../../ir/expr.ts';
-import { and, compare, holdsFor, not, or } from '../../ir/logic.ts';
+import { arg, constant, FALSE, isOperator, literal, TRUE } from '../../ir/expr.ts';
+import { and, choose, compare, holdsFor, not, or } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
 import { isOneOf } from '../../request.ts';
 import { bind, one, when } from '../flow/flow.ts';
@@ -13,6 +13,7 @@ import { aligned, hasKind, KINDS, kindsOf, narrowed } from './types.ts';
 import {
   type Collection,
   compareConstants,
+  computed,
   fromJson,
   isConstant,
   isSet,
@@ -61,8 +62,19 @@ function isEmptyConstant(value: Value): boolean {
 function equalInCel(left: Expr, right: Expr): Expr {
   const text = constant(right);
   if (text !== undefined && left.type.choices) return isChoice(left, text);
+  // The values of `object.get(a, "b", "none")` can have different types. Compared one by one, each type may decide the result.
+  if (isOperator(left, '?') && left.type.kind === 'dyn' && right.kind === 'literal') {
+    const [yes = FALSE, no = FALSE] = left.args
+      .slice(1)
+      .map((branch) => equal(computed(withoutDyn(branch)), computed(right)));
+    if (no.kind === 'literal') return choose(arg(left, 0), yes, no);
+  }
   const align = aligned([left, right]);
   return compare(align(left), '==', right);
+}
+
+function withoutDyn(expr: Expr): Expr {
+  return expr.kind === 'call' && expr.name === 'dyn' ? arg(expr, 0) : expr;
 }
 
 /** What CEL's methods of these names do to a text that is ASCII. */

@@ -60,13 +60,10 @@ export function merged(given: Flow<Value>, name?: string): Flow<Value> {
   const leaves = leavesOf(flow);
   const [first] = leaves;
   if (!first || isStraight(flow)) return flow;
-  const isInner = (value: Value): boolean =>
-    !isConstant(value) &&
-    declaredIn(flow).some((variable) => value.kind !== 'computed' || usesOf(value.expr, variable) > 0);
-  if (leaves.every((leaf) => isSameValue(leaf, first)) && !isInner(first)) return when(hasSolution(flow), one(first));
+  if (onlyValueOf(flow)) return when(hasSolution(flow), one(first));
   const isComputed = leaves.every(isPlain) && leaves.some(({ kind }) => kind === 'computed');
   if (!isComputed && !hasLoop(flow)) return exclusive(flow);
-  const exprs = mapLeaves(flow, toCel);
+  const exprs = mapLeaves(withSharedValues(flow), toCel);
   return withOwnDefault(flow, name) ?? asTable(exprs, name ?? 'table') ?? asChoice(exprs, name);
 }
 
@@ -83,6 +80,19 @@ function withOwnDefault(flow: Flow<Value>, name: string | undefined): Flow<Value
   if ((kind !== 'map' && kind !== 'list') || last.leaf.expr.value === null) return undefined;
   const found = merged(others, name);
   return all([found, when(not(exists(found)), last)]);
+}
+
+/** The value of all solutions, if they have the same, and that reads no variable of the flow. */
+function onlyValueOf(flow: Flow<Value>): Value | undefined {
+  const [first, ...others] = leavesOf(flow);
+  if (!first || !others.every((leaf) => isSameValue(leaf, first))) return undefined;
+  const isInner = declaredIn(flow).some((variable) => first.kind !== 'computed' || usesOf(first.expr, variable) > 0);
+  return isConstant(first) || !isInner ? first : undefined;
+}
+
+/** Bodies in a row that read the same field share a test. Constants stay apart, since they may become a table. */
+function withSharedValues(flow: Flow<Value>): Flow<Value> {
+  return leavesOf(flow).every(isConstant) ? flow : all(withEqualValuesJoined(branchesOf(flow)));
 }
 
 /** No branch counts after one that always has a solution, such as the default of `object.get` for a field that is always there. */
@@ -151,16 +161,16 @@ function exclusive(flow: Flow<Value>): Flow<Value> {
 }
 
 function withEqualValuesJoined(branches: readonly Flow<Value>[]): readonly Flow<Value>[] {
-  const result: Flow<Value>[] = [];
+  const runs: Flow<Value>[][] = [];
   for (const branch of branches) {
-    const pair = all([...result.slice(-1), branch]);
-    const [first, ...others] = leavesOf(pair);
-    const isJoined =
-      result.length > 0 && first && isConstant(first) && others.every((leaf) => isSameValue(leaf, first));
-    if (isJoined) result.splice(-1, 1, when(exists(pair), one(first)));
-    else result.push(branch);
+    const run = runs.at(-1);
+    if (run && onlyValueOf(all([...run, branch]))) run.push(branch);
+    else runs.push([branch]);
   }
-  return result;
+  return runs.map((run) => {
+    const value = run.length > 1 ? onlyValueOf(all(run)) : undefined;
+    return value ? when(exists(all(run)), one(value)) : all(run);
+  });
 }
 
 /** Bodies often cover all cases, as with `x` and `not x`. */

@@ -1,0 +1,36 @@
+/** Rego tests things in the order of its statements, so a later test can make an earlier one needless. `simplify` only looks back. */
+
+import { arg, isOperator, same } from '../ir/expr.ts';
+import { junction, not } from '../ir/logic.ts';
+import type { Expr } from '../ir/types.ts';
+
+/** The result is the same for every request: in CEL, the order of the terms of `&&` and `||` does not count, even where one fails. */
+export function withoutNeedlessTests(expr: Expr): Expr {
+  const args = expr.args.map(withoutNeedlessTests);
+  if (!isOperator(expr, '&&') && !isOperator(expr, '||')) return { ...expr, args };
+  const asDemand = (term: Expr): Expr => (expr.name === '&&' ? term : not(term));
+  const demands = args.map(asDemand);
+  const kept = args.filter((term) => !demands.some((other) => excludesFalse(other, asDemand(term))));
+  return junction(expr.name, withDecidingFirst(kept, expr.name === '&&' ? '||' : '&&'));
+}
+
+/** `type(a) == map` makes `a != false` hold. */
+function excludesFalse(test: Expr, other: Expr): boolean {
+  if (!isOperator(other, '!=') || arg(other, 1).value !== false || !isOperator(test, '==')) return false;
+  const [typeOf, type] = [arg(test, 0), arg(test, 1)];
+  const isTypeOfIt = typeOf.kind === 'call' && typeOf.name === 'type' && same(arg(typeOf, 0), arg(other, 0));
+  return isTypeOfIt && type.name !== 'bool';
+}
+
+/** `(!has(a.b) || a.b == 1) && has(a.b)` becomes `has(a.b) && (!has(a.b) || a.b == 1)`, from which `simplify` removes the second test. */
+function withDecidingFirst(terms: readonly Expr[], inner: string): readonly Expr[] {
+  const result: Expr[] = [];
+  for (const term of terms) {
+    const opposite = not(term);
+    const position = result.findIndex(
+      (earlier) => isOperator(earlier, inner) && earlier.args.some((part) => same(part, opposite)),
+    );
+    result.splice(position < 0 ? result.length : position, 0, term);
+  }
+  return result;
+}
