@@ -96,6 +96,12 @@ it('`lower` of a text that is not ASCII denies, and a note says so', () => {
   expect(engineFor(documents)('validate', { object: widget('a: "\u212a"') }).verdict.allowed).toBe(false);
 });
 
+it('`lower` of a kind that is not ASCII gets that note too', () => {
+  const kinds = ['/Pod', 'example.com/\u212aite'];
+  const { notes } = imported(regoDocuments(denying('lower(input.review.kind.kind) == "kite"'), { kinds }));
+  expect(notes.join()).toContain('only for ASCII');
+});
+
 describe('messages', () => {
   const messages = (body: string, object = pod()) =>
     messagesOf(engineFor(regoDocuments(`violation[{"msg": msg}] { ${body} }`))('validate', { object }));
@@ -140,6 +146,11 @@ it('v1 with libs becomes CEL that keeps the names, and has no needless guard', (
 it.each([
   ['object.get(spec, "hostPID", "none") != "none"', '/Pod', '!has(object.spec.hostPID)'],
   ['not object.get(spec, "hostPID", "none") == "none"', '/Pod', '!has(object.spec.hostPID)'],
+  [
+    'startswith(object.get(input.review.object.metadata, "name", false), "a")',
+    '/Pod',
+    '!object.metadata.name.startsWith("a")',
+  ],
   ['split(input.review.object.metadata.name, "-")[0] == "a"', '/Pod', 'object.metadata.name.split("-")[0] != "a"'],
   ['not spec.nodeName == "a"; spec.nodeName', '/Pod', '!has(object.spec.nodeName) || object.spec.nodeName == "a"'],
   [

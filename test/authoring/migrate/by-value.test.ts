@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { withLookUpsByValue } from '#authoring/migrate/ir/by-value.ts';
+import { call, identifier, literal, method, node, select, TRUE } from '#authoring/migrate/ir/expr.ts';
+import { and, compare } from '#authoring/migrate/ir/logic.ts';
+import { some } from '#authoring/migrate/ir/loops.ts';
+import { printCel } from '#authoring/migrate/ir/print.ts';
+import { BOOL, DYN, type Expr, listType, STRING } from '#authoring/migrate/ir/types.ts';
+
+const OBJECT = identifier('object');
+const ITEMS = select(call('resource.List', DYN, 'v1', 'pods', ''), 'items', listType(DYN));
+const trimmed = (text: Expr): Expr => method(text, 'trim', STRING);
+
+it.each<[string, Expr, (item: Expr) => Expr, string]>([
+  [
+    'keeps its guard',
+    node('has', '', [OBJECT, 'a'], BOOL),
+    () => trimmed(select(OBJECT, 'a')),
+    'resource.ListBy("v1", "pods", "", "b", has(object.a) ? [object.a.trim()] : [])',
+  ],
+  ['is not a constant', TRUE, () => literal('Running'), 'resource.List('],
+  ['does not read the listed object', TRUE, (item) => trimmed(select(item, 'c')), 'resource.List('],
+  [
+    'needs no listing itself',
+    TRUE,
+    () => trimmed(select(select(ITEMS, 0), 'c')),
+    'resource.List("v1", "pods", "").items.exists(',
+  ],
+])('a computed value that is looked up %s', (_, guard, value, expected) => {
+  const search = some(ITEMS, (item) => and(guard, compare(select(item, 'b', STRING), '==', value(item))));
+  expect(printCel(withLookUpsByValue(search)).slice(0, expected.length)).toBe(expected);
+});
