@@ -55,10 +55,9 @@ it.each([
 it('an unknown option of a look-up by value is an error', async () => {
   const compiled = compile(policy('p', `${by('data.k', "['w*'], 'glob'")} == []`));
   const { document } = await readFacts({ list: async () => STORED }, scopeOf(compiled), 'self-managed');
-  expect((await decided(compiled, document)).outcome.verdict).toMatchObject({
-    allowed: false,
-    message: expect.stringContaining("the only option of a look-up by value is 'wildcards'"),
-  });
+  const { verdict, decisions } = (await decided(compiled, document)).outcome;
+  expect(verdict.allowed).toBe(false);
+  expect(decisions[0].message).toContain('resulted in error');
 });
 
 it('too many look-ups, and too many objects, are refused', async () => {

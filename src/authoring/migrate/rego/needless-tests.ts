@@ -1,17 +1,18 @@
 /** Rego tests things in the order of its statements, so a later test can make an earlier one needless. `simplify` only looks back. */
 
 import { arg, isOperator, same } from '../ir/expr.ts';
-import { junction, not } from '../ir/logic.ts';
+import { and, not, or } from '../ir/logic.ts';
 import type { Expr } from '../ir/types.ts';
 
 /** The result is the same for every request: in CEL, the order of the terms of `&&` and `||` does not count, even where one fails. */
 export function withoutNeedlessTests(expr: Expr): Expr {
   const args = expr.args.map(withoutNeedlessTests);
-  if (!isOperator(expr, '&&') && !isOperator(expr, '||')) return { ...expr, args };
-  const asDemand = (term: Expr): Expr => (expr.name === '&&' ? term : not(term));
+  const isConjunction = isOperator(expr, '&&');
+  if (!isConjunction && !isOperator(expr, '||')) return { ...expr, args };
+  const asDemand = (term: Expr): Expr => (isConjunction ? term : not(term));
   const demands = args.map(asDemand);
   const kept = args.filter((term) => !demands.some((other) => excludesFalse(other, asDemand(term))));
-  return junction(expr.name, withDecidingFirst(kept, expr.name === '&&' ? '||' : '&&'));
+  return isConjunction ? and(...withDecidingFirst(kept, '||')) : or(...withDecidingFirst(kept, '&&'));
 }
 
 /** `type(a) == map` makes `a != false` hold. */
