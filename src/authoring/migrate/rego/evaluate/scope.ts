@@ -6,7 +6,7 @@ import { binder, celName, type Flow, one, type Precision } from '../flow/flow.ts
 import { isOpen, rootOf, unnamed, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
 import type { Body, Term } from '../syntax/ast.ts';
-import { isWildcard, OPERAND, writtenName } from '../syntax/resolve.ts';
+import { COMPARED, isWildcard, writtenName } from '../syntax/resolve.ts';
 import { isConstant, type Value } from '../values/value.ts';
 
 export interface Evaluator {
@@ -57,7 +57,7 @@ export function withName(value: Value, written: string, { namedConstants }: Eval
   if (value.kind !== 'computed' || value.isPositive) return one(value);
   const { expr } = value;
   // It is read once, and a comparison can only fold a choice that it sees.
-  if (written === OPERAND && isOperator(expr, '?') && expr.type.kind === 'dyn') return one(value);
+  if (written === COMPARED && isOperator(expr, '?') && expr.type.kind === 'dyn') return one(value);
   const isPath = rootOf(expr).args.length === 0;
   if (!isRule && ((isPath && !isOpen(expr)) || weightOf(expr) < LEAST_NAMED)) return one(value);
   if (!isOpen(expr))

@@ -67,7 +67,7 @@ export function provided<Leaf>(test: Expr, rest: () => Flow<Leaf>): Flow<Leaf> {
 const RESERVED = new Set(
   `as break const continue else false for function if import in let loop namespace null package return true var void while
   authorizer namespaceObject object oldObject params request variables bool bytes double dyn int list map string type uint
-  format ip lists optional resource sets strings operand`.split(/\s+/),
+  format ip lists optional resource sets strings operand compared_operand`.split(/\s+/),
 );
 
 /** The name that CEL gets for a name of Rego, or `undefined` if there is none like it. */

@@ -17,8 +17,8 @@ import {
   type Term,
 } from './ast.ts';
 
-/** The name of the variable that holds an operand of a negated statement. */
-export const OPERAND = 'operand';
+/** The name of the variable that holds the result of a call on one side of a negated `==` or `=`. */
+export const COMPARED = 'compared_operand';
 
 /** The name of a variable as its author wrote it. */
 export function writtenName(name: string): string {
@@ -143,13 +143,14 @@ function resolveStatement(statement: Statement, scope: Scope, place: Place): rea
  */
 function negation(statement: Statement, scope: Scope): readonly Statement[] {
   const before: Statement[] = [];
-  const moved = (term: Term): Term => {
+  const movedTo = (name: string, term: Term): Term => {
     if (term.kind === 'scalar' || term.kind === 'variable' || term.kind === 'root') return term;
-    const left: Term = { kind: 'variable', name: scope.fresh(OPERAND) };
+    const left: Term = { kind: 'variable', name: scope.fresh(name) };
     before.push({ kind: 'unify', left, right: term });
     return left;
   };
-  const side = (term: Term): Term => (term.kind === 'call' ? moved(term) : mapParts(term, moved));
+  const moved = (term: Term): Term => movedTo('operand', term);
+  const side = (term: Term): Term => (term.kind === 'call' ? movedTo(COMPARED, term) : mapParts(term, moved));
   const negated = (): Statement => {
     if (statement.kind === 'unify') return { ...statement, left: side(statement.left), right: side(statement.right) };
     if (statement.kind !== 'term') return refuse('this statement cannot follow `not`');
