@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type JsonObject, objectsAt, stringifyJson } from '#engine/values';
 import { WIDGETS } from '../../fuzz/kyverno-objects.ts';
-import { opaCommand } from '../../fuzz/opa.ts';
+import { askOpa, opaCommand } from '../../fuzz/opa.ts';
 import { fuzzRego } from '../../fuzz/rego.ts';
 import { deployment, pod, yaml } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
@@ -29,7 +29,8 @@ const widget = (spec: string): JsonObject => ({
 });
 const onWidgets = (rules: string) => [...regoDocuments(rules, { kinds: ['example.com/Widget'] }), WIDGETS];
 
-it.each<[string, string, boolean]>([
+/** A body, the `spec` of a Widget, and whether that violates it. */
+const BODIES: readonly (readonly [string, string, boolean])[] = [
   ['spec.a', 'a: null', true],
   ['spec.a', 'a: 0', true],
   ['spec.a', 'a: false', false],
@@ -59,9 +60,33 @@ it.each<[string, string, boolean]>([
   ['glob.match("*.a", [], spec.a)', 'a: b.c.a', false],
   ['regex.find_all_string_submatch_n(`^v(.*?)\\.v\\d+$`, spec.a, 1)[0][1] == "a.v1"', 'a: va.v1.v22', true],
   ['regex.split(`\\s*,\\s*`, spec.a) == [" a", "b "]', 'a: " a , b "', true],
-])('%s with {%s}: %s', (body, spec, isViolated) => {
+  ['regex.split(`[,;]+`, spec.a) == ["a", "b c"]', 'a: "a,;b c"', true],
+  ['regex.split(`[,;]+`, spec.a) == ["", "a", ""]', 'a: ",a;;"', true],
+  ['regex.split(`[,;]+`, spec.a) == ["", ""]', 'a: ","', true],
+  ['regex.split(`[,;]+`, spec.a) == [""]', 'a: ""', true],
+  ['regex.split(`[^\\w-]+`, spec.a) == ["a-b", "c"]', 'a: "a-b(/c"', true],
+  ['regex.split(`\\s+`, spec.a) == ["a", "b", ""]', 'a: "a \\t b\\n"', true],
+  ['object.get(input.review.object.metadata, "labels", false) == false', '', true],
+  ['object.get(input.review.object.metadata, "labels", "none") == {}', '', false],
+  ['spec.a; is_boolean(spec.a)', 'a: false', false],
+  ['split(spec.a, "")[0] == ""', 'a: ""', false],
+  ['split(spec.a, "-")[1] == ""', 'a: b', false],
+  ['object.get(spec, "a", "none") == "none"', 'a: none', true],
+  ['upper(input.review.object.kind) == "WIDGET"', '', true],
+];
+
+it.each(BODIES)('%s with {%s}: %s', (body, spec, isViolated) => {
   const outcome = engineFor(onWidgets(denying(body)))('validate', { object: widget(spec) });
   expect(messagesOf(outcome)).toEqual(isViolated ? ['no'] : []);
+});
+
+it('OPA confirms these rows', { timeout: 600_000 }, async ({ skip }) => {
+  const questions = BODIES.map(([body, spec]) => ({
+    rules: `import future.keywords.every\n${denying(body)}`,
+    inputs: [{ review: { object: widget(spec) } }],
+  }));
+  const answers = await askOpa((await opaCommand()) ?? skip('micromamba is needed for `opa`'), questions);
+  expect(answers).toEqual(BODIES.map(([, , isViolated]) => [isViolated ? ['no'] : []]));
 });
 
 it('`lower` of a text that is not ASCII denies, and a note says so', () => {
@@ -69,6 +94,12 @@ it('`lower` of a text that is not ASCII denies, and a note says so', () => {
   expect(imported(documents).notes.join()).toContain('only for ASCII');
   // The Kelvin sign is a `k` in lower case.
   expect(engineFor(documents)('validate', { object: widget('a: "\u212a"') }).verdict.allowed).toBe(false);
+});
+
+it('`lower` of a kind that is not ASCII gets that note too', () => {
+  const kinds = ['/Pod', 'example.com/\u212aite'];
+  const { notes } = imported(regoDocuments(denying('lower(input.review.kind.kind) == "kite"'), { kinds }));
+  expect(notes.join()).toContain('only for ASCII');
 });
 
 describe('messages', () => {
@@ -112,6 +143,40 @@ it('v1 with libs becomes CEL that keeps the names, and has no needless guard', (
   });
 });
 
+it.each([
+  ['object.get(spec, "hostPID", "none") != "none"', '/Pod', '!has(object.spec.hostPID)'],
+  ['not object.get(spec, "hostPID", "none") == "none"', '/Pod', '!has(object.spec.hostPID)'],
+  [
+    'startswith(object.get(input.review.object.metadata, "name", false), "a")',
+    '/Pod',
+    '!object.metadata.name.startsWith("a")',
+  ],
+  ['split(input.review.object.metadata.name, "-")[0] == "a"', '/Pod', 'object.metadata.name.split("-")[0] != "a"'],
+  ['not spec.nodeName == "a"; spec.nodeName', '/Pod', '!has(object.spec.nodeName) || object.spec.nodeName == "a"'],
+  [
+    'spec; spec.a',
+    'example.com/Gadget',
+    '!has(object.spec) || type(object.spec) != map || !has(object.spec.a) || object.spec.a == false',
+  ],
+  [
+    'count(spec.rules[0].http.paths) > 2',
+    'networking.k8s.io/Ingress',
+    'size(object.spec.?rules.orValue([])) == 0 || !has(object.spec.rules[0].http) || size(object.spec.rules[0].http.paths) <= 2',
+  ],
+])('%s needs no other guard', (body, kind, expected) => {
+  const [validation] = objectsAt(imported(regoDocuments(denying(body), { kinds: [kind] })).spec, 'validations');
+  expect(String(validation?.['expression']).replace(/\s*\n\s*/g, ' ')).toBe(expected);
+});
+
+it('bodies that read the same field share it', () => {
+  const rules = `wanted = input.review.object.spec.replicas { input.review.kind.kind == "Deployment" }
+    wanted = input.review.object.spec.replicas { input.review.kind.kind == "StatefulSet" }
+    wanted = input.review.object.spec.parallelism { input.review.kind.kind == "Job" }
+    ${denying('wanted > 5')}`;
+  const { spec } = imported(regoDocuments(rules, { kinds: ['apps/Deployment', 'apps/StatefulSet', 'batch/Job'] }));
+  expect(stringifyJson(spec).match(/\? object\.spec\.replicas/g)).toHaveLength(1);
+});
+
 it("a caller binds a rule's variables", () => {
   const rules = `violation[{"msg": msg}] { problem[{"field": "initContainers", "msg": msg}] }
     problem[{"field": field, "msg": name}] { name := input.review.object.spec[field][_].name }`;
@@ -132,6 +197,31 @@ it('one template judges several kinds', () => {
     true,
   ]);
   expect(imported(documents).notes.join()).not.toContain('two values');
+});
+
+describe('a library that finds the Pod of any workload, also outside Gatekeeper', () => {
+  const documents = regoDocuments(
+    `in_cluster { object.get(input.review, "object", "none") != "none" }
+    subject := input.review.object { in_cluster }
+    subject := input { not in_cluster }
+    default template := false
+    template := subject { lower(subject.kind) == "pod" }
+    template := subject.spec.template { lower(subject.kind) == "deployment"; lower(subject.apiVersion) == "apps/v1" }
+    violation[{"msg": "no"}] { template.metadata.labels.team == "" }`,
+    { kinds: ['/Pod', 'apps/Deployment'] },
+  );
+
+  it('judges each kind', () => {
+    const objects = [pod('labels: {team: ""}'), pod(), deployment('team: ""'), deployment('team: b')];
+    const engine = engineFor(documents);
+    expect(objects.map((object) => messagesOf(engine('validate', { object })))).toEqual([['no'], [], ['no'], []]);
+  });
+
+  it('keeps the types of the kinds, and drops the tests that they decide', () => {
+    const { spec, notes } = imported(documents);
+    expect(stringifyJson(spec)).not.toMatch(/none|type\(|dyn\(|ascii:|kind\.lowerAscii/);
+    expect(notes.join()).not.toContain('ASCII');
+  });
 });
 
 describe('requests', () => {
@@ -194,6 +284,7 @@ describe('what has no exact translation', () => {
     [denying('crypto.md5(spec.nodeName) == ""'), '`crypto.md5` has no exact translation'],
     [denying('sprintf("%v", [spec.nodeSelector]) == "{}"'), 'the verdict depends on a text'],
     [denying('regex.find_all_string_submatch_n(`^(a*)(a*)`, spec.nodeName, 1)[0][1]'), 'CEL finds no groups'],
+    [denying('regex.split(`[,;]*`, spec.nodeName)[0]'), 'CEL cannot split'],
     [denying('x == 1'), 'nothing binds the variable `x`'],
     [denying('input.review.uid'), 'CEL does not see `review.uid`'],
     [`a = 1\na = 2\n${denying('a == 1')}`, '`a` always has two values'],

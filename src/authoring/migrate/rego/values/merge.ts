@@ -37,7 +37,7 @@ import { isOpen, unnamed, usesOf, weightOf } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { isPlain, toCel } from './materialize.ts';
 import { asDouble } from './numbers.ts';
-import { constantExpr } from './types.ts';
+import { constantExpr, unionOf } from './types.ts';
 import { compareConstants, computed, isConstant, type Value } from './value.ts';
 
 /** In nodes. A shorter test reads better in place than under a name. */
@@ -55,18 +55,51 @@ export function isSameValue(a: Value, b: Value): boolean {
  * The first solution of the flow. Values whose structure is known stay in branches of their own, which exclude each other. `name` is that
  * of the rule. Throws `Unsupported`.
  */
-export function merged(flow: Flow<Value>, name?: string): Flow<Value> {
+export function merged(given: Flow<Value>, name?: string): Flow<Value> {
+  const flow = reachable(given);
   const leaves = leavesOf(flow);
   const [first] = leaves;
   if (!first || isStraight(flow)) return flow;
-  const isInner = (value: Value): boolean =>
-    !isConstant(value) &&
-    declaredIn(flow).some((variable) => value.kind !== 'computed' || usesOf(value.expr, variable) > 0);
-  if (leaves.every((leaf) => isSameValue(leaf, first)) && !isInner(first)) return when(hasSolution(flow), one(first));
+  if (onlyValueOf(flow)) return when(hasSolution(flow), one(first));
   const isComputed = leaves.every(isPlain) && leaves.some(({ kind }) => kind === 'computed');
   if (!isComputed && !hasLoop(flow)) return exclusive(flow);
-  const exprs = mapLeaves(flow, toCel);
-  return asTable(exprs, name ?? 'table') ?? asChoice(exprs, name);
+  const exprs = mapLeaves(withSharedValues(flow), toCel);
+  return withOwnDefault(flow, name) ?? asTable(exprs, name ?? 'table') ?? asChoice(exprs, name);
+}
+
+/**
+ * A default such as `false` for a rule whose other values are all objects, or all arrays, stays in a branch of its own. One value for both
+ * would have no type, and each field of it would need a guard.
+ */
+function withOwnDefault(flow: Flow<Value>, name: string | undefined): Flow<Value> | undefined {
+  const branches = branchesOf(flow);
+  const last = branches.at(-1);
+  if (last?.kind !== 'one' || last.leaf.kind !== 'computed' || !isConstant(last.leaf)) return undefined;
+  const others = all(branches.slice(0, -1));
+  const { kind } = unionOf(leavesOf(others).map((leaf) => toCel(leaf).type));
+  if ((kind !== 'map' && kind !== 'list') || last.leaf.expr.value === null) return undefined;
+  const found = merged(others, name);
+  return all([found, when(not(exists(found)), last)]);
+}
+
+/** The value of all solutions, if they have the same, and that reads no variable of the flow. */
+function onlyValueOf(flow: Flow<Value>): Value | undefined {
+  const [first, ...others] = leavesOf(flow);
+  if (!first || !others.every((leaf) => isSameValue(leaf, first))) return undefined;
+  const isInner = declaredIn(flow).some((variable) => first.kind !== 'computed' || usesOf(first.expr, variable) > 0);
+  return isConstant(first) || !isInner ? first : undefined;
+}
+
+/** Bodies in a row that read the same field share a test. Constants stay apart, since they may become a table. */
+function withSharedValues(flow: Flow<Value>): Flow<Value> {
+  return leavesOf(flow).every(isConstant) ? flow : all(withEqualValuesJoined(branchesOf(flow)));
+}
+
+/** No branch counts after one that always has a solution, such as the default of `object.get` for a field that is always there. */
+function reachable(flow: Flow<Value>): Flow<Value> {
+  const branches = branchesOf(flow);
+  const last = branches.findIndex(({ kind }) => kind === 'one');
+  return last < 0 ? flow : all(branches.slice(0, last + 1));
 }
 
 function asChoice(flow: Flow<Expr>, name: string | undefined): Flow<Value> {
@@ -128,16 +161,16 @@ function exclusive(flow: Flow<Value>): Flow<Value> {
 }
 
 function withEqualValuesJoined(branches: readonly Flow<Value>[]): readonly Flow<Value>[] {
-  const result: Flow<Value>[] = [];
+  const runs: Flow<Value>[][] = [];
   for (const branch of branches) {
-    const pair = all([...result.slice(-1), branch]);
-    const [first, ...others] = leavesOf(pair);
-    const isJoined =
-      result.length > 0 && first && isConstant(first) && others.every((leaf) => isSameValue(leaf, first));
-    if (isJoined) result.splice(-1, 1, when(exists(pair), one(first)));
-    else result.push(branch);
+    const run = runs.at(-1);
+    if (run && onlyValueOf(all([...run, branch]))) run.push(branch);
+    else runs.push([branch]);
   }
-  return result;
+  return runs.map((run) => {
+    const value = run.length > 1 ? onlyValueOf(all(run)) : undefined;
+    return value ? when(exists(all(run)), one(value)) : all(run);
+  });
 }
 
 /** Bodies often cover all cases, as with `x` and `not x`. */
