@@ -1,4 +1,5 @@
 /** The verifier alone. Each test holds a line that would admit a bad image, or send a credential astray, if it were wrong. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createImageVerifier } from '#runtime/images';
 import { isTrusted, objection } from '#runtime/images/claims.ts';
@@ -222,6 +223,21 @@ it('a cached verdict is known only for its digest and its attestor', async () =>
   expect(needs.map((need) => known(need))).toEqual([{ digest: image.digest }, undefined, undefined]);
 });
 
+it('a shared request that outlasts the review gives an answer', async () => {
+  registry.options.fault = () => new Promise(() => undefined);
+  const source = createImageVerifier({ cacheBytes: 1e6, sharesRequests: true }).source(Date.now() + 1_000);
+  const [{ failure }] = await source.fetch([needOf(push(registry), byKey)]);
+  expect(failure).toMatch(/did not answer in time|no time was left/);
+});
+
+it('statements that may not be all come with the reason', async () => {
+  const image = await sign(push(registry), key, 'legacy', scan(0));
+  registry.options.fault = (path) => path.includes('/referrers/') && [403];
+  expect(await answers([needOf(image, byKey, 'attestations')])).toEqual([
+    { digest: image.digest, gap: expect.stringContaining('answers 403') },
+  ]);
+});
+
 it('the token of one repository is not sent for another', async () => {
   registry.options.token = true;
   const images = [await sign(push(registry), key), await sign(push(registry), key)];
@@ -246,6 +262,12 @@ describe('what a user can cause is not an outage', () => {
     vi.stubGlobal('fetch', () => Promise.reject(error));
     onTestFinished(() => vi.unstubAllGlobals());
     expect(await signatureOf(push(registry))).toMatchObject(failed(reason));
+  });
+
+  it('a refusal that comes after an outage', async () => {
+    registry.options.fault = (path) =>
+      path.endsWith('.sig') ? sleep(100, [403]) : [503, '', { 'retry-after': '600' }];
+    expect(await signatureOf(push(registry))).toMatchObject(failed('answers 403'));
   });
 
   it('a review that has no time left', async () => {
