@@ -57,6 +57,15 @@ export function printSettings({ origin, untranslated }: Settings, io: Io): void 
   for (const line of texts.flatMap((text) => wrap(printable(text), 92))) io.err(`  ${line}\n`);
 }
 
+/** `inProject` is what postern.yaml now has as `timeoutSeconds`. */
+export function printTimeout(seconds: number, inProject: unknown, io: Io): void {
+  const state =
+    Number(inProject) >= seconds
+      ? `postern.yaml has \`timeoutSeconds: ${inProject}\`, which holds for all policies`
+      : `to keep that, set \`timeoutSeconds: ${seconds}\` in postern.yaml`;
+  for (const line of wrap(`it waits ${seconds} s for registries: ${state}`, 92)) io.err(`  ${line}\n`);
+}
+
 function printable(text: string): string {
   return text.replace(/\p{Cc}+/gu, ' ');
 }

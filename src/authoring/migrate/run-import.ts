@@ -7,9 +7,10 @@ import { InputError } from '#engine/diagnostics';
 import { groupsOf, type JsonObject, stringifyJson, valueAt } from '#engine/values';
 import { readCluster, readSettings } from './cluster.ts';
 import type { Entry } from './entry.ts';
+import { imageTimeoutOf } from './kyverno/image-timeout.ts';
 import { isSettings, settingsAmong } from './kyverno/settings.ts';
 import { documentsIn, isMutatingPolicy } from './native.ts';
-import { printReport, printSettings } from './report.ts';
+import { printReport, printSettings, printTimeout } from './report.ts';
 import { convertSuites } from './suites/convert.ts';
 import { translate } from './translate.ts';
 import { filesOf, withActions, writeFiles, yamlOf } from './write.ts';
@@ -22,10 +23,12 @@ export interface ImportOptions {
   readonly out: string | undefined;
   /** For a trial beside the old engine: bindings warn instead of denying, and mutating policies are not written. */
   readonly warn: boolean;
+  /** Sets `timeoutSeconds` in the project of `out`, unless it has one. Resolves to the project's value; `undefined` without a project. */
+  keepTimeout(out: string, seconds: number): Promise<unknown>;
 }
 
 /** Resolves to whether everything was taken over. Throws `InputError`. */
-export async function runImport({ paths, context, out, warn }: ImportOptions, io: Io): Promise<boolean> {
+export async function runImport({ paths, context, out, warn, keepTimeout }: ImportOptions, io: Io): Promise<boolean> {
   const isCluster = paths.length === 0;
   if (isCluster && context === undefined) throw new InputError('no file or folder is given, and no --context');
   const { documents, diagnostics } = loadManifests(isCluster ? [] : await readManifests(paths, io));
@@ -42,6 +45,8 @@ export async function runImport({ paths, context, out, warn }: ImportOptions, io
   if (out === undefined) io.out(yamlOf(groupsOf(written, stringifyJson).map(([first]) => first)));
   else await writeFiles(out, filesOf(entries, cases, manifests), io);
   if (hasKyverno) printSettings(settingsAmong(manifests), io);
+  const seconds = imageTimeoutOf(entries);
+  if (seconds !== undefined) printTimeout(seconds, out === undefined ? undefined : await keepTimeout(out, seconds), io);
   printReport([...entries, ...remarks], unread, isCluster, io);
   return unread === 0 && entries.every(({ refusal }) => !refusal);
 }

@@ -1,6 +1,6 @@
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaults } from './cluster-files.ts';
-export { declareClusters } from './declare.ts';
+export { declareClusters, declareTimeout } from './declare.ts';
 export { repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
 export { type Origin, originOf } from './origin.ts';

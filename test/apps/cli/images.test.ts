@@ -210,6 +210,33 @@ describe('import', () => {
     expect(/timeoutSeconds:\s+(\d+)/.exec(text)?.[1]).toBe(seconds?.toString());
   });
 
+  it.each([
+    [
+      'has no timeout',
+      '# Ours.\nstore: store\n',
+      'policies',
+      /^# Ours.\nstore: store\n\n#.*\ntimeoutSeconds: 20\n$/,
+      'has',
+    ],
+    ['has a longer one', 'timeoutSeconds: 25\n', 'policies', /^timeoutSeconds: 25\n$/, 'has'],
+    ['has a shorter one', 'timeoutSeconds: 3\n', 'policies', /^timeoutSeconds: 3\n$/, 'set'],
+    ['is broken', 'store: [\n', 'policies', /^store: \[\n$/, 'set'],
+    ['does not get the policies', 'store: store\n', '../elsewhere', /^store: store\n$/, 'set'],
+  ])('the timeout in a project that %s', async (_, before, out, after, said) => {
+    const project = await mkdtemp(join(home, 'project-'));
+    await writeFile(join(project, 'postern.yaml'), before);
+    const cwd = process.cwd();
+    process.chdir(project);
+    onTestFinished(() => process.chdir(cwd));
+    const source = rule(keys(a.pem));
+    const { text } = await run(['import', '-', '--out', out], {
+      ...source,
+      spec: { ...source.spec, webhookTimeoutSeconds: 20 },
+    });
+    expect(await readFile(join(project, 'postern.yaml'), 'utf8')).toMatch(after);
+    expect(text).toMatch(new RegExp(`${said}\\s+\`timeoutSeconds`));
+  });
+
   it('a Pod that is applied again keeps its digest', async () => {
     const folder = join(home, 'again');
     await run(['import', '-', '--out', folder], rule(keys(a.pem)));

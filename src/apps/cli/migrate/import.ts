@@ -1,7 +1,10 @@
 /** `postern import`: native policies out of those of Kyverno and Gatekeeper. */
 import { runImport } from '#authoring/migrate';
 import type { ExitCode } from '#authoring/output';
+import { declareTimeout } from '#fleet/project';
 import { defineVerb, type Verb } from '../verb.ts';
+
+const TIMEOUT_COMMENT = 'As long as Kyverno waited for registries. `postern import` has set this.';
 
 export const importPolicies: Verb = defineVerb({
   name: 'import',
@@ -27,6 +30,7 @@ export const importPolicies: Verb = defineVerb({
       context: args.text('context'),
       out: args.text('out'),
       warn: args.given('warn'),
+      keepTimeout: (out: string, seconds: number) => declareTimeout(out, seconds, TIMEOUT_COMMENT),
     };
     return (await runImport(options, io)) ? 0 : 1;
   },

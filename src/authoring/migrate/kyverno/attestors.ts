@@ -1,9 +1,8 @@
 /** What `verifyImages` and ImageValidatingPolicy share: their attestors, the images of a Pod, and the policy that pins digests. */
-import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import { isImageGlob } from '#engine/policy';
 import { type Json, type JsonObject, stringAt } from '#engine/values';
 import { authored } from '../authored.ts';
-import { type Input, type Note, refuse } from '../input.ts';
+import { type Input, refuse } from '../input.ts';
 import { compact, type Draft, type Fields, slug } from '../native.ts';
 
 export const UNSUPPORTED = {
@@ -50,16 +49,6 @@ export function attestorsFor(policy: string, references: readonly Input[], failu
     },
   };
 }
-
-/** The timeout is a setting of the webhooks, which all policies share. `given` are the fields that can have it, the strongest first. */
-export function noteTimeout(given: readonly Input[], note: Note): void {
-  const seconds = Number(given.find(({ isGiven }) => isGiven)?.value ?? KYVERNO_TIMEOUT_SECONDS);
-  if (seconds > DEFAULT_TIMEOUT_SECONDS)
-    note(`Kyverno waits ${seconds} s for registries: to keep that, set \`timeoutSeconds: ${seconds}\` in postern.yaml`);
-}
-
-/** The default of its flag `--webhookTimeout`. */
-const KYVERNO_TIMEOUT_SECONDS = 10;
 
 /** `undefined` for an empty string. */
 export function constantOf(input: Input): string | undefined {

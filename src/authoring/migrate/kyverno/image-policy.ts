@@ -17,7 +17,6 @@ import {
   imageDrafts,
   NOTES,
   newImages,
-  noteTimeout,
   scopeAttestor,
   signedAnnotations,
   transparencyLog,
@@ -54,7 +53,6 @@ export function fromImageValidatingPolicy(policy: Input, inventory: Inventory, n
       rule.refuse('image signatures: only rules for Pods have a translation');
   note(NOTES.scope);
   if (!spec.credentials.isEmpty) note(NOTES.credentials);
-  noteTimeout([spec.webhookConfiguration.at('timeoutSeconds')], note);
   const attestors = attestorsFor(base.name, imageGlobs(spec.matchImageReferences), spec.failurePolicy.value);
   const names = new Map(
     spec.attestors.items().map((one) => [`attestors.${one.at('name').string()}`, attestors.add(attestorOf(one))]),

@@ -11,7 +11,6 @@ import {
   constantOf,
   imageDrafts,
   NOTES,
-  noteTimeout,
   signedAnnotations,
   transparencyLog,
   UNSUPPORTED,
@@ -44,7 +43,6 @@ export function fromVerifyImages(given: Rule, name: string): readonly Draft[] {
     if (!other.isEmpty) other.refuse('image signatures: it has no translation beside `verifyImages`');
   spec.applyRules.choice(['All'], 'All');
   note(NOTES.scope);
-  noteTimeout([spec.webhookConfiguration.at('timeoutSeconds'), rule.policy.at('spec', 'webhookTimeoutSeconds')], note);
   const view = viewOf(rule);
   const conditions = [
     ...authoredList(spec.webhookConfiguration.at('matchConditions')),
