@@ -61,13 +61,13 @@ const cells = [
       return `${number(latency)} / ${number(cpu)} (${Math.round(at(mode, pod).calls * 100) / 100})`;
     }),
   ]),
-  [
-    '**prefilter ÷ native**',
+  ...['prefilter', 'prefilter and failClosed'].map((mode) => [
+    `**${mode} ÷ native**`,
     ...pods.map((pod) => {
-      const [ours, native] = [added('prefilter', pod), added('native policies', pod)];
+      const [ours, native] = [added(mode, pod), added('native policies', pod)];
       return ['latency', 'cpu'].map((key) => (ours[key] / native[key]).toFixed(2)).join(' / ');
     }),
-  ],
+  ]),
 ];
 const [base, filtered] = [at('no policies', 'small'), at('prefilter', 'small')];
 const note = [
@@ -78,7 +78,7 @@ const note = [
 
 console.log(`${note}\n`);
 for (const [mode, ...rest] of [head, ...cells])
-  console.log(mode.padEnd(32) + rest.map((cell) => cell.padStart(22)).join(''));
+  console.log(mode.padEnd(40) + rest.map((cell) => cell.padStart(22)).join(''));
 
 if (values.write) {
   writeTable(values.peers ? 'bench:peers' : 'bench:cluster', [head, ...cells], note);

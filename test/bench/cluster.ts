@@ -135,8 +135,9 @@ export async function measureCluster(programs: string, options: Options): Promis
     await client.create('api/v1/namespaces', { metadata: { name: 'shop' } });
     const engines: Setting[] = [
       ...Object.entries(filtered).map(([mode, lane]) =>
-        webhook(client, mode, lane.pid, configurations(compiled, lane, true)),
+        webhook(client, mode, lane.pid, configurations(compiled, lane, PREFILTER)),
       ),
+      webhook(client, 'prefilter and failClosed', postern.pid, configurations(compiled, postern, BOTH)),
       ...Object.entries(lanes).map(([mode, lane]) => webhook(client, mode, lane.pid, configurations(compiled, lane))),
       {
         mode: 'native policies',
@@ -192,19 +193,17 @@ interface Setting {
   end(): Promise<void>;
 }
 
+/** The fail modes. The manual recommends the first. With both settings, each mutating webhook has a twin, and that takes time. */
+const PREFILTER = { prefilter: true };
+const BOTH = { prefilter: true, failClosed: true };
+const FAIL_CLOSED = { failClosed: true };
+
 function configurations(
   compiled: CompiledPolicies,
   { url, certificate }: Webhook,
-  prefilter = false,
+  failMode: { readonly prefilter?: boolean; readonly failClosed?: boolean } = FAIL_CLOSED,
 ): readonly WebhookConfiguration[] {
-  const options = {
-    url,
-    caBundle: certificate,
-    name: 'bench',
-    failClosed: true,
-    prefilter,
-    kubernetes: DEFAULT_VERSION,
-  };
+  const options = { url, caBundle: certificate, name: 'bench', kubernetes: DEFAULT_VERSION, ...failMode };
   return webhookConfigurations(compiled, options).documents.map(({ object }) => object);
 }
 
@@ -235,9 +234,10 @@ async function inCluster(
 
 /** The API server uses policies and webhooks a moment after they were made. */
 async function untilWarned(client: Client, expected: boolean): Promise<void> {
-  for (let tries = 0; tries < 300; tries++) {
-    const { warnings } = await client.send('POST', PODS, BAD);
+  for (let tries = 1; ; tries++) {
+    const { status, text, warnings } = await client.send('POST', PODS, BAD);
     if (warnings.length > 0 === expected) break;
+    if (tries === 300) throw new Error(`a bad Pod gets ${warnings.length} warnings, and ${status}: ${text}`);
     await sleep(100);
   }
   await sleep(500);

@@ -1,6 +1,7 @@
 /**
  * What the prefilter costs once, beside that of an earlier release: its text, the API server's CPU time to compile it, and the CPU time
- * of a sync without changes. Each release runs as a command, with all policies that it ships set to `Deny`.
+ * of a sync without changes. Each release runs as a command, with all policies set to `Deny`. This release runs twice:
+ * with the policies that the earlier one ships too, and with all.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,7 +19,7 @@ import { cpuTime, median } from './measuring.ts';
 
 /** The last commit with store format 3. */
 const EARLIER = 'ada7d13';
-const ROUNDS = 5;
+const ROUNDS = 3;
 const CONFIGURATIONS = 'validatingwebhookconfigurations,mutatingwebhookconfigurations';
 const POD = 'run web --image nginx --dry-run=server --namespace default';
 
@@ -39,17 +40,19 @@ function shellIn(cwd: string, command: string, cluster: Cluster, programs: strin
   };
 }
 
-/** Makes a project with the release's whole library, and returns how many policies that is. */
-async function fill(project: string, shell: Shell, command: string): Promise<number> {
+/** The names of the policies that a release ships. */
+function libraryOf(command: string): readonly string[] {
   const library = readdirSync(join(command, '../../policies'), { withFileTypes: true });
-  const names = library.filter((one) => one.isDirectory()).map(({ name }) => name);
+  return library.filter((one) => one.isDirectory()).map(({ name }) => name);
+}
+
+async function fill(project: string, shell: Shell, names: readonly string[]): Promise<void> {
   await shell(`postern init . --url https://127.0.0.1:${await freePort()} && rm -r policies/*`);
   await shell(`postern add ${names.join(' ')}`);
   await shell("sed -i -E 's/validationActions: .*/validationActions: [Deny]/' policies/*/binding.yaml");
   const file = join(project, 'postern.yaml');
   const clusters = { prod: { prefilter: true, facts: 'snapshot' } };
   writeFileSync(file, stringify({ ...parse(readFileSync(file, 'utf8')), clusters }));
-  return names.length;
 }
 
 /** Seconds of the API server's CPU, from creating the configurations to the answer for the first Pod. */
@@ -69,10 +72,10 @@ async function applyCost(cluster: Cluster, configurations: readonly Configuratio
   return (cpuTime(apiServer) - before) / 1_000;
 }
 
-async function measure(command: string, programs: string): Promise<Record<string, number>> {
+async function measure(command: string, names: readonly string[], programs: string): Promise<Record<string, number>> {
   const [cluster, project] = await Promise.all([startCluster(programs), mkdtemp(join(tmpdir(), 'postern-bench-'))]);
   const shell = shellIn(project, command, cluster, programs);
-  const policies = await fill(project, shell, command);
+  await fill(project, shell, names);
   const server = spawn('node', [command, 'serve'], { cwd: project, stdio: ['ignore', 'pipe', 'pipe'] });
   try {
     await Promise.race([once(server.stdout.resume(), 'data'), once(server.stderr.resume(), 'data')]);
@@ -88,7 +91,7 @@ async function measure(command: string, programs: string): Promise<Record<string
     }
     for (let round = 0; round < ROUNDS; round++) runs.apply.push(await applyCost(cluster, installed));
     return {
-      policies,
+      policies: names.length,
       'conditions, kB': conditions.reduce((sum, { expression }) => sum + Buffer.byteLength(expression), 0) / 1_000,
       'apply and first request, s': median(runs.apply),
       'unchanged sync, s': median(runs.sync),
@@ -104,14 +107,19 @@ async function measure(command: string, programs: string): Promise<Record<string
 const programs = await clusterPrograms(console.error);
 const earlier = await oldRelease(EARLIER);
 if (programs === undefined || earlier === undefined) throw new Error(`this needs Go, and the commit ${EARLIER}`);
-const [before, now] = [await measure(earlier, programs), await measure(resolve('dist/postern.mjs'), programs)];
+const present = resolve('dist/postern.mjs');
+const before = await measure(earlier, libraryOf(earlier), programs);
+const columns = {
+  'now, the same policies': await measure(present, libraryOf(earlier), programs),
+  'now, all': await measure(present, libraryOf(present), programs),
+};
 const round = (value: number): number => Number(value.toPrecision(3));
-console.log(`medians of ${ROUNDS} rounds, load average ${loadavg()[1]?.toFixed(1)}`);
-console.table(
-  Object.fromEntries(
-    Object.entries(before).map(([what, old]) => {
-      const present = now[what] ?? 0;
-      return [what, { [EARLIER]: round(old), now: round(present), ratio: round(present / old) }];
-    }),
-  ),
-);
+console.log(`medians of ${ROUNDS} rounds, load average ${loadavg()[1]?.toFixed(1)}; ratios to ${EARLIER} in brackets`);
+const rows = Object.entries(before).map(([what, old]) => {
+  const cells = Object.entries(columns).map(([title, { [what]: value = 0 }]) => [
+    title,
+    `${round(value)} (${round(value / old)})`,
+  ]);
+  return [what, { [EARLIER]: round(old), ...Object.fromEntries(cells) }];
+});
+console.table(Object.fromEntries(rows));
