@@ -26,7 +26,7 @@ it.each([
   ['ci) exit 1;;', '0 passed, 1 failed, 0 skipped', 1],
   ['*demo) exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
   ['*cluster) echo crashed; exit 1;;', '5 passed, 1 failed, 2 skipped', 1],
-  ['test) echo 1 passed, 3 failed, 0 skipped; exit 1;;', '6 passed, 3 failed, 2 skipped', 1],
+  ['"test --") echo 1 passed, 3 failed, 0 skipped; exit 1;;', '6 passed, 3 failed, 2 skipped', 1],
   ['*) ;;', '0 passed, 0 failed, 0 skipped', 1],
 ])('.ci/run with an npm that does `%s` ends with %s', (behaviour, ...expected) => {
   const npm = `#!/bin/sh\ncase "$*" in ${behaviour} *test*) echo 5 passed, 0 failed, 2 skipped;; esac`;
