@@ -6,17 +6,19 @@ import { importSource, root } from './bundle-module.mjs';
 
 const { servePages } = await importSource('src/apps/console/server.ts');
 const { largeFleetApi } = await importSource('test/apps/console/large-fleet.ts');
+const { hundredClustersApi } = await importSource('test/apps/console/hundred-clusters.ts');
 const { browserPath, launchBrowser } = await importSource('test/apps/console/browser.ts');
 if (!browserPath) throw new Error('there is no Chromium; set CHROMIUM to its path');
 
 const folder = join(root, 'docs/images');
 await mkdir(folder, { recursive: true });
 const browser = await launchBrowser();
-const open = (colorScheme) => browser.newPage({ colorScheme, viewport: { width: 1400, height: 800 } });
+const open = (colorScheme, viewport = { width: 1400, height: 800 }) => browser.newPage({ colorScheme, viewport });
 const save = (page, name, colorScheme) => page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`) });
 
 const io = { built: pathToFileURL(join(root, 'dist/')) };
 const server = await servePages(io, 0, await largeFleetApi());
+const audited = await servePages(io, 0, hundredClustersApi());
 for (const colorScheme of ['light', 'dark']) {
   const playground = await open(colorScheme);
   await playground.goto(server.url);
@@ -27,17 +29,20 @@ for (const colorScheme of ['light', 'dark']) {
   await playground.locator('.result summary').first().click();
   await save(playground, 'playground', colorScheme);
 
+  const fleet = await open(colorScheme, { width: 1440, height: 900 });
+  await fleet.goto(`${audited.url}console.html#${audited.token}`);
+  await fleet.getByText('missing').waitFor();
+  await save(fleet, 'console', colorScheme);
+  if (colorScheme === 'dark') continue;
+  await fleet.getByRole('button', { name: 'Workloads' }).click();
+  await fleet.getByRole('button', { name: 'Explain' }).first().waitFor();
+  await save(fleet, 'workloads', colorScheme);
+
   const page = await open(colorScheme);
   await page.goto(`${server.url}console.html#${server.token}`);
-  await page
-    .getByText(/^enforcing \d/)
-    .first()
-    .waitFor();
-  await save(page, 'console', colorScheme);
-  if (colorScheme === 'dark') continue;
   await page.getByRole('button', { name: 'Violations' }).click();
   await page.getByText('shop/web').waitFor();
   await save(page, 'violations', colorScheme);
 }
 await browser.close();
-await server.stop();
+await Promise.all([server.stop(), audited.stop()]);
