@@ -1,7 +1,10 @@
-/** A manifest that nothing puts into a namespace is judged in `default`. The user hears of it where that can change the verdict. */
-import { type Io, oneLine, plural } from '#authoring/output';
+/**
+ * A manifest that nothing puts into a namespace is judged in `default`, and a namespace that is not among the files has no labels. The
+ * user hears of each where it can change the verdict.
+ */
+import { type Io, oneLine, plural, someOf } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';
-import type { MatchResources, NamedRule } from '#engine/kubernetes';
+import { type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import {
   type CompiledMutatingPolicy,
   type CompiledPolicies,
@@ -28,23 +31,47 @@ export function namespaceSensitiveRules({
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 
-function selectsNamespaces({
-  namespaceSelector: { matchLabels = {}, matchExpressions = [] } = {},
-}: MatchResources = {}): boolean {
-  return Object.keys(matchLabels).length + matchExpressions.length > 0;
+/** The rules of the policies that can decide differently if the namespace has labels. */
+export function labelSensitiveRules({ validating, mutating }: CompiledPolicies): readonly NamedRule[] {
+  const selectsLabels = (match: MatchResources | undefined): boolean =>
+    selectedLabels(match).some((key) => key !== NAMESPACE_NAME);
+  const isSensitive = (policy: CompiledValidatingPolicy | CompiledMutatingPolicy): boolean =>
+    selectsLabels(policy.matchConstraints) ||
+    policy.bindings.some(({ matchResources }) => selectsLabels(matchResources)) ||
+    expressionsOf(policy).some(({ source }) => source.includes('namespaceObject'));
+  return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 
-/** Counts the verdicts that rest on the assumption, and says so on standard error in the end. */
+function selectsNamespaces(match: MatchResources | undefined): boolean {
+  return selectedLabels(match).length > 0;
+}
+
+function selectedLabels({
+  namespaceSelector: { matchLabels = {}, matchExpressions = [] } = {},
+}: MatchResources = {}): readonly string[] {
+  return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
+}
+
+/** Counts the verdicts that rest on an assumption, and says so on standard error in the end. */
 export function assumptionNote(io: Io): { add(result: Result): void; end(): void } {
   let [count, first] = [0, ''];
+  const unlabelled = new Set<string>();
   return {
     add(result) {
-      if (!isSkipped(result) && result.assumedNamespace && count++ === 0) first = oneLine(result.name);
+      if (isSkipped(result)) return;
+      if (result.assumedNamespace && count++ === 0) first = oneLine(result.name);
+      if (result.assumedUnlabelled) unlabelled.add(oneLine(result.assumedUnlabelled));
     },
     end() {
-      if (count === 0) return;
       const objects = count === 1 ? first : `${first} and ${plural(count - 1, 'other object')}`;
-      io.err(`assumed the namespace \`default\` for ${objects}; the verdict can differ in another: give --namespace\n`);
+      if (count > 0)
+        io.err(
+          `assumed the namespace \`default\` for ${objects}; the verdict can differ in another: give --namespace\n`,
+        );
+      if (unlabelled.size > 0)
+        io.err(
+          `assumed no labels on the namespace ${someOf([...unlabelled], 'namespaces')}; the verdict can depend on them: add the output of \`kubectl get namespace <name> -o yaml\` to the files\n`,
+        );
     },
   };
 }

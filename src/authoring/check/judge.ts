@@ -32,7 +32,7 @@ import {
 import { editAt, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
-import { namespaceSensitiveRules } from './assumed-namespace.ts';
+import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
 import { failingContainers, isUncovered } from './failing-containers.ts';
 import {
   type Finding,
@@ -75,6 +75,9 @@ interface Context extends JudgeOptions {
   /** The same without those that say nothing new about a ReplicaSet. */
   readonly replicaSetRules: readonly NamedRule[];
   readonly namespaceSensitiveRules: readonly NamedRule[];
+  readonly labelSensitiveRules: readonly NamedRule[];
+  /** Whether the labels of a namespace are known, from the files or from a cluster. */
+  knowsLabels(namespace: string): boolean;
   readonly user: Targets['user'];
   readonly brokenPromises: PromiseCheck;
   /** The policies, if exceptions are drafted for them. */
@@ -114,6 +117,8 @@ export function judgeFor(
     rules: boundRules(compiled),
     replicaSetRules: replicaSetRules(compiled),
     namespaceSensitiveRules: namespaceSensitiveRules(compiled),
+    labelSensitiveRules: labelSensitiveRules(compiled),
+    knowsLabels: (namespace) => facts !== undefined || simulation.snapshot.namespaces?.has(namespace) === true,
     user,
     brokenPromises: promiseCheck(compiled),
     drafting: isDraft ? compiled : undefined,
@@ -168,6 +173,8 @@ async function judge({ object, oldObject, isDeleted, place, resource }: Subject,
     kind: stringAt(object, 'kind'),
     metadata: { name, namespace, uid },
   };
+  const isUnlabelled =
+    namespace !== '' && !context.knowsLabels(String(namespace)) && answers.some((answer) => answer.dependsOnLabels);
   const subject = { object: reference, ...(place ? { place } : {}) };
   return {
     name: nameOf(object),
@@ -182,6 +189,7 @@ async function judge({ object, oldObject, isDeleted, place, resource }: Subject,
       ),
     ...(isBootstrapped(object) ? { isBootstrapped: true } : {}),
     ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
+    ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),
     patch: own.patch ?? [],
   };
 }
@@ -204,6 +212,8 @@ interface Answer {
   readonly findings: readonly Finding[];
   readonly violators?: readonly Violator[];
   readonly dependsOnNamespace?: boolean;
+  /** On those of the namespace. */
+  readonly dependsOnLabels?: boolean;
   /** What controllers would see. A denied object is there too, so that one run shows all that has to change. */
   readonly stored?: JsonObject | null | undefined;
   /** Why the API server cannot decode the object. */
@@ -224,6 +234,7 @@ async function ask(
     drafting,
     brokenPromises,
     namespaceSensitiveRules: sensitive,
+    labelSensitiveRules: labelSensitive,
   }: Context,
 ): Promise<Answer> {
   const dependent = creator && stringAt(test, 'object', 'kind');
@@ -260,12 +271,13 @@ async function ask(
           violators.push({ ...scope, ...one });
       }
     }
-    const dependsOnNamespace =
-      namespace !== '' && couldMatch(sensitive, request.resource.group, request.resource.resource);
+    const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
+      namespace !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
     return {
       findings: [...findings, ...imageFindings(verdict).map((one) => ({ ...one, ...about }))],
       violators,
-      dependsOnNamespace,
+      dependsOnNamespace: isMatchedBy(sensitive),
+      dependsOnLabels: isMatchedBy(labelSensitive),
       stored: result.validated ?? request.object,
       patch: result.allowed ? patch : [],
     };

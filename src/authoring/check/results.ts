@@ -36,6 +36,8 @@ export interface Judged {
   readonly isBootstrapped?: true;
   /** Set if nothing says the object's namespace, and the verdict can depend on it. */
   readonly assumedNamespace?: string;
+  /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
+  readonly assumedUnlabelled?: string;
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];
 }

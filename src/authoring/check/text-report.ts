@@ -1,6 +1,6 @@
 /** The results of `check` for a terminal. Each is printed when it is known, and only counts are kept. */
 import { type Io, oneLine, paint, plural, someOf, table, wrap } from '#authoring/output';
-import { isFailure, isSkipped, type Judged, type Result, type Skipped, textOf } from './results.ts';
+import { type Finding, isFailure, isSkipped, type Judged, type Result, type Skipped, textOf } from './results.ts';
 
 export interface Reporter {
   add(results: readonly Result[]): void;
@@ -49,14 +49,18 @@ export function textReporter(io: Io): Reporter {
 /** Empty for an object without findings. */
 export function findingsText(one: Judged, io: Io): string {
   const lines = one.findings.flatMap((finding) =>
-    wrap(
-      oneLine(`${textOf(finding)}${finding.check ? ` [${finding.check}]` : ''}${finding.ignored ? ' (ignored)' : ''}`),
-      88,
-    ),
+    wrap(oneLine(`${textOf(finding)}${finding.check ? ` [${finding.check}]` : ''}${markOf(finding, one)}`), 88),
   );
   if (lines.length > 0 && one.assumedNamespace)
     lines.push(paint(io, 'dim', `(assumed namespace: ${one.assumedNamespace})`));
   return lines.length === 0 ? '' : `${titleOf(one, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
+}
+
+/** Under a denied object, it tells the findings apart that do not deny. */
+function markOf({ ignored, action }: Finding, { result }: Judged): string {
+  if (ignored) return ' (ignored)';
+  if (result !== 'denied') return '';
+  return action === 'Warn' ? ' (warning)' : action === 'Audit' ? ' (audit)' : '';
 }
 
 /** The number of objects that a policy denies, warns about and audits. */

@@ -421,3 +421,29 @@ describe('with Flux and Argo CD', () => {
     ]);
   });
 });
+
+describe('the labels of a namespace', () => {
+  const selecting = (selector) =>
+    policy('false', 'pods', '', ['', `matchResources: {namespaceSelector: {matchLabels: {${selector}}}}`]);
+  const IN_BLOG = { 'pod.yaml': POD.replace('name: a', 'name: a, namespace: blog') };
+  const WITH_NAMESPACE = { ...IN_BLOG, 'ns.yaml': object('v1', 'Namespace', '', 'name: blog, labels: {team: blog}') };
+
+  it.each([
+    ['are assumed for a selector', IN_BLOG, selecting('team: blog'), 0, true],
+    ['are assumed for an expression', IN_BLOG, policy('!has(namespaceObject.metadata.labels.team)'), 0, true],
+    ['are read from a file', WITH_NAMESPACE, selecting('team: blog'), 1, false],
+    ['are not needed for its name', IN_BLOG, selecting('kubernetes.io/metadata.name: blog'), 1, false],
+    ['are not needed for another kind', IN_BLOG, selecting('team: blog').replace('[pods]', '[services]'), 0, false],
+  ])('%s', async (_, files, policies, expected, isSaid) => {
+    const { code, text } = await check(files, policies);
+    expect([code, text.includes('assumed no labels on the namespace blog')]).toEqual([expected, isSaid]);
+  });
+});
+
+it('a warning under a denied object is marked', async () => {
+  const warning = policy('false')
+    .replaceAll(/(name|policyName): a/g, '$1: b')
+    .replace('Deny', 'Warn');
+  const { text } = await check({ 'pod.yaml': HOST_POD }, `${NO_HOST}---\n${warning}`);
+  expect(text).toMatch(/hostNetwork\) b: failed expression: false \(warning\)/);
+});
