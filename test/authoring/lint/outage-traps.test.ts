@@ -71,6 +71,22 @@ it.each([
   expect(messages('blocks-finalizers', text) !== '').toBe(isFound);
 });
 
+it.each([
+  ["object.metadata.?labels.?team.orValue('') != ''", ' || object.metadata.?labels != oldObject.metadata.?labels'],
+  ['object.spec.replicas < 5 || has(object.spec.paused)', ' || object.spec != oldObject.spec'],
+  [
+    "'a' in object.metadata.annotations || object.spec.replicas < 5",
+    ' || object.metadata.?annotations != oldObject.metadata.?annotations || object.spec != oldObject.spec',
+  ],
+  ["object.metadata.name != 'a'", ''],
+])('blocks-finalizers: the fix for %s compares all that it reads', (expression, comparisons) => {
+  const text = check(rule('deployments'), expression);
+  const { help } = findTraps(loadManifests([{ name: 'a', text }]).documents).find(
+    ({ code }) => code === 'blocks-finalizers',
+  );
+  expect(help).toContain(`\`oldObject == null${comparisons}\``);
+});
+
 const RESOURCES = 'object.spec.containers.all(c, c.?resources.?limits.hasValue())';
 it.each([
   ['resources', check(rule('pods'), RESOURCES), 'pods/resize'],

@@ -73,8 +73,22 @@ export const blockedFinalizers: Trap = {
         place: [...place, 'operations'],
         message:
           'every UPDATE of an older object that breaks the rule is denied: it cannot lose its finalizers, and stays Terminating',
-        help: 'add a matchCondition that compares the checked fields, such as `oldObject == null || object.spec != oldObject.spec`',
+        help: `add a matchCondition that compares the checked fields: \`${newOrChanged(fieldsRead(policy))}\``,
       },
     ];
   },
 };
+
+/** An update cannot change these. */
+const FIXED_FIELDS = ['kind', 'apiVersion', 'metadata', 'metadata.name', 'metadata.namespace', 'metadata.generateName'];
+
+/** It must compare all that the policy reads. With only `spec` in it, a policy for labels would let an update remove them. */
+function newOrChanged(fields: readonly string[]): string {
+  const parts = new Set(fields.flatMap((field) => /^(?:metadata\.)?\w+/.exec(field)?.[0] ?? []));
+  const changes = [...parts]
+    .filter((part) => !FIXED_FIELDS.includes(part))
+    .sort()
+    .map((part) => (part === 'spec' ? part : part.replace(/\w+$/, '?$&')))
+    .map((part) => `object.${part} != oldObject.${part}`);
+  return ['oldObject == null', ...changes].join(' || ');
+}
