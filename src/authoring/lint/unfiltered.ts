@@ -24,12 +24,13 @@ export function unfilteredBindings(
       const { path = ['metadata', 'name'], offset } = obstacle.place ?? {};
       const text = offset === undefined ? undefined : document.text(path);
       const { start, end } = placeOf(text?.text ?? '', offset);
+      const hasOtherChecks = ('mutations' in policy ? policy.mutations : policy.validations).length > 1;
       return [
         {
           severity: 'warning',
           code: 'not-filtered',
           message: `the binding \`${binding.name}\` is not filtered, because ${obstacle.name}`,
-          help: 'compliant requests that get here call the function, and `failClosed` decides in an outage; move this check into a policy of its own',
+          help: `compliant requests that get here call the function, and \`failClosed\` decides in an outage${hasOtherChecks ? '; move this check into a policy of its own' : ''}`,
           field: fieldText(path),
           span: text ? at(text, start, end) : document.span(path),
         },

@@ -190,6 +190,13 @@ describe('the cost limit', () => {
   });
 });
 
+it('a look-up is named as the reason, also if its arguments cannot be filtered', () => {
+  const hosts = 'object.metadata.labels.transformMapEntry(k, v, {v: k}).map(k, k)';
+  const expression = `size(resource.ListBy('v1', 'services', '', 'metadata.name', ${hosts}).items) == 0`;
+  const [{ prefilter }] = judgeOf(compile(policy('p', expression))).routing.entries;
+  expect(Object.values(prefilter.unfiltered)).toEqual(['it calls `resource.ListBy`']);
+});
+
 it('a Secret stays out of the filter', () => {
   const judge = judgeOf(compile(withParam('Secret', { a: 'c2VjcmV0' }, 'object.metadata.name != params.data.a')));
   expect(JSON.stringify(judge.routing)).not.toContain('c2VjcmV0');

@@ -3,7 +3,6 @@ import { lowestVersionOfExpression } from '#compiler/compile';
 import { wholeLanguage } from '#compiler/compile/language-features.ts';
 import { type CelType, types } from '#engine/cel';
 import { CelError } from '#engine/cel/runtime.ts';
-import { isExtension } from '#engine/policy';
 import type { Evaluator } from '../constants.ts';
 import { listOf, oneOf, type Shape, scalar } from '../shapes.ts';
 import { and, or } from '../tree/logic.ts';
@@ -17,7 +16,6 @@ import { type Computed, computed, ERROR, guarded, literal, sure, type Translated
 /** A call of the policy with these arguments. Throws `Unsupported`. */
 export function called(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
   const { kind, name, overload } = written;
-  if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
   const plain = node({ kind, name, args: args.map((one) => one.node) });
   // An operator picks its overload at run time, whatever the checker chose.
   const candidates = (wholeLanguage().functions.get(name) ?? [])

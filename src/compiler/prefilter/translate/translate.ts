@@ -1,5 +1,6 @@
 /** Evaluates the tree of a policy's expression symbolically, for requests of known shapes. */
 import { DIFFERENCES } from '#engine/kubernetes';
+import { isExtension } from '#engine/policy';
 import type { Evaluator } from '../constants.ts';
 import { type Shape, scalar } from '../shapes.ts';
 import { and, either, or } from '../tree/logic.ts';
@@ -141,6 +142,8 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
   const saysEmpty = args[1]?.kind === 'const' ? SIZE_TESTS[`${name} ${args[1].text}`] : undefined;
   if (saysEmpty !== undefined && arg(tree).name === 'size' && ['call', 'method'].includes(arg(tree).kind))
     return signed(emptiness(inner(arg(arg(tree)))), saysEmpty);
+  // Before the operands, since this is the reason to name if those cannot be translated either.
+  if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
   const operands = args.map(inner);
   if (name === 'or' || name === 'orValue') return fallback(name, operands, evaluator);
   if (name === '@in' || COMPARISONS.includes(name)) {
