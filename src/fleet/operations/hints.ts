@@ -29,16 +29,16 @@ export function syncCommand(project: Project, out: string | undefined, ...flags:
 }
 
 /** Like "run `postern sync`", for a sync that gives these clusters what is published. Never rejects. */
-export async function syncFix({ project, store }: Fleet, clusters: Clusters): Promise<string> {
+export async function syncFix({ project, store }: Fleet, clusters: Clusters, isRolledBack = false): Promise<string> {
   const found = await readChannel(store, project.channel).catch(() => undefined);
   const out = exportFolder(project, clusters);
-  const command = syncCommand(project, out, ...(found?.channel.candidate ? ['--no-publish'] : []));
+  const command = syncCommand(project, out, ...(found?.channel.candidate || isRolledBack ? ['--no-publish'] : []));
   return `run ${command}${out === undefined ? '' : ', and commit its files'}`;
 }
 
-/** What gives one cluster its present webhooks. */
-export async function fixFor(fleet: Fleet, name: string, cluster: Cluster): Promise<string> {
-  if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]]);
+/** What gives one cluster its present webhooks. With `isRolledBack`, also while the checkout still has what a rollback took back. */
+export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRolledBack = false): Promise<string> {
+  if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], isRolledBack);
   return connectionOf(name, cluster).record.out === undefined
     ? `run \`postern connect ${name}\` and apply the file`
     : `declare it again, or ${leavingFix(name)}`;

@@ -189,7 +189,12 @@ it('an outage admits what has an exception or was reverted, and status says when
   ]);
   await world.sync([STRICTER]);
   await world.move({ kind: 'rollback' });
-  expect((await status()).outage.summary).toContain('until the next sync it also refuses by the earlier rules of maps');
+  expect(await status()).toMatchObject({
+    outage: {
+      summary: expect.stringMatching(/it also refuses by the earlier rules of maps, instead of the present ones$/),
+    },
+    fix: 'run `postern sync --no-publish`',
+  });
   await world.sync([policy('maps')]);
   expect([await inOutage(), (await status()).outage.outdated]).toEqual(['admitted refused admitted', undefined]);
 });

@@ -19,7 +19,9 @@ export async function recordedViolations(
   io: Io,
 ): Promise<readonly Violation[]> {
   const none = (reason: string): readonly Violation[] => {
-    io.err(`the draft lacks violators that are gone now, such as Helm's hook Jobs: ${reason}\n`);
+    io.err(
+      `the draft has only objects that exist now, so it can lack deleted ones such as Helm's hook Jobs: ${reason}\n`,
+    );
     return [];
   };
   const { cluster } = parseCluster(view);
@@ -33,7 +35,10 @@ export async function recordedViolations(
       onProgress: io.progress,
       onUncached: () => {},
     });
-    if (!found) return none(`${cluster} has no records of the last ${DAYS} days (POSTERN_VIOLATIONS)`);
+    if (!found)
+      return none(
+        `${cluster} has no records of the last ${DAYS} days; the function keeps them if POSTERN_VIOLATIONS is true`,
+      );
     if (found.unreadable + found.batch.dropped > 0)
       io.err(`some violations of ${cluster} were not kept or cannot be read, so the draft can lack violators\n`);
     const only = args.text('namespace');

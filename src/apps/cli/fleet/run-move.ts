@@ -44,7 +44,7 @@ export async function runMove(
     ...candidateLines(plan, isDryRun),
     ...moveLines(plan, isDryRun),
     ...clusterLines(fleet, plan),
-    ...group(`an outage follows the earlier rules until ${plan.sync}`, outdated),
+    ...group(`an outage still follows the rules from before this change, until ${plan.sync}`, outdated),
     ...(isDryRun ? ['dry run: nothing was published'] : []),
   ];
   const isJson = args.text('output') === 'json';

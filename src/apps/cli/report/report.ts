@@ -93,7 +93,7 @@ export const report: Verb = defineVerb({
     const isAudited = audits.some(({ state }) => state !== 'off');
     if (found.length === 0 && !isAudited)
       throw new InputError(
-        `the store has nothing since ${iso(since).slice(0, 16)}Z; the function keeps violations if POSTERN_VIOLATIONS is true`,
+        `the store has nothing since ${iso(since).slice(0, 16)}Z; the function keeps violations if POSTERN_VIOLATIONS is true. For stored objects, run \`postern check --all\`, or give a cluster \`audit: true\``,
       );
     requireOwners(filter.owners, audits);
     const byName = new Map(audits.map((one) => [one.cluster, one]));

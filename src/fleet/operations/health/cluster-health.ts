@@ -7,6 +7,7 @@ import type { ProbeReport } from '#runtime/review';
 import { readRetired } from '#runtime/serve';
 import { clusterConfigurations, timeoutOf } from '../connect/configurations.ts';
 import type { Fleet } from '../fleet.ts';
+import { fixFor } from '../hints.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
 import { isBackstopDue, nativeChanges, wantedBackstop } from '../objects/backstop.ts';
 import { asObject, failsClosed, type Installed, installedIn, isLate } from '../objects/installed.ts';
@@ -76,7 +77,8 @@ export async function healthOf(fleet: Fleet, given: Subject): Promise<Health> {
   };
   if (health.state !== 'enforcing' || !health.outage?.outdated) return health;
   const reason = `its webhooks are of an earlier sync, which matters in an outage: ${fix}`;
-  return lacksFiles ? { ...health, state: 'pending', reason } : { ...health, fix };
+  if (lacksFiles) return { ...health, state: 'pending', reason };
+  return { ...health, fix: await fixFor(fleet, given.name, given.cluster, given.channel.restored !== undefined) };
 }
 
 const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';

@@ -36,20 +36,26 @@ const OLD_FILTER =
 
 /** It says only what test/cluster/outage.cluster.ts and the property tests show, for each of these lists. */
 function summaryOf({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
-  const lasting = skips.filter((name) => !outdated?.notYetRefused.includes(name));
+  const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
+  const lasting = skips.filter((name) => !notYetRefused.includes(name));
   const said = (what: string, names: readonly string[] = [], noun = 'bindings'): readonly string[] =>
     names.length > 0 ? [`${what} ${someOf(names, noun)}`] : [];
   const refused = [
     ...said('refuses violators of', refusesViolators),
     ...said('refuses compliant requests too for', refusesAll),
   ];
+  // A binding whose rules have changed is in both lists.
+  const changed = stillRefused.filter((name) => notYetRefused.includes(name));
+  const others = (names: readonly string[]): readonly string[] => names.filter((name) => !changed.includes(name));
   const untilSync = [
-    ...said('refuses by the earlier rules of', outdated?.stillRefused),
-    ...said('admits violators of', outdated?.notYetRefused),
+    ...said('refuses by the earlier rules of', changed).map((text) => `${text}, instead of the present ones`),
+    ...said('refuses by the earlier rules of', others(stillRefused)),
+    ...said('admits violators of', others(notYetRefused)),
     ...said('refuses the workloads of', outdated?.newExceptions, 'exceptions'),
     ...said('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
-  const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : 'admits everything';
+  const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
+  const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [
     `an outage ${[...refused, ...said('skips', lasting), rest].join('; ')}`,
     ...(untilSync.length > 0 ? [`until the next sync it also ${untilSync.join(', and ')}`] : []),
