@@ -1,7 +1,7 @@
 /** The API's own policies need no translation. They come with their bindings and params, and without what the API server has added. */
 import { labelsOf, POLICY_GROUP, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import { type Entry, groupKind } from './entry.ts';
+import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
+import { type Entry, groupKind, leftOut } from './entry.ts';
 import type { Input, Note } from './input.ts';
 import { unique } from './kinds.ts';
 import { compact } from './native.ts';
@@ -32,6 +32,11 @@ export function fromNativePolicy(source: Input, documents: readonly Input[]): re
     (one) => stringAt(one, 'kind') === `${kind}Binding` && stringAt(one, 'spec', 'policyName') === name,
   );
   if (bindings.length === 0) return skipped('it has no binding, and so no effect');
+  const rules = objectsAt(objectAt(object, 'spec', 'matchConstraints'), 'resourceRules');
+  if (rules.some(({ apiGroups }) => isList(apiGroups) && apiGroups.includes(POLICY_GROUP)))
+    return [
+      leftOut(source, 'keep the original: the API server calls no webhook for policies and webhook configurations'),
+    ];
   const notes: string[] = [];
   const params = bindings.flatMap((binding) => paramsOf(object, binding, objects, (text) => notes.push(text)));
   const inV1 = (one: JsonObject): JsonObject => ({ ...asWritten(one), apiVersion: `${POLICY_GROUP}/v1` });

@@ -86,7 +86,7 @@ function placeText(input: Input, source: Input): readonly string[] {
 }
 
 const NATIVE_NEXT =
-  'The native policies go on deciding, whatever exceptions postern has. Delete them after `postern sync` (docs/guides/migration.md)\n';
+  'The native policies go on deciding, whatever exceptions postern has. Delete one only when `postern sync` prints the command for it (docs/guides/migration.md)\n';
 
 const CATEGORY = /^(generate|cleanup|\w+ signatures|mutate existing|background scan|look-up|expansion|Rego):/;
 

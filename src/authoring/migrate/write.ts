@@ -85,7 +85,10 @@ function definitionFile(name: string): string {
 export async function writeFiles(folder: string, files: ReadonlyMap<string, string>, io: Io): Promise<void> {
   const existing = [...files.keys()].filter((path) => existsSync(join(folder, path)));
   const conflict = existing.find((path) => dirname(path) !== 'definitions');
-  if (conflict) throw new InputError(`\`${join(folder, conflict)}\` is there already`);
+  if (conflict)
+    throw new InputError(
+      `\`${join(folder, conflict)}\` is there already, so nothing was written: remove the folders of the earlier import, or give another --out`,
+    );
   const fresh = [...files].filter(([path]) => !existing.includes(path));
   for (const [path, text] of fresh) {
     await mkdir(join(folder, dirname(path)), { recursive: true });

@@ -18,6 +18,7 @@ export { type Outage, outageOf, WIDENED } from './outage.ts';
 export { keptConditions, part } from './parts.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';
 export { AKS_LABEL, NO_AKS_EXEMPTIONS, PROVIDERS, type Provider } from './providers.ts';
+export { replacementBy } from './replacement.ts';
 export {
   DEFAULT_TIMEOUT_SECONDS,
   excludedNamespacesOf,

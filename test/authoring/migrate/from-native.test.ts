@@ -64,3 +64,14 @@ it.each([
   const entries = entriesOf(objects);
   expect([entries.flatMap((one) => one.policies), entries.flatMap((one) => one.notes)]).toEqual([[], notes]);
 });
+
+it('one for webhook configurations is left out, since no webhook is called for them', () => {
+  const [native, binding] = policy('p');
+  const [rule] = native.spec.matchConstraints.resourceRules;
+  const resourceRules = [{ ...rule, apiGroups: ['admissionregistration.k8s.io'], resources: ['*'] }];
+  const [{ policies, refusal }] = entriesOf(
+    { ...native, spec: { ...native.spec, matchConstraints: { resourceRules } } },
+    binding,
+  );
+  expect([policies, refusal.message]).toEqual([[], expect.stringContaining('keep the original')]);
+});

@@ -117,6 +117,31 @@ it.each([
   expect([failure, said]).toEqual([undefined, named ? [named, named] : []]);
 });
 
+const IN_SYSTEM = {
+  matchResources: { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } } },
+};
+it.each([
+  ['only warns', { binding: { validationActions: ['Warn'] } }, 'has no binding that denies here'],
+  ['is for an excluded namespace', { binding: IN_SYSTEM }, 'matches no request outside of the excluded namespaces'],
+])('the original must stay while its copy %s', async (_, more, reason) => {
+  prod.put(...policy('maps'));
+  const { diagnostics } = await sync([policy('maps', NOT_BAD, more)]);
+  const { findings } = (await diagnose(world.fleet(), 'prod')).clusters[0];
+  const message = expect.stringMatching(`^keep the native ValidatingAdmissionPolicy maps: .*${reason}`);
+  expect(diagnostics.filter(({ code }) => code === 'native-twin')).toMatchObject([{ message }]);
+  expect(findings.filter(({ check }) => check === 'native policy')).toMatchObject([{ result: 'ok', message }]);
+});
+
+it.each([
+  [false, /nothing enforces it in kube-system, kube-node-lease, or while the function is down/],
+  [true, /nothing enforces it in kube-system, kube-node-lease$/],
+])('with prefilter %s, the advice to delete an original says what that leaves open', async (prefilter, gaps) => {
+  world.project.prefilter = prefilter;
+  prod.put(...policy('maps'));
+  const { diagnostics } = await sync([MAPS]);
+  expect(diagnostics.find(({ code }) => code === 'native-twin').message).toMatch(gaps);
+});
+
 it.each([
   [
     'forbidden',

@@ -4,13 +4,12 @@ import pMap from 'p-map';
 import type { ClusterReader } from '#authoring/cluster';
 import { age } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { viewOf } from '#engine/policy';
-import { digestFor } from '#runtime/bundle';
+import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { fixFor, NO_ACCESS_FIX } from '../hints.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { findWitness, isWitness } from '../proof/witness.ts';
-import { firstLabels, type View, wantedView } from '../revisions/views.ts';
+import { presentPins } from '../revisions/pins.ts';
 import { existingChannel } from '../stored/channels.ts';
 import { existingCluster, readClusters } from '../stored/clusters.ts';
 import { connectionOf, contextOf, declaredIn } from '../stored/connection.ts';
@@ -86,7 +85,7 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
   return [
     ['cluster', version],
     ['probe', probe],
-    ...(await twinChecks(fleet, client, wantedView(channel, name, firstLabels(name, cluster)))),
+    ...(await twinChecks(fleet, client, name, cluster, channel)),
     ...senderChecks(fleet.project, name, cluster, client, fix),
     ...(await lookupChecks(cluster, client)),
     ...(await registryChecks(fleet, client, digestFor(channel, name))),
@@ -94,16 +93,26 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
 }
 
 /** None if it has looked and found nothing. A missing right skips the check; any other error fails it. */
-async function twinChecks({ archive }: Fleet, client: ClusterReader, view: View): Promise<readonly Check[]> {
-  const findings = await archive
-    .policies(view.digest)
-    .then((compiled) => nativeTwins(client, viewOf(compiled, view)))
-    .then(
-      ({ found, unchecked }) => [
-        ...found.map((text) => new Error(text)),
-        ...unchecked.map((text) => new Skipped(text)),
-      ],
-      ({ message }: Error) => [new Error(`not checked whether a native policy overrules one of postern's: ${message}`)],
+async function twinChecks(
+  { archive }: Fleet,
+  client: ClusterReader,
+  name: string,
+  cluster: Cluster,
+  channel: Channel,
+): Promise<readonly Check[]> {
+  const check = (result: string | Error): Check => [
+    'native policy',
+    () => (result instanceof Error ? Promise.reject(result) : Promise.resolve(result)),
+  ];
+  try {
+    const served = (await presentPins(archive, channel, name, cluster)).at(-1);
+    if (!served) throw new Error('the store does not say what the cluster runs');
+    const { found, needed, unchecked } = await nativeTwins(client, archive, served);
+    return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new Skipped(text))].map(
+      check,
     );
-  return findings.map((finding) => ['native policy', () => Promise.reject(finding)]);
+  } catch (error) {
+    const { message } = error as Error;
+    return [check(new Error(`not checked whether a native policy overrules one of postern's: ${message}`))];
+  }
 }

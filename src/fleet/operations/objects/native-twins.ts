@@ -3,21 +3,35 @@
  * they overrule its exceptions and rollbacks.
  */
 import { type ClusterReader, hasCode } from '#authoring/cluster';
-import { shellCommand } from '#authoring/output';
-import type { CompiledPolicies } from '#engine/policy';
+import { shellCommand, someOf } from '#authoring/output';
+import { replacementBy } from '#compiler/webhook';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import type { View } from '../revisions/views.ts';
+import type { Archive } from '../stored/archive.ts';
 import { isOwn } from './objects.ts';
 
 export interface NativeTwins {
-  /** A sentence with the fix for each. */
+  /** Those that can go: a sentence with the fix for each. */
   readonly found: readonly string[];
+  /** Those whose copy does not replace them: a sentence with the reason for each. */
+  readonly needed: readonly string[];
   /** A sentence for each kind of native policy that the user may not list. */
   readonly unchecked: readonly string[];
 }
 
-/** The foreign native policies that deny or patch, and have the name or the expressions of one of `compiled`. Throws `InputError`. */
-export async function nativeTwins(client: ClusterReader, compiled: CompiledPolicies): Promise<NativeTwins> {
+/**
+ * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served. Throws
+ * `InputError`, `StoreError` or `BundleError`.
+ */
+export async function nativeTwins(
+  client: ClusterReader,
+  archive: Archive,
+  served: View & { readonly routing: string },
+): Promise<NativeTwins> {
+  const compiled = viewOf(await archive.policies(served.digest), served);
   const found: string[] = [];
+  const needed: string[] = [];
   const unchecked: string[] = [];
   for (const phase of ['validating', 'mutating'] as const) {
     if (compiled[phase].length === 0) continue;
@@ -35,13 +49,27 @@ export async function nativeTwins(client: ClusterReader, compiled: CompiledPolic
       const [kind, name] = [stringAt(policy, 'kind'), stringAt(policy, 'metadata', 'name')];
       const twin = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
       if (!twin || !enforced.includes(name)) continue;
-      const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
-      found.push(
-        `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: run \`${command}\`, and delete its bindings`,
-      );
+      const routing = await archive.routing(served.routing);
+      const copy = replacementBy(twin.name, phase === 'mutating' ? 'mutate' : 'validate', compiled, routing);
+      if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
+      else
+        found.push(
+          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(kind, name, routing.excluded, copy.isSkippedInOutage)}`,
+        );
     }
   }
-  return { found, unchecked };
+  return { found, needed, unchecked };
+}
+
+/** The command, and what is no longer enforced after it. */
+function howToDelete(kind: string, name: string, excluded: readonly string[], isSkippedInOutage: boolean): string {
+  const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
+  const gaps = [
+    ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
+    ...(isSkippedInOutage ? ['while the function is down (docs/guides/fail-modes.md)'] : []),
+  ];
+  const after = gaps.length > 0 ? `. Then nothing enforces it ${gaps.join(', or ')}` : '';
+  return `run \`${command}\`, and delete its bindings${after}`;
 }
 
 /** Older clusters do not serve them. `undefined` without the right to list them, which must not stop a sync. */

@@ -7,7 +7,6 @@ import { referenceOf } from '#authoring/cluster';
 import { isParamWatch } from '#compiler/native';
 import { NO_AKS_EXEMPTIONS } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
-import { viewOf } from '#engine/policy';
 import { objectsAt } from '#engine/values';
 import {
   applyConnection,
@@ -66,8 +65,10 @@ export async function syncCluster(fleet: Fleet, planned: ConnectionPlan, isDryRu
     ...[changes.rights, changes.webhooks, changes.native].flatMap(actionsOf),
   ];
   const outage = await outageIn(fleet, name, planned.document, planned.served);
-  const twins = await nativeTwins(client, viewOf(await fleet.archive.policies(planned.served.digest), planned.served));
-  const ofTwins = twins.found.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message }));
+  const twins = await nativeTwins(client, fleet.archive, planned.served);
+  const ofTwins = [...twins.found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...twins.needed].map(
+    (message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message }),
+  );
   const resultOf = (done: ConnectionPlan): ClusterResult => ({
     name,
     actions,

@@ -1,0 +1,28 @@
+/** Whether a cluster's webhooks can take over from a native policy that postern has a copy of. */
+import type { CompiledPolicies, Phase } from '#engine/policy';
+import { unreachable } from './generation-warnings.ts';
+import { outageOf } from './outage.ts';
+import { boundIn, type Routing } from './routing.ts';
+import { isEnforcing } from './subjects.ts';
+
+export interface Replacement {
+  /** Why the copy does not enforce what it is written for, so that the original must stay. */
+  readonly obstacle: string | undefined;
+  /** While the function does not answer, requests pass without some binding of the copy. */
+  readonly isSkippedInOutage: boolean;
+}
+
+/** For the policy `name` of `compiled`, which is the view that decides in the cluster. */
+export function replacementBy(name: string, phase: Phase, compiled: CompiledPolicies, routing: Routing): Replacement {
+  const enforcing = boundIn(compiled, phase, routing).filter(
+    ({ policy, binding }) => policy.name === name && isEnforcing(binding),
+  );
+  const { skips } = outageOf(routing, compiled, []);
+  return {
+    obstacle:
+      enforcing.length === 0
+        ? `\`${name}\` has no binding that denies here`
+        : enforcing.flatMap(unreachable)[0]?.message,
+    isSkippedInOutage: enforcing.some(({ binding }) => skips.includes(binding.name)),
+  };
+}
