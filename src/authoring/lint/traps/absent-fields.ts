@@ -22,7 +22,9 @@ export const absentFields: Trap = {
       if (nodes.has(node)) return [];
       nodes.add(node);
       const skipped = policy.document.kind.endsWith('WebhookConfiguration') ? 'webhook' : 'policy';
-      const outcome = spec.failurePolicy === 'Ignore' ? `skips the ${skipped}` : 'is denied with an error';
+      const failure = spec.failurePolicy === 'Ignore' ? `skips the ${skipped}` : 'is denied with an error';
+      // k8s: an error in a `messageExpression` changes no verdict
+      const outcome = expression.use === 'message' ? 'gets the fallback message if it fails the validation' : failure;
       return [
         {
           place: { expression, node },
