@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
-import { createAuditor, readAudits, readCluster, watchAudits } from '#fleet/operations';
+import { createAuditor, readAudits, readCluster, verifyStore, watchAudits } from '#fleet/operations';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
 import { derivedFactsKey } from '#fleet/operations/connect/tokens.ts';
 import { auditKey, clusterKey, createSigningKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
@@ -351,4 +351,40 @@ describe('the rights', () => {
     await world.sync([live]);
     expect(prod.objects.has('ClusterRole postern-audit')).toBe(false);
   });
+});
+
+it('the end of an exception makes the audit old, and the next one due', async () => {
+  const expires = new Date(world.now() + 600_000).toISOString().replace('.000', '');
+  await world.sync([noLatest(), exception('old', { policies: ['no-latest'], namespaces: ['shop'], expires })]);
+  const auditor = createAuditor(world.fleet(), 'prod');
+  expect((await auditor()).findings).toMatchObject([{ result: 'excepted' }]);
+  world.tick(300);
+  expect([(await judged()).state, await auditor()]).toEqual(['current', undefined]);
+  world.tick(300);
+  expect(await judged()).toMatchObject({ state: 'old', problem: 'an exception has ended since its audit' });
+  expect((await auditor()).findings).toMatchObject([{ result: 'denied' }]);
+  expect([(await judged()).state, await auditor()]).toEqual(['current', undefined]);
+});
+
+it('a denial that quotes the note of an exception is still a denial', async () => {
+  const data = { text: "a (allowed by exception 'none' until 2099-01-01T00:00:00Z)" };
+  prod.put(object('ConfigMap', 'forged', 'shop', { data }));
+  const validations = [{ expression: 'false', messageExpression: 'string(object.data.text)' }];
+  await world.sync([policy('quotes', 'false', { spec: { validations } })]);
+  expect((await audit()).findings).toMatchObject([{ message: data.text, result: 'denied' }]);
+});
+
+it('a declared cluster that should be audited is missing until it is connected', async () => {
+  await audit();
+  const declared = { prod: { sender: true }, new: { audit: true }, other: {} };
+  const found = await readAudits(world.store, [], world.now(), () => undefined, declared);
+  expect(found.map(({ cluster, state }) => `${cluster} ${state}`)).toEqual(['prod current', 'new missing']);
+});
+
+it('verify names a damaged audit', async () => {
+  await audit();
+  const results = async () => (await verifyStore(world.fleet())).map(({ result }) => result);
+  expect(await results()).toEqual(['ok', 'ok']);
+  await putDocument(world.store, auditKey('prod'), toBytes('cut off'));
+  expect(await results()).toEqual(['ok', 'failed']);
 });

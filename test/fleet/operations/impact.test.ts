@@ -203,7 +203,10 @@ describe('without access', () => {
     const refused = { cluster: (context) => ({ ...world.cluster(context).client, page }) };
     expect(impactText(await plan(next, {}, refused))).toMatch(/not checked in eu: .*, pods: listing is forbidden/);
     await audit();
-    expect(await plan(next, {}, refused)).toMatchObject({ complete: true, clusters: [{ source: 'sender' }] });
+    const impact = await plan(next, {}, refused);
+    expect(impact).toMatchObject({ complete: true, clusters: [{ source: 'sender' }] });
+    for (const text of [impactText(impact), impactMarkdown(impact, 10_000)])
+      expect(text).toMatch(/eu: from a stored audit, so objects that are newer than \d{4}-.*Z can be missing/);
   });
 
   it.each([

@@ -39,6 +39,7 @@ export function impactText({ summary, workloads, clusters }: Impact): string {
     `impact: ${summary}`,
     ...impactLines(workloads),
     ...gapLines(clusters).map((line) => `not checked in ${line}`),
+    ...auditLines(clusters),
     ...fixesFor(clusters),
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join('');
@@ -61,6 +62,7 @@ export function impactMarkdown({ summary, workloads, clusters }: Impact, room: n
   const notes = [
     ...gaps.slice(0, MOST_GAPS).map((line) => `not checked in ${markdownCell(cutUtf8(line, MAX_GAP_BYTES))}`),
     ...(gaps.length > MOST_GAPS ? [`and ${gaps.length - MOST_GAPS} more parts that were not checked`] : []),
+    ...auditLines(clusters),
     ...fixesFor(clusters),
   ];
   const head = `### Impact: ${markdownCell(summary)}\n\n${notes.map((line) => `- ${line}\n`).join('')}`;
@@ -91,6 +93,16 @@ function gapLines(clusters: Impact['clusters']): readonly string[] {
     const names = [...new Set(group.map(({ cluster }) => cluster))];
     return `${someOf(names, 'clusters')}: ${group[0].text}`;
   });
+}
+
+/** Says which clusters were not read now, and how old the oldest of their audits is. */
+function auditLines(clusters: Impact['clusters']): readonly string[] {
+  const [oldest] = clusters.flatMap(({ auditedAt }) => auditedAt ?? []).sort();
+  if (oldest === undefined) return [];
+  const names = clusters.filter(({ auditedAt }) => auditedAt).map(({ cluster }) => cluster);
+  return [
+    `${someOf(names, 'clusters')}: from a stored audit, so objects that are newer than ${oldest.slice(0, 16)}Z can be missing`,
+  ];
 }
 
 function fixesFor(clusters: Impact['clusters']): readonly string[] {

@@ -46,7 +46,13 @@ export const openConsole: Verb = defineVerb({
         };
       },
       audits: async () => {
-        const found = await readAudits(await openProjectStore(project, io), [], io.now(), () => undefined);
+        const found = await readAudits(
+          await openProjectStore(project, io),
+          [],
+          io.now(),
+          () => undefined,
+          project.clusters,
+        );
         const all = found.map((one) => selected(one, { namespaces: [], owners: [] }));
         return { ...standingOf(all, new Map(), ''), findings: standingRows(all) };
       },

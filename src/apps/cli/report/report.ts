@@ -87,7 +87,7 @@ export const report: Verb = defineVerb({
     const output = args.text('output') ?? 'text';
     if (unseen) (output === 'text' ? io.out : io.err)(`${wrap(unseen).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };
-    const audits = (await readAudits(store, args.texts('cluster'), now, io.progress)).map((one) =>
+    const audits = (await readAudits(store, args.texts('cluster'), now, io.progress, project.clusters)).map((one) =>
       selected(one, filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');

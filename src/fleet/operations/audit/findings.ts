@@ -46,7 +46,9 @@ export function objectionsOf({ findings }: Judged): readonly Objection[] {
     .filter(({ ignored }) => !ignored)
     .map(({ policy, check = '', action, message }) => {
       if (policy === '' && action === 'Error') return { policy, check, result: 'undecided', message: NOT_DECODED };
-      const result = notedExceptions(message).length > 0 ? 'excepted' : RESULT_OF[action];
+      // A message can quote an object, so the note of an exception does not count in a denial.
+      const isExcepted = RESULT_OF[action] !== 'denied' && notedExceptions(message).length > 0;
+      const result = isExcepted ? 'excepted' : RESULT_OF[action];
       return { policy, check, result, message: keepingNote(message, (text) => cutUtf8(text, MAX_MESSAGE_BYTES)) };
     });
 }
@@ -58,6 +60,18 @@ const RESULT_OF = {
   Warn: 'warned',
   Audit: 'audited',
 } as const;
+
+/** The end of the note of an exception (`exceptionNote`). */
+const UNTIL = / until ([\dTZ:.-]{20,24})\)/g;
+
+/** When the first exception ends that an audit's findings rely on, in milliseconds since the epoch; `Infinity` without one. */
+export function firstEndOfExceptions(time: string, findings: readonly Objection[]): number {
+  const audited = Date.parse(time);
+  return findings
+    .filter(({ result }) => result === 'excepted')
+    .flatMap(({ message }) => Array.from(message.matchAll(UNTIL), ([, until = '']) => Date.parse(until)))
+    .reduce((first, end) => (end > audited ? Math.min(first, end) : first), Number.POSITIVE_INFINITY);
+}
 
 /** Adds objections to those of a workload, which keeps the strongest one for each check: its Pods fail as it does. */
 export function withObjections(known: readonly Objection[], more: readonly Objection[]): readonly Objection[] {

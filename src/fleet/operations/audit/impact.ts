@@ -19,6 +19,8 @@ export interface ClusterImpact {
   readonly cluster: string;
   /** `unchanged`: no policy that judges new objects differs, so nothing was read. `none`: the impact is not known. */
   readonly source: 'cluster' | 'sender' | 'unchanged' | 'none';
+  /** For `sender`: when its audit began, RFC 3339. Later objects are not in the result. */
+  readonly auditedAt?: string;
   /** The objects that were read. */
   readonly objects: number;
   readonly changes: readonly (Change & { readonly owner: string })[];
@@ -108,8 +110,8 @@ async function fromSender(fleet: Fleet, { name, present, next }: Transition, clu
   }
   const problem = timeProblem(audit, fleet.now());
   if (problem !== undefined) return unknown(name, problem);
-  const { objects, shadow, owners, gaps } = audit;
-  return { cluster: name, source: 'sender', objects, changes: owned(shadow, new Map(owners)), gaps };
+  const { objects, shadow, owners, gaps, time: auditedAt } = audit;
+  return { cluster: name, source: 'sender', auditedAt, objects, changes: owned(shadow, new Map(owners)), gaps };
 }
 
 function unknown(cluster: string, reason: string): ClusterImpact {

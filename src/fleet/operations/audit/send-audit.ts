@@ -9,6 +9,7 @@ import { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from '../stor
 import { auditViews, policiesIn } from './audit-views.ts';
 import { auditedRules } from './changes.ts';
 import { type Audit, readAudit, storeAudit } from './document.ts';
+import { firstEndOfExceptions } from './findings.ts';
 import { nextHistory } from './history.ts';
 import { auditReader } from './reader.ts';
 import { scanCluster } from './scan.ts';
@@ -23,8 +24,8 @@ const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
 const MOST_FINDINGS = 50_000;
 
 /**
- * Each call of the result audits the cluster if that is due: at first, after a new revision, and each hour. It resolves to `undefined`
- * otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
+ * Each call of the result audits the cluster if that is due: at first, after a new revision, when an exception ends, and each hour. It
+ * resolves to `undefined` otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
  * all, and with `StoreError` or `BundleError`. The stored audit then stays, and grows old.
  */
 export function createAuditor(
@@ -33,6 +34,7 @@ export function createAuditor(
   { context, signal }: { readonly context?: string | undefined; readonly signal?: AbortSignal } = {},
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
+  let exceptedUntil = Number.POSITIVE_INFINITY;
   return async () => {
     const cluster = await existingCluster(fleet.store, name);
     const connection = connectionOf(name, cluster);
@@ -48,7 +50,9 @@ export function createAuditor(
     const failures = inputs === last.inputs ? last.failures : 0;
     const pause =
       failures === 0 ? AUDIT_INTERVAL_MS : Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), AUDIT_INTERVAL_MS);
-    if (inputs === last.inputs && timeSince(last.at, fleet.now()) < pause) return undefined;
+    const isDue = inputs !== last.inputs || timeSince(last.at, fleet.now()) >= pause || fleet.now() >= exceptedUntil;
+    if (!isDue) return undefined;
+    exceptedUntil = Number.POSITIVE_INFINITY;
     last = { inputs, at: fleet.now(), failures: failures + 1 };
     // An archive of its own, or the sender would keep every bundle that it has ever read.
     const own = { ...fleet, archive: createArchive(fleet.store) };
@@ -61,6 +65,7 @@ export function createAuditor(
       signal,
     );
     if (!audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) last = { ...last, failures: 0 };
+    if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
     return audit;
   };
 }

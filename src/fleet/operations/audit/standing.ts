@@ -1,19 +1,21 @@
 /** Reads the audits of a fleet, and says of each how far it can be trusted. */
 import pMap from 'p-map';
 import { age } from '#authoring/output';
+import type { Project } from '#fleet/project';
 import { type BundleStore, type Channel, type Cluster, canonicalJson, readChannel } from '#runtime/bundle';
 import { IN_PARALLEL } from '../fleet.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { connectionOf, isAudited } from '../stored/connection.ts';
 import { auditViews } from './audit-views.ts';
 import { type Audit, readAudit } from './document.ts';
+import { firstEndOfExceptions } from './findings.ts';
 import { isComplete } from './history.ts';
 import { AUDIT_INTERVAL_MS } from './send-audit.ts';
 
 /**
  * - `current`: a whole scan, of late, by the policies that the cluster should enforce.
  * - `partial`: the scan was cut short, or lacks a resource.
- * - `old`: the sender has stopped, or the policies have changed since.
+ * - `old`: the sender has stopped, or the policies have changed since, or an exception has ended.
  * - `unusable`: the audit or the cluster's document is damaged, or has no trusted signature. It is not counted.
  * - `missing`: the cluster should be audited, and has not been.
  * - `off`: the cluster has neither `sender` nor `audit`.
@@ -37,13 +39,18 @@ const MAX_AGE_MS = 3 * AUDIT_INTERVAL_MS;
 const MAX_SKEW_MS = 5 * 60_000;
 
 const LOGS = 'the log of `postern facts watch` says why';
+const NOT_CONNECTED = 'it is not connected yet: run `postern sync`';
 
-/** Of the connected clusters with these names, or of all. Rejects with `StoreError` when the store does not answer. */
+/**
+ * Of the connected clusters with these names, or of all; and of the `declared` ones that should be audited, but are not connected.
+ * Rejects with `StoreError` when the store does not answer.
+ */
 export async function readAudits(
   store: BundleStore,
   names: readonly string[],
   now: number,
   onProgress: (text: string) => void,
+  declared: Project['clusters'] = {},
 ): Promise<readonly ClusterAudit[]> {
   const isChosen = ([name]: readonly [string, unknown]): boolean => names.length === 0 || names.includes(name);
   const { clusters, unreadable } = await readClusters(store);
@@ -57,8 +64,12 @@ export async function readAudits(
     onProgress(`reading the audit of ${name}`);
     return judgeAudit(name, cluster, channels.get(cluster.channel), await readAudit(store, name, cluster), now);
   };
+  const unconnected = Object.entries(declared)
+    .filter(isChosen)
+    .filter(([name, settings]) => isAudited(settings) && !clusters.has(name) && !unreadable.has(name));
   return [
     ...(await pMap(chosen, auditOf, IN_PARALLEL)),
+    ...unconnected.map(([cluster]) => ({ cluster, state: 'missing' as const, problem: NOT_CONNECTED })),
     ...[...unreadable].filter(isChosen).map(([cluster, problem]) => ({ cluster, state: 'unusable' as const, problem })),
   ];
 }
@@ -80,7 +91,8 @@ function judgeAudit(
   const known = hasShadow ? { cluster: name, audit: found } : { ...head, audit: rest };
   const problem =
     timeProblem(found, now) ??
-    (isOutdated ? `its audit is of revision ${found.revision}, and the policies have changed since` : undefined);
+    (isOutdated ? `its audit is of revision ${found.revision}, and the policies have changed since` : undefined) ??
+    (firstEndOfExceptions(found.time, found.findings) <= now ? 'an exception has ended since its audit' : undefined);
   if (problem !== undefined) return { ...known, state: 'old', problem };
   if (isComplete(found.gaps)) return { ...known, state: 'current' };
   return { ...known, state: 'partial', problem: 'its audit lacks objects' };

@@ -1,10 +1,12 @@
 /** Reads everything in the store as a function would. */
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
+import { readAudit } from '../audit/document.ts';
 import type { Fleet } from '../fleet.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { channelNames, existingChannel, fetchBundle, isExpired, iso } from '../stored/channels.ts';
 import { clusterNames, readCluster } from '../stored/clusters.ts';
+import { connectionOf, isAudited } from '../stored/connection.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
 import { snapshotTime } from './store-problem.ts';
 
@@ -39,6 +41,9 @@ export async function verifyStore({ store, archive, now, progress }: Fleet): Pro
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
     const facts =
       cluster.facts?.source === 'snapshot' ? `, facts from ${iso(await snapshotTime(store, name, cluster))}` : '';
+    const audit = isAudited(connectionOf(name, cluster)) ? await readAudit(store, name, cluster) : undefined;
+    if (audit instanceof Error)
+      throw new Error(`its audit cannot be used until the next one replaces it: ${audit.message}`);
     return `channel ${cluster.channel}${pending}${facts}`;
   };
   const checks = [
