@@ -167,6 +167,11 @@ it('lists the workloads of an owner, and refuses an unknown owner', async () => 
   });
 });
 
+it('says when nothing names a namespace', async () => {
+  const { err } = await report('--namespace', 'shop', '--namespace', 'shoop');
+  expect(err.match(/names the namespace `\w+`/g)).toEqual(['names the namespace `shoop`']);
+});
+
 it('writes Prometheus text, in which a cluster without a trusted audit is not current', async () => {
   const { code, out } = await report('-o', 'prometheus');
   expect(out.split('\n')).toEqual(

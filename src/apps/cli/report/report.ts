@@ -1,6 +1,6 @@
 /** `postern report`: what the policies objected to in the clusters. */
 
-import { type ExitCode, type Io, oneLine, plural, someOf, table, wrap } from '#authoring/output';
+import { type ExitCode, type Io, oneLine, plural, table, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { iso, nativePolicies, readAudits } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
@@ -9,7 +9,6 @@ import {
   lacksAudits,
   prometheusText,
   reportPage,
-  type Selected,
   type Summary,
   selected,
   standingNotes,
@@ -22,6 +21,7 @@ import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
 import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { openReports } from './open-reports.ts';
 import { policyInfos } from './policy-infos.ts';
 import { standingText } from './standing-text.ts';
@@ -100,6 +100,7 @@ export const report: Verb = defineVerb({
     const summary = summaryOf(found, ({ cluster, namespace = '' }) =>
       (byName.get(cluster) ?? selected({ cluster, state: 'off' }, filter)).isKept(namespace),
     );
+    for (const line of unknownNamespaces(filter.namespaces, audits, summary)) io.err(line);
     const days = { from: iso(since).slice(0, 10), to: iso(now).slice(0, 10) };
     const needsInfos = isAudited || output === 'openreports' || output === 'prometheus';
     const infos = needsInfos ? await policyInfos(project, io) : new Map();
@@ -128,17 +129,6 @@ export const report: Verb = defineVerb({
     return output === 'prometheus' ? 0 : 3;
   },
 });
-
-/** A mistyped owner must not read as a team without violations. Throws `InputError`. */
-function requireOwners(owners: readonly string[], audits: readonly Selected[]): void {
-  if (owners.length === 0) return;
-  const known = new Set(audits.flatMap(({ audit }) => audit?.owners.map(([, owner]) => owner) ?? []));
-  const unknown = owners.find((owner) => owner !== '' && !known.has(owner));
-  if (unknown === undefined) return;
-  const others =
-    known.size > 0 ? `there are ${someOf([...known].sort(), 'owners')}` : 'see docs/guides/audit.md#owners';
-  throw new InputError(oneLine(`no audit has a namespace of the owner \`${unknown}\`; ${others}`));
-}
 
 async function prune({ store }: Project, before: number, io: Io): Promise<ExitCode> {
   if (isAddress(store))

@@ -1,0 +1,33 @@
+/** A mistyped owner or namespace must not read as one without violations. */
+import { oneLine, someOf } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import type { Selected, Summary } from '#fleet/report';
+
+/** Throws `InputError`. */
+export function requireOwners(owners: readonly string[], audits: readonly Selected[]): void {
+  if (owners.length === 0) return;
+  const known = new Set(audits.flatMap(({ audit }) => audit?.owners.map(([, owner]) => owner) ?? []));
+  const unknown = owners.find((owner) => owner !== '' && !known.has(owner));
+  if (unknown === undefined) return;
+  const others =
+    known.size > 0 ? `there are ${someOf([...known].sort(), 'owners')}` : 'see docs/guides/audit.md#owners';
+  throw new InputError(oneLine(`no audit has a namespace of the owner \`${unknown}\`; ${others}`));
+}
+
+/** Lines for standard error. It is not an error, because an audit names only the namespaces that have an owner or a finding. */
+export function unknownNamespaces(
+  namespaces: readonly string[],
+  audits: readonly Selected[],
+  { objects }: Summary,
+): readonly string[] {
+  const isKnown = (name: string): boolean =>
+    objects.some(({ namespace }) => namespace === name) ||
+    audits.some(
+      ({ audit }) =>
+        audit?.owners.some(([namespace]) => namespace === name) ||
+        audit?.findings.some(({ namespace }) => namespace === name),
+    );
+  return namespaces
+    .filter((name) => !isKnown(name))
+    .map((name) => `${oneLine(`no audit or violation names the namespace \`${name}\`: check its spelling`)}\n`);
+}
