@@ -3,6 +3,7 @@ import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
@@ -74,6 +75,15 @@ it('a cluster gets its policies from the Worker', async () => {
     }
   };
 
+  /** For a command that waits until the function has read what it writes. */
+  const whileCopying = async (...args: readonly string[]): Promise<void> => {
+    const command = postern(...args);
+    const ended = Promise.allSettled([command]);
+    while (!(await Promise.race([ended, sleep(100)]))) await copy();
+    await copy();
+    await command;
+  };
+
   await postern('publish');
   await copy();
   const secure = ['--local-protocol=https', '--https-key-path=tls.key', '--https-cert-path=tls.crt'];
@@ -81,11 +91,11 @@ it('a cluster gets its policies from the Worker', async () => {
   const worker = spawn(process.execPath, args, { ...options, stdio: 'ignore', detached: true });
   stop = () => worker.pid && process.kill(-worker.pid);
 
-  // `connect` waits until the function knows the cluster.
-  const connecting = postern('connect', 'prod', '--context', 'prod');
-  await vi.waitFor(async () => expect(await readdir(join(folder, 'store'))).toContain('clusters'), { timeout: 20_000 });
-  await copy();
-  await connecting;
+  // `connect` waits until the function knows the cluster. On a busy machine copying takes longer, and it says to run it again.
+  const connect = () => whileCopying('connect', 'prod', '--context', 'prod');
+  await connect().catch((error: Error) =>
+    error.message.includes('cannot serve prod yet') ? connect() : Promise.reject(error),
+  );
   await cluster.kubectl(['apply', '-f', join(folder, 'prod-webhooks.yaml')]);
   await vi.waitFor(
     async () => {
@@ -114,11 +124,7 @@ it('a cluster gets its policies from the Worker', async () => {
   await copy();
   await soon(async () => expect(await warning()).toContain('without a fixed version'));
 
-  const rotating = postern('rotate', 'prod');
-  const document = join(folder, 'store/clusters/prod.json');
-  await soon(async () => expect(await readFile(document, 'latin1')).not.toBe(copied.get(document)));
-  await copy();
-  await rotating;
+  await whileCopying('rotate', 'prod');
   await cluster.kubectl(['apply', '-f', join(folder, 'prod-webhooks.yaml')]);
   expect((await postern('rotate', 'prod')).stdout).toContain('uses its new token');
   await copy();
