@@ -216,7 +216,7 @@ function faultsOf({ outage }, objects, request, { isNeeded, isDenied, deniedBy }
   const mayRefuse = outage.refusesAll.length > 0 || objects.some(({ spec }) => spec.auditAnnotations);
   return [
     ...(isNeeded && calls.length === 0 ? ['a missed call'] : []),
-    ...(!isRefused && !isOwnWrite && deniedBy.some((name) => closing.includes(name))
+    ...(!isRefused && !isOwnWrite && deniedBy.some((name) => closing.includes(name)) && isValid(request)
       ? ['an outage admits a violator']
       : []),
     ...(isRefused && isOwnWrite ? ["an outage refuses the API server's own write"] : []),

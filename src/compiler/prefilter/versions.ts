@@ -61,6 +61,17 @@ export function versionObstacle(
         return custom ? custom.versions.length > 1 : !hasOneVersion(group, resource);
       }),
     );
+  const sentVersions = ({ apiGroups, apiVersions, resources }: Rule): readonly string[] =>
+    [
+      ...BUILTIN_RESOURCES,
+      ...customResources.flatMap((row) => row.versions.map(({ name }) => ({ ...row, version: name }))),
+    ]
+      .filter(
+        ({ group, resource }) =>
+          apiGroups.includes(group) && resources.some((one) => splitResource(one).resource === resource),
+      )
+      .map(({ version }) => version)
+      .filter((version) => apiVersions.includes('*') || apiVersions.includes(version));
   const [ofPolicy, ofBinding] = matchesOf(policy, binding);
   const exclusions = [ofPolicy, ofBinding].flatMap(({ matchPolicy, excludeResourceRules = [] }) =>
     matchPolicy === 'Exact' ? [] : excludeResourceRules.filter(({ apiVersions }) => !apiVersions?.includes('*')),
@@ -72,7 +83,10 @@ export function versionObstacle(
     if (ofPolicy.matchPolicy === 'Exact' || rule.apiVersions.includes('*')) continue;
     if (!convertsAlike(policy, rule))
       return obstacle('it can get an object in another API version than the webhook does');
-    if (!overlapping(sent, rule).filter(isConvertible).every(hasVersionsOf(rule)))
+    const others = overlapping(sent, rule);
+    // A rule for all of `batch/v1beta1` cannot tell a Job that another rule has sent in `v1` from one that it should get converted.
+    const isUnnamed = (version: string): boolean => !rule.apiVersions.includes(version);
+    if (!others.filter(isConvertible).every(hasVersionsOf(rule)) || others.flatMap(sentVersions).some(isUnnamed))
       return obstacle('another policy matches its resources in other API versions');
   }
   return undefined;

@@ -189,6 +189,18 @@ describe('a binding is filtered only if its filter is exact', () => {
     expect(['good', 'bad'].map((name) => judge.sent(request(name)).calls)).toEqual([[], ['fail']]);
   });
 
+  it.each([
+    ['v1beta1', ['all']],
+    ['v1', []],
+  ])('a rule for all of batch/%s, beside one for Jobs', (version, skips) => {
+    const matching = (...args) => ({ matchConstraints: { resourceRules: [rule(...args)] } });
+    const objects = [
+      ...policy('all', 'has(object.spec)', matching('*', ['batch'], ['CREATE'], [version])),
+      ...policy('jobs', 'has(object.spec)', matching('jobs', ['batch'])),
+    ];
+    expect(judgeOf(compile(objects), { splitsVersions: false }).outage.skips).toEqual(skips);
+  });
+
   it('one that shares its webhook with another version is not', () => {
     const objects = [
       ...policy('a', 'has(object.spec)', forWidgets('v1')),

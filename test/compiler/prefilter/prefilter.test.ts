@@ -118,6 +118,23 @@ it.each([
   ["object.spec.a.split('/')[1] != 'x'", { a: '/' }, [{ a: '' }]],
   ["object.spec.a.split('')[0] != 'x'", { a: 'a' }, [{ a: '' }]],
   ["object.spec.a.split('/', 0)[0] != 'x' || object.spec.a == 'a'", { a: 'a' }, [{ a: 'b' }]],
+  ['!object.spec.a[?0].hasValue()', { a: null }, [{ a: [1] }, {}]],
+  [
+    '!object.spec.a[?object.spec.b].hasValue()',
+    { a: { c: 1 }, b: 1 },
+    [
+      { a: { c: 1 }, b: 'c' },
+      { a: {}, b: null },
+    ],
+  ],
+  [
+    '!(object.spec.b in object.spec.a)',
+    { a: { c: 1 }, b: null },
+    [
+      { a: { c: 1 }, b: 'c' },
+      { a: 1, b: 1 },
+    ],
+  ],
   ['object.spec.a * 4 > 0', { a: 1 }, [{ a: 2n ** 62n }, { a: 0.5 }]],
   ['4 / object.spec.a > 0', { a: 1 }, [{ a: 0 }]],
   ["quantity(object.spec.a).isLessThan(quantity('1'))", { a: '5m' }, [{ a: 'x' }, { a: 0 }]],
@@ -196,6 +213,14 @@ it('a look-up is named as the reason, also if its arguments cannot be filtered',
   const [{ prefilter }] = judgeOf(compile(policy('p', expression))).routing.entries;
   expect(Object.values(prefilter.unfiltered)).toEqual(['it calls `resource.ListBy`']);
 });
+
+it.each(['!(object.spec.priority in dyn(params.data))', '!dyn(params.data)[?object.spec.priority].hasValue()'])(
+  '%s is sent on 1.37, where a number as a key fails',
+  (expression) => {
+    const compiled = compile(withParam('ConfigMap', { a: 'b' }, expression), { kubernetes: '1.37' });
+    expect(judgeOf(compiled, { kubernetes: '1.37' }).sent(create(pod({ priority: 1 }))).calls).toEqual(['fail']);
+  },
+);
 
 it('a Secret stays out of the filter', () => {
   const judge = judgeOf(compile(withParam('Secret', { a: 'c2VjcmV0' }, 'object.metadata.name != params.data.a')));

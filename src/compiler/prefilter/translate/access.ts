@@ -1,6 +1,6 @@
 /** Fields and indexes, each with the guard that makes it safe. */
-import { hasType, type Shape } from '../shapes.ts';
-import { and, not } from '../tree/logic.ts';
+import { hasType, PLAIN, type Shape } from '../shapes.ts';
+import { and, not, or } from '../tree/logic.ts';
 import { call, constant, dyn, FALSE, has, type Node, select, TRUE, unknown } from '../tree/node.ts';
 import { isName } from '../tree/text.ts';
 import { materialized } from './materialize.ts';
@@ -81,11 +81,17 @@ function itemOf(of: Computed, key: Computed): Translated {
     typeof name === 'number' ? constant(name >= 0) : call('_>=_', key.node, constant(0)),
     name === 0 && isNeverEmpty(of.node) ? TRUE : call('_<_', key.node, call('size', of.node)),
   );
-  const isKey = and(hasType(of.node, of.shape, 'map'), call('@in', key.node, dyn(of.node)));
+  const [isMap, isString] = [hasType(of.node, of.shape, 'map'), hasType(key.node, key.shape, 'string')];
+  const isKey = and(isString, isMap, call('@in', key.node, dyn(of.node)));
+  // k8s: `a[?0]` is empty where `a` is null or a map. Since 1.37 it fails for a map of a built-in object or param.
+  const findsNothing = and(
+    hasType(key.node, key.shape, 'int', 'double', 'bool'),
+    of.shape === PLAIN ? TRUE : not(isMap),
+  );
   return branch(
     isList,
     guarded(hasType(key.node, key.shape, 'int'), item(isInside, node, of.shape.item())),
-    guarded(hasType(key.node, key.shape, 'string'), item(isKey, node, of.shape.item())),
+    guarded(or(isString, findsNothing), item(isKey, node, of.shape.item())),
   );
 }
 

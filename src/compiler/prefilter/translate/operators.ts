@@ -1,7 +1,7 @@
 /** The operators and functions that look into symbolic values. */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
-import { listOf, oneOf, scalar } from '../shapes.ts';
+import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
 import { call, constant, dyn, FALSE, type Node, TRUE } from '../tree/node.ts';
 import { hasValue, optionalIndex } from './access.ts';
@@ -138,7 +138,9 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
       const known = constantOf(values);
       const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
       if (values.kind === 'computed' && !isFolded) {
-        const ok = or(isOfType(values, 'list'), and(isOfType(values, 'map'), isOfType(wanted, 'string')));
+        // k8s: a map of a custom resource just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails.
+        const isKey = values.shape === PLAIN ? TRUE : isOfType(wanted, 'string');
+        const ok = or(isOfType(values, 'list'), and(isOfType(values, 'map'), isKey));
         const isTyped = wanted.shape.types.join() === 'string' && values.shape.item().types.join() === 'string';
         return condition(ok, call('@in', isTyped ? wanted.node : dyn(wanted.node), values.node));
       }
