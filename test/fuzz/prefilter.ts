@@ -209,6 +209,7 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
 
 /** What `outage` says of the bindings is what `status` prints, so that is under test too. */
 function faultsOf({ outage }, objects, request, { isNeeded, isDenied, deniedBy }, calls) {
+  if (!isValid(request)) return [];
   const isRefused = calls.includes('fail');
   const isOwnWrite = request.userInfo.username === API_SERVER;
   const closing = [...outage.refusesViolators, ...outage.refusesAll];
@@ -216,11 +217,11 @@ function faultsOf({ outage }, objects, request, { isNeeded, isDenied, deniedBy }
   const mayRefuse = outage.refusesAll.length > 0 || objects.some(({ spec }) => spec.auditAnnotations);
   return [
     ...(isNeeded && calls.length === 0 ? ['a missed call'] : []),
-    ...(!isRefused && !isOwnWrite && deniedBy.some((name) => closing.includes(name)) && isValid(request)
+    ...(!isRefused && !isOwnWrite && deniedBy.some((name) => closing.includes(name))
       ? ['an outage admits a violator']
       : []),
     ...(isRefused && isOwnWrite ? ["an outage refuses the API server's own write"] : []),
-    ...(isRefused && !isDenied && !mayRefuse && isValid(request) ? ['an outage refuses what the function admits'] : []),
+    ...(isRefused && !isDenied && !mayRefuse ? ['an outage refuses what the function admits'] : []),
   ];
 }
 

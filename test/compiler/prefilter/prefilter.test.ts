@@ -135,6 +135,7 @@ it.each([
       { a: 1, b: 1 },
     ],
   ],
+  ['!(object.spec.a in object)', { a: {} }, [{ a: 'spec' }]],
   ['object.spec.a * 4 > 0', { a: 1 }, [{ a: 2n ** 62n }, { a: 0.5 }]],
   ['4 / object.spec.a > 0', { a: 1 }, [{ a: 0 }]],
   ["quantity(object.spec.a).isLessThan(quantity('1'))", { a: '5m' }, [{ a: 'x' }, { a: 0 }]],

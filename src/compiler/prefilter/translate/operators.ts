@@ -133,16 +133,24 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
     strict([item], ([value = NONE]) => {
       const wanted = materialized(value);
       if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
-      const inMap = (): Translated => hasValue(optionalIndex(sure(values), sure(wanted)));
+      const isString = isOfType(wanted, 'string');
+      // k8s: a map just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails instead.
+      const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN);
+      const inMap = (): Translated =>
+        branch(
+          isString,
+          hasValue(optionalIndex(sure(values), sure(wanted))),
+          takesAnyKey ? sure(literal(false)) : ERROR,
+        );
       if (isOfType(values, 'list').value === false) return guarded(isOfType(values, 'map'), inMap());
       const known = constantOf(values);
       const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
       if (values.kind === 'computed' && !isFolded) {
-        // k8s: a map of a custom resource just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails.
-        const isKey = values.shape === PLAIN ? TRUE : isOfType(wanted, 'string');
-        const ok = or(isOfType(values, 'list'), and(isOfType(values, 'map'), isKey));
+        const isList = isOfType(values, 'list');
+        const ok = or(isList, and(isOfType(values, 'map'), takesAnyKey ? TRUE : isString));
         const isTyped = wanted.shape.types.join() === 'string' && values.shape.item().types.join() === 'string';
-        return condition(ok, call('@in', isTyped ? wanted.node : dyn(wanted.node), values.node));
+        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), values.node);
+        return condition(ok, and(or(isList, isString), isIn));
       }
       const tested = segmentsOf(values).map((one) => ({
         ...one,
