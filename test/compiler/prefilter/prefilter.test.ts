@@ -136,6 +136,8 @@ it.each([
     ],
   ],
   ['!(object.spec.a in object)', { a: {} }, [{ a: 'spec' }]],
+  ['!(object.spec.b in []) && object.spec.a == 1', { a: 1 }, [{ a: 2 }]],
+  ['!(object.spec.b in [1].filter(x, false))', { b: 1 }, [{}]],
   ['object.spec.a * 4 > 0', { a: 1 }, [{ a: 2n ** 62n }, { a: 0.5 }]],
   ['4 / object.spec.a > 0', { a: 1 }, [{ a: 0 }]],
   ["quantity(object.spec.a).isLessThan(quantity('1'))", { a: '5m' }, [{ a: 'x' }, { a: 0 }]],

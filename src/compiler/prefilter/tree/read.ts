@@ -47,6 +47,9 @@ export function readTree(
         return made(expr.test ? 'has' : 'select', expr.field, [of]);
       }
       case 'call': {
+        // k8s: `a in []` is false without a look at `a`, so it never fails. A list that is only computed to be empty does not count.
+        const [, among] = expr.name === '@in' ? expr.args : [];
+        if (among?.kind === 'list' && among.elements.length === 0) return constant(false);
         const [overload, other] = checked.overloads.get(id) ?? [];
         const args = (expr.target ? [expr.target, ...expr.args] : expr.args).map(inner);
         return made(expr.target ? 'method' : 'call', expr.name, args, other ? undefined : overload);
