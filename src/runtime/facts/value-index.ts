@@ -1,6 +1,6 @@
 /** Finds the objects of a list that have a value in a field. A list is indexed at its first look-up, so later ones do not scan it. */
 import { type ValueFilter, valueText } from '#engine/policy';
-import { isList, isObject, type Json, type JsonObject, own } from '#engine/values';
+import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';
 
 /** The index of one field. */
 interface Index {
@@ -79,7 +79,7 @@ function endingIn(suffix: string, index: Index): readonly string[] {
   return startingWith(reversed(suffix), index.backwards).map(reversed);
 }
 
-/** Of a longer text before a wildcard, only so much is compared. That bounds the work for each value, and can only find more. */
+/** Only this many characters before a wildcard are compared. This limits the work; it can add matches, but never loses one. */
 const MAX_BEGINNING = 256;
 
 /** The text before the first wildcard; `undefined` if there is none. */
@@ -106,15 +106,8 @@ function withSameBeginning(asked: readonly string[], index: Index): readonly str
 }
 
 function patternsIn({ positions }: Index): ReadonlyMap<string, readonly string[]> {
-  const patterns = new Map<string, string[]>();
-  for (const value of positions.keys()) {
-    const beginning = fixedBeginning(value);
-    if (beginning === undefined) continue;
-    const known = patterns.get(beginning);
-    if (known) known.push(value);
-    else patterns.set(beginning, [value]);
-  }
-  return patterns;
+  const patterns = [...positions.keys()].filter((value) => fixedBeginning(value) !== undefined);
+  return groupBy(patterns, (value) => fixedBeginning(value) ?? '');
 }
 
 function startingWith(prefix: string, sorted: readonly string[]): readonly string[] {
@@ -123,7 +116,7 @@ function startingWith(prefix: string, sorted: readonly string[]): readonly strin
   return sorted.slice(start, end);
 }
 
-/** Binary search: the position of the first string that fails a test which all before it pass, and none after it. */
+/** Binary search for the first string that fails the test. All strings that pass must come before those that fail. */
 function firstFailing(sorted: readonly string[], test: (text: string) => boolean): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {
