@@ -1,6 +1,9 @@
 /**
- * A manifest that nothing puts into a namespace is judged in `default`, and a namespace that is not among the files has no labels. The
- * user hears of each where it can change the verdict.
+ * `check` makes two assumptions about namespaces:
+ * - If an object has no namespace, `check` uses `default`.
+ * - If no file defines the Namespace, `check` assumes that it has no labels.
+ *
+ * It prints a note when an assumption can change a verdict.
  */
 import { type Io, oneLine, plural, someOf } from '#authoring/output';
 import { boundRules } from '#authoring/simulate';

@@ -212,7 +212,7 @@ interface Answer {
   readonly findings: readonly Finding[];
   readonly violators?: readonly Violator[];
   readonly dependsOnNamespace?: boolean;
-  /** On those of the namespace. */
+  /** The verdict can depend on the labels of the namespace. */
   readonly dependsOnLabels?: boolean;
   /** What controllers would see. A denied object is there too, so that one run shows all that has to change. */
   readonly stored?: JsonObject | null | undefined;

@@ -56,7 +56,7 @@ export function findingsText(one: Judged, io: Io): string {
   return lines.length === 0 ? '' : `${titleOf(one, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
 }
 
-/** Under a denied object, it tells the findings apart that do not deny. */
+/** Marks a finding that does not deny, such as a warning under a denied object. */
 function markOf({ ignored, action }: Finding, { result }: Judged): string {
   if (ignored) return ' (ignored)';
   if (result !== 'denied') return '';

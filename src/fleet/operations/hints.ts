@@ -36,7 +36,7 @@ export async function syncFix({ project, store }: Fleet, clusters: Clusters, isR
   return `run ${command}${out === undefined ? '' : ', and commit its files'}`;
 }
 
-/** What gives one cluster its present webhooks. With `isRolledBack`, also while the checkout still has what a rollback took back. */
+/** The command that updates one cluster's webhooks. After a rollback it has `--no-publish`, because Git may still have the bad change. */
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRolledBack = false): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], isRolledBack);
   return connectionOf(name, cluster).record.out === undefined

@@ -6,7 +6,7 @@ import type { ClusterImpact } from '#fleet/operations';
 import { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences } from '#fleet/report';
 
 export interface Impact {
-  /** One sentence. It says that nothing changes only if the impact on all clusters is known. */
+  /** The result in one sentence. If the impact on a cluster is unknown, the sentence names that cluster. */
   readonly summary: string;
   /** Every object that the change can concern was read and decided. */
   readonly complete: boolean;

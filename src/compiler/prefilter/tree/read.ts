@@ -47,7 +47,7 @@ export function readTree(
         return made(expr.test ? 'has' : 'select', expr.field, [of]);
       }
       case 'call': {
-        // k8s: `a in []` is false without a look at `a`, so it never fails. A list that is only computed to be empty does not count.
+        // k8s: `a in []` is false and never fails, because `a` is not evaluated. This applies only to the literal `[]`.
         const [, among] = expr.name === '@in' ? expr.args : [];
         if (among?.kind === 'list' && among.elements.length === 0) return constant(false);
         const [overload, other] = checked.overloads.get(id) ?? [];

@@ -92,7 +92,7 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
   ];
 }
 
-/** None if it has looked and found nothing. A missing right skips the check; any other error fails it. */
+/** Empty if no native policy has a copy in postern. A missing right skips the check; any other error fails it. */
 async function twinChecks(
   { archive }: Fleet,
   client: ClusterReader,

@@ -12,9 +12,9 @@ import type { Archive } from '../stored/archive.ts';
 import { isOwn } from './objects.ts';
 
 export interface NativeTwins {
-  /** Those that can go: a sentence with the fix for each. */
+  /** Native policies that the user can delete. Each has a sentence with the command. */
   readonly found: readonly string[];
-  /** Those whose copy does not replace them: a sentence with the reason for each. */
+  /** Native policies that must stay, because the copy does not replace them. Each has a sentence with the reason. */
   readonly needed: readonly string[];
   /** A sentence for each kind of native policy that the user may not list. */
   readonly unchecked: readonly string[];
@@ -61,7 +61,7 @@ export async function nativeTwins(
   return { found, needed, unchecked };
 }
 
-/** The command, and what is no longer enforced after it. */
+/** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
 function howToDelete(kind: string, name: string, excluded: readonly string[], isSkippedInOutage: boolean): string {
   const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
   const gaps = [
