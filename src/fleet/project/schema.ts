@@ -73,6 +73,29 @@ export const CONNECTION_FIELDS = {
   ),
 };
 
+const STRINGS = v.record(v.string(), v.string());
+const QUANTITIES = v.record(v.string(), v.union([v.string(), v.number()], 'a quantity like 256Mi'));
+
+/** k8s: the fields of a `Toleration`. */
+const TOLERATION = v.strictObject({
+  key: v.exactOptional(v.string()),
+  operator: v.exactOptional(v.picklist(['Equal', 'Exists'])),
+  value: v.exactOptional(v.string()),
+  effect: v.exactOptional(v.picklist(['NoSchedule', 'PreferNoSchedule', 'NoExecute'])),
+  tolerationSeconds: v.exactOptional(v.pipe(v.number(), v.integer('whole seconds'))),
+});
+
+/** Each field has the form that it has in a Pod. */
+const POD = v.strictObject({
+  annotations: v.exactOptional(STRINGS),
+  labels: v.exactOptional(LABELS),
+  tolerations: v.exactOptional(v.array(TOLERATION)),
+  imagePullSecrets: v.exactOptional(v.array(v.strictObject({ name: v.string() }))),
+  resources: v.exactOptional(
+    v.strictObject({ requests: v.exactOptional(QUANTITIES), limits: v.exactOptional(QUANTITIES) }),
+  ),
+});
+
 export const DECLARED_CLUSTER = v.strictObject({
   ...CONNECTION_FIELDS,
   failClosedWithoutProof: v.exactOptional(
@@ -85,6 +108,7 @@ export const DECLARED_CLUSTER = v.strictObject({
   celCosts: v.exactOptional(
     described('Count CEL costs as this version, for a vendor with another cel-go.', v.picklist(EXACT_VERSIONS)),
   ),
+  pod: v.exactOptional(described('Fields for the Pods that postern runs in the cluster.', POD)),
 });
 export type DeclaredCluster = Read<typeof DECLARED_CLUSTER>;
 

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import { FACTS_SCOPE } from '#runtime/facts';
 import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
-import { DIGEST, MINOR_VERSION, NAME, PIN_FIELDS, TIME } from './fields.ts';
+import { DIGEST, MINOR_VERSION, NAME, PIN_FIELDS, PUBLIC_KEY, TIME } from './fields.ts';
 import { clusterFormatOf } from './older-formats/oldest-format.ts';
 import { SOURCE_RANGES } from './source-ranges.ts';
 
@@ -70,6 +70,11 @@ const CLUSTER = v.strictObject({
   celCosts: v.exactOptional(MINOR_VERSION),
   /** Digests of the accepted tokens, the newest last: one, or more during a rotation. */
   tokens: v.pipe(v.array(DIGEST), v.minLength(1, 'a list with at least one digest')),
+  /**
+   * Version 5: the cluster's own public keys, the newest last: one, or two during a rotation. They sign its requests to the function's
+   * store routes, and its snapshot, probe and audit.
+   */
+  keys: v.exactOptional(v.pipe(v.array(PUBLIC_KEY), v.minLength(1, 'a list with at least one key'))),
   /** Tokens count only from these ranges. `probeToken` is the digest of a bearer token that lets a probe come from anywhere. */
   sources: v.exactOptional(v.strictObject({ ranges: SOURCE_RANGES, probeToken: DIGEST })),
   /** Without it the cluster has no facts, and bindings that need one cannot be decided. */
@@ -83,6 +88,11 @@ const CLUSTER = v.strictObject({
   ...REVISION_FIELDS,
 });
 export type Cluster = Read<typeof CLUSTER>;
+
+/** The public keys that may sign the snapshot of a cluster, besides those of the project. */
+export function snapshotSigners({ keys = [], facts }: Pick<Cluster, 'keys' | 'facts'>): readonly string[] {
+  return facts?.source === 'snapshot' && facts.key !== undefined ? [facts.key, ...keys] : keys;
+}
 
 /** The cluster is gone on purpose, whatever else the document says. A document that is missing is a failure. */
 const REMOVED_CLUSTER = v.object({ removed: v.literal(true), ...REVISION_FIELDS });

@@ -11,9 +11,9 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
 
 /**
  * The newest format of the store. Format 2 adds routings. Format 3 adds labels in revisions, retired routings and prefilters. Format 4 adds
- * bundles of format 4, and the probes and audits of senders.
+ * bundles of format 4, and the probes and audits of senders. Format 5 adds the keys that a cluster makes itself.
  */
-export const DOCUMENT_FORMAT = 4;
+export const DOCUMENT_FORMAT = 5;
 
 /** Parses a document `{"<kind>": <version>, …}` and returns its other fields. Throws `BundleError`. */
 export function parseDocument(bytes: Uint8Array, kind: string, version: number): JsonObject {

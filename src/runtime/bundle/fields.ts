@@ -1,6 +1,7 @@
 /** Schemas of the fields that several documents have. */
 import * as v from 'valibot';
 import { isDigest } from './digest.ts';
+import { isPublicKey } from './signing.ts';
 
 const NAME_PATTERN = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/;
 
@@ -11,6 +12,7 @@ export function isName(text: unknown): text is string {
 
 export const NAME = v.pipe(v.string(), v.regex(NAME_PATTERN, 'a name of lower-case letters, digits, dots and dashes'));
 export const DIGEST = v.custom<string>(isDigest, 'a digest like `sha256-<hex>`');
+export const PUBLIC_KEY = v.pipe(v.string(), v.check(isPublicKey, 'a key like `ed25519:…`'));
 export const REVISION = v.pipe(v.number(), v.safeInteger('an integer'), v.minValue(1));
 /** RFC 3339. */
 export const TIME = v.pipe(

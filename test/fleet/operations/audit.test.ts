@@ -264,7 +264,7 @@ describe('a reader', () => {
     ['none', async () => undefined, 'missing', 'no audit yet'],
     ['another key', async () => audit(await signedBy(await createSigningKey())), 'unusable', 'no signature'],
     ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'not gzipped JSON'],
-    ['a newer format', () => store({ audit: 5 }), 'unusable', 'newer than 4'],
+    ['a newer format', () => store({ audit: 6 }), 'unusable', 'newer than 5'],
     ['a finding without fields', () => changed({ findings: [{}] }), 'unusable', 'a list of findings'],
     [
       'an unknown result',

@@ -11,6 +11,7 @@ import {
   digestFor,
   encodeBundle,
   encodeChannel,
+  encodeCluster,
   isName,
   publish,
   readChannel,
@@ -23,6 +24,18 @@ const digest = `sha256-${'a'.repeat(64)}`;
 const other = `sha256-${'b'.repeat(64)}`;
 
 describe('decodeCluster', () => {
+  it.each([
+    [{}, 1],
+    [{ routings: [] }, 2],
+    [{ keys: [`ed25519:${'A'.repeat(43)}`] }, 5],
+    [{ routings: [], keys: [`ed25519:${'A'.repeat(43)}`, `ed25519:${'B'.repeat(43)}`] }, 5],
+  ])('a document with %j has format %i', (fields, format) => {
+    const cluster = { channel: 'a', tokens: [digest], ...fields };
+    const bytes = encodeCluster(cluster);
+    expect(JSON.parse(new TextDecoder().decode(bytes)).cluster).toBe(format);
+    expect(decodeCluster(bytes)).toEqual(cluster);
+  });
+
   it('one or two tokens, a channel, and perhaps facts and a version', () => {
     expect(decodeCluster(toBytes(JSON.stringify({ cluster: 1, channel: 'stable', tokens: [digest, other] })))).toEqual({
       channel: 'stable',
@@ -42,7 +55,9 @@ describe('decodeCluster', () => {
     ['text that is not JSON', undefined],
     ['a list', []],
     ['no version', { channel: 'a', tokens: [digest] }],
-    ['a newer version', { cluster: 5, channel: 'a', tokens: [digest] }],
+    ['a newer version', { cluster: 6, channel: 'a', tokens: [digest] }],
+    ['a key that is none', { cluster: 5, channel: 'a', tokens: [digest], keys: ['ssh-ed25519 AAAA'] }],
+    ['an empty list of keys', { cluster: 5, channel: 'a', tokens: [digest], keys: [] }],
     ['an unknown member', { cluster: 1, channel: 'a', tokens: [digest], allowedAddresses: ['10.0.0.0/8'] }],
     ['no channel', { cluster: 1, tokens: [digest] }],
     ['an invalid channel name', { cluster: 1, channel: '../x', tokens: [digest] }],

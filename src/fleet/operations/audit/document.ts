@@ -16,7 +16,7 @@ import {
   readFields,
   StoreError,
 } from '#runtime/bundle';
-import { senderKeyOf } from '../stored/connection.ts';
+import { reportSigners } from '../facts/signers.ts';
 import { type Change, EFFECTS } from './changes.ts';
 import { type AuditFinding, GAP_CODES, RESULTS } from './findings.ts';
 
@@ -64,9 +64,9 @@ export async function readAudit(
   name: string,
   cluster: Cluster,
 ): Promise<Audit | Error | undefined> {
-  const key = senderKeyOf(name, cluster);
+  const trusted = reportSigners(name, cluster);
   try {
-    const got = await store.get(auditKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted: key ? [key] : [] });
+    const got = await store.get(auditKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted });
     return got.kind === 'object' ? decodeAudit(got.bytes) : undefined;
   } catch (error) {
     if (error instanceof BundleError || (error instanceof StoreError && error.code !== 'unavailable')) return error;

@@ -201,6 +201,7 @@ function nextConnection(
     celCosts: _celCosts,
     labels: _labels,
     failClosedWithoutProof: _withoutProof,
+    pod: _pod,
     failClosed,
     prefilter = project.prefilter,
     timeoutSeconds = project.timeoutSeconds,

@@ -4,7 +4,16 @@ import { gunzipSync } from 'node:zlib';
 import { hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
-import { type BundleStore, type Cluster, canonicalJson, factsKey, gzip, seal, toBytes } from '#runtime/bundle';
+import {
+  type BundleStore,
+  type Cluster,
+  canonicalJson,
+  factsKey,
+  gzip,
+  seal,
+  snapshotSigners,
+  toBytes,
+} from '#runtime/bundle';
 import { FactError, type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
 import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, inFirstFormat, withWholeParams } from '../older-formats/snapshot.ts';
@@ -72,8 +81,8 @@ export async function putFacts(
 }
 
 /** The keys that may sign the facts of a cluster, besides those of the project. */
-export function trustedBy({ facts }: Pick<Cluster, 'facts'>): readonly string[] {
-  return facts?.source === 'snapshot' && facts.key !== undefined ? [facts.key] : [];
+export function trustedBy(cluster: Pick<Cluster, 'facts' | 'keys'>): readonly string[] {
+  return snapshotSigners(cluster);
 }
 
 /** What is provided for some routings: all that they need, but Secrets only for a cluster that allows it. */

@@ -20,7 +20,7 @@ import {
   readFields,
   toBytes,
 } from '#runtime/bundle';
-import { senderKeyOf } from '../stored/connection.ts';
+import { reportSigners } from '../facts/signers.ts';
 
 const REPORT = v.object({
   cluster: v.string(),
@@ -50,8 +50,8 @@ export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: re
 
 /** `undefined` when there is none. Rejects with `StoreError` or `BundleError`, also when neither the sender nor the project signed it. */
 export async function readProof(store: BundleStore, name: string, cluster: Cluster): Promise<Proof | undefined> {
-  const key = senderKeyOf(name, cluster);
-  const got = await store.get(probeKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted: key ? [key] : [] });
+  const trusted = reportSigners(name, cluster);
+  const got = await store.get(probeKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted });
   if (got.kind !== 'object') return undefined;
   const fields = parseDocument(await gunzip(got.bytes, MAX_BUNDLE_BYTES), 'probe', DOCUMENT_FORMAT);
   // INVARIANT: the objects were parsed from JSON

@@ -10,6 +10,7 @@ interface ChannelFields {
 }
 
 interface ClusterFields {
+  readonly keys?: readonly string[];
   readonly connection?: Readonly<Record<string, unknown>>;
   readonly routings?: readonly {
     readonly before?: { readonly labels?: unknown };
@@ -24,6 +25,7 @@ export function channelFormatOf({ bundleFormat, labels, pins }: ChannelFields): 
 
 /** The oldest format that holds a cluster's document. */
 export function clusterFormatOf(cluster: ClusterFields | { readonly removed: true }): number {
+  if ('keys' in cluster && cluster.keys) return 5;
   if (!('routings' in cluster)) return 1;
   return cluster.connection?.['prefilter'] ||
     cluster.routings?.some(({ before, facts }) => before?.labels || facts?.lookups)

@@ -1,5 +1,13 @@
 /** Reads the snapshot of a cluster's facts from the store. */
-import { BundleError, type BundleStore, type Cluster, factsKey, StoreError, unpackedSize } from '#runtime/bundle';
+import {
+  BundleError,
+  type BundleStore,
+  type Cluster,
+  factsKey,
+  StoreError,
+  snapshotSigners,
+  unpackedSize,
+} from '#runtime/bundle';
 import type { Cache } from './cache.ts';
 import type { FactsState } from './state.ts';
 
@@ -11,18 +19,18 @@ export async function readFacts(
   store: Pick<BundleStore, 'get'>,
   cache: Cache,
   name: string,
-  { facts }: Cluster,
+  cluster: Cluster,
   before: FactsState | undefined,
   signal: AbortSignal,
 ): Promise<FactsState | undefined> {
+  const { facts } = cluster;
   if (!facts) return undefined;
   if (facts.source === 'live') return { live: facts };
   const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, ...held } = before ?? {};
   const limit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
-  const trusted = facts.key === undefined ? {} : { trusted: [facts.key] };
   try {
     const condition = held.etag ? { ifNoneMatch: held.etag } : {};
-    const options = { ...condition, ...trusted, maxBytes: MAX_PACKED_FACTS_BYTES, signal };
+    const options = { ...condition, trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
     const got = await store.get(factsKey(name), options);
     if (got.kind === 'unchanged') return { ...held, ...limit };
     if (got.kind === 'missing')
