@@ -36,3 +36,6 @@ export const CLUSTER_RIGHTS: readonly ClusterRight[] = [
 export function prefixesFor(access: Access): readonly string[] {
   return CLUSTER_RIGHTS.filter((right) => right.access.includes(access)).map(({ key }) => key.replace(/\{.*/, ''));
 }
+
+/** The files with a cluster's private keys, which are the fields of its Secret. `previous` exists only during a rotation. */
+export const CLUSTER_KEY_FILES = { newest: 'signing-key.pem', previous: 'previous-key.pem' } as const;

@@ -36,7 +36,7 @@ export {
   snapshotSigners,
   timeAfter,
 } from './cluster.ts';
-export { type Access, CLUSTER_RIGHTS, type ClusterRight, prefixesFor } from './cluster-rights.ts';
+export { type Access, CLUSTER_KEY_FILES, CLUSTER_RIGHTS, type ClusterRight, prefixesFor } from './cluster-rights.ts';
 export { digestOf, isDigest } from './digest.ts';
 export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, readFields, toBytes } from './document.ts';
 export { fromBase64, fromPem, toPem } from './encoding.ts';

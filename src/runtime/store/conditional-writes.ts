@@ -1,11 +1,11 @@
 /** Some S3 servers accept `If-Match` and `If-None-Match` and ignore them. There, two writers would silently undo each other. */
-import { type BundleStore, FOLDERS, StoreError, toBytes } from '#runtime/bundle';
+import { type BundleStore, FOLDERS, prefixesFor, StoreError, toBytes } from '#runtime/bundle';
 
 /** Whoever publishes may write in this folder, and nothing lists it. */
 const TEST_KEY = `${FOLDERS.bundles}conditional-writes`;
 const WRONG_ETAG = `"${'0'.repeat(32)}"`;
 /** Senders of facts and functions may write nothing but these, so they cannot make the test. */
-const UNTESTED = [FOLDERS.facts, FOLDERS.probes, FOLDERS.violations];
+const UNTESTED = prefixesFor('create');
 
 /** A store that tests both conditions on an object of its own before its first write, and rejects with `invalid` if one is ignored. */
 export function requireConditionalWrites(store: BundleStore): BundleStore {

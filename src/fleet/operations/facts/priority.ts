@@ -22,7 +22,8 @@ const PRECEDENCE = 1_000;
 const { name } = FACTS_ACCOUNT;
 const head = (kind: string): JsonObject => ({ apiVersion: `${FLOW_CONTROL_GROUP}/v1`, kind, metadata: { name } });
 
-export const PRIORITY_OBJECTS: readonly JsonObject[] = [
+/** `account` reads the facts: the sender's with snapshots, and `postern-facts` with live facts. */
+export const priorityObjects = (account: string): readonly JsonObject[] => [
   {
     ...head('PriorityLevelConfiguration'),
     spec: {
@@ -41,7 +42,7 @@ export const PRIORITY_OBJECTS: readonly JsonObject[] = [
       priorityLevelConfiguration: { name },
       rules: [
         {
-          subjects: [{ kind: 'ServiceAccount', serviceAccount: FACTS_ACCOUNT }],
+          subjects: [{ kind: 'ServiceAccount', serviceAccount: { ...FACTS_ACCOUNT, name: account } }],
           resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'], namespaces: ['*'], clusterScope: true }],
           nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['*'] }],
         },
@@ -49,6 +50,8 @@ export const PRIORITY_OBJECTS: readonly JsonObject[] = [
     },
   },
 ];
+
+export const PRIORITY_OBJECTS: readonly JsonObject[] = priorityObjects(name);
 
 export interface Priority {
   readonly objects: readonly JsonObject[];

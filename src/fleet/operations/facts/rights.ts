@@ -6,8 +6,11 @@ import { listsNamespaces, RBAC_GROUP, RBAC_RESOURCES } from './read.ts';
 
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 
-/** The sender's account beside live facts. The function has the token of the other one, and must not get the rights of an audit. */
+/** The sender's account. With live facts the function has the token of the other one, and must not get the rights of an audit. */
 export const SENDER_ACCOUNT = { ...FACTS_ACCOUNT, name: 'postern-sender' } as const;
+
+const ACCOUNT = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: FACTS_ACCOUNT };
+const ACCOUNT_SUBJECTS = [{ kind: 'ServiceAccount', ...FACTS_ACCOUNT }];
 
 /** The account with which the function asks the cluster, the Secret that the cluster puts its token into, and its roles. */
 export function liveRights(scope: FactsScope): readonly JsonObject[] {
@@ -17,28 +20,26 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
   ];
   const metadata = { ...FACTS_ACCOUNT, annotations: { 'kubernetes.io/service-account.name': FACTS_ACCOUNT.name } };
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/service-account-token' };
-  return [...accountWith(rules, scope, ({ name, verb }) => [verb ?? (name === undefined ? 'list' : 'get')]), secret];
+  const verbsOf: VerbsOf = ({ name, verb }) => [verb ?? (name === undefined ? 'list' : 'get')];
+  return [ACCOUNT, ...readingRoles(FACTS_ACCOUNT.name, rules, scope, verbsOf, ACCOUNT_SUBJECTS), secret];
 }
 
-/** The account of `postern facts watch`, and its roles. k8s: `resourceNames` allows a list that selects this name. */
+/** The account `postern-facts` with the roles for snapshots. */
 export function senderRights(scope: FactsScope): readonly JsonObject[] {
+  return [ACCOUNT, ...snapshotRoles(scope, ACCOUNT_SUBJECTS)];
+}
+
+/** The roles for snapshots, and their bindings. k8s: `resourceNames` allows a list that selects this name. */
+export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];
   const rules = [
     ...(listsNamespaces(scope) ? [rule('', ['namespaces'], verbs)] : []),
     ...(scope.access ? [rule(RBAC_GROUP, RBAC_RESOURCES, verbs)] : []),
   ];
-  return accountWith(rules, scope, () => verbs);
+  return readingRoles(FACTS_ACCOUNT.name, rules, scope, () => verbs, subjects);
 }
 
 type VerbsOf = (param: ParamScope & { readonly verb?: string }) => readonly string[];
-
-function accountWith(clusterRules: readonly JsonObject[], scope: FactsScope, verbsOf: VerbsOf): readonly JsonObject[] {
-  const subjects = [{ kind: 'ServiceAccount', ...FACTS_ACCOUNT }];
-  return [
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: FACTS_ACCOUNT },
-    ...readingRoles(FACTS_ACCOUNT.name, clusterRules, scope, verbsOf, subjects),
-  ];
-}
 
 /** A ClusterRole with `clusterRules`, Roles for the params and look-ups of a scope that name a namespace, and their bindings. */
 export function readingRoles(

@@ -1,19 +1,78 @@
-/** The manifest of a Deployment that sends the facts of its own cluster: `postern facts watch`. */
-
+/** The manifests of the sender: a Deployment that runs `postern facts watch` for its own cluster, with its account and roles. */
+import { createHash } from 'node:crypto';
+import type { ObjectReference } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { PROJECT_FILE, type Project } from '#fleet/project';
+import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
-import { FACTS_ACCOUNT, senderRights } from './rights.ts';
+import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
+import { probeRights } from '../proof/rights.ts';
+import { type PodSettings, podTemplate } from './pod-template.ts';
+import { FACTS_ACCOUNT, SENDER_ACCOUNT, senderRights, snapshotRoles } from './rights.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 /** Another name than that of the service account: a Secret cannot change its type. */
-const KEY_NAME = 'postern-facts-key';
-/** The field of that Secret. */
-export const SENDER_KEY_FILE = 'signing-key.pem';
-/** There while the last send has worked. A variable names it: an older image ignores that, and would stop at a flag. */
+export const SENDER_KEY_SECRET = 'postern-facts-key';
+/** The field of that Secret with the newest key. */
+export const SENDER_KEY_FILE = CLUSTER_KEY_FILES.newest;
+/** Exists while all jobs of the sender work. A variable names it: an older image ignores that, and would stop at a flag. */
 const READY_FILE = '/tmp/postern-ready';
+const CERTIFICATE_FILE = 'function.crt';
 
-/** The Deployment, its rights, and what it must know of the project. Credentials of the store are in the Secret postern-store. */
+export type SenderCredentials =
+  /** The cluster has `keys`, and the function is its store. `certificate` is the project's, in PEM. */
+  | { readonly kind: 'own'; readonly certificate?: string | undefined }
+  /** Its key is derived from the signing key, and it has its own access to the bucket, from its account or the Secret postern-store. */
+  | { readonly kind: 'derived'; readonly publicKey: string };
+
+export interface Sender {
+  readonly project: Pick<Project, 'store' | 'url' | 'publicKeys' | 'sealingKey' | 'image'>;
+  readonly cluster: string;
+  readonly credentials: SenderCredentials;
+  /** From `senderAccount`. */
+  readonly account: string;
+  readonly pod?: PodSettings | undefined;
+  /** What its snapshots hold. Absent for a cluster without snapshots. */
+  readonly scope?: FactsScope | undefined;
+  readonly probes: boolean;
+  /** The views that it must be able to audit, if it audits. */
+  readonly audited?: readonly CompiledPolicies[] | undefined;
+}
+
+/** The account, its roles, the ConfigMap and the Deployment. Throws `InputError` when the sender needs a `url` that the project lacks. */
+export function senderManifests(sender: Sender): readonly JsonObject[] {
+  const { account, scope, probes, audited } = sender;
+  const metadata = { name: account, namespace: NAMESPACE };
+  const subjects = [{ kind: 'ServiceAccount', ...metadata }];
+  return [
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
+    ...(scope ? snapshotRoles(scope, subjects) : []),
+    ...(probes ? probeRights(subjects) : []),
+    ...(audited ? auditRights(AUDIT_ROLE, audited, subjects) : []),
+    ...workloadOf(sender),
+  ];
+}
+
+interface AccountChoice {
+  readonly hasKeys: boolean;
+  /** Whether the function reads facts from the cluster's API. */
+  readonly isLive: boolean;
+  /** What postern has made in the cluster so far. */
+  readonly installed?: readonly ObjectReference[] | undefined;
+}
+
+/**
+ * The name of the sender's service account. A sender with its own access to the bucket stays on the account that it has, because IRSA and
+ * Pod Identity bind a role to that name. Only live facts move it away from `postern-facts`, whose token the function then holds.
+ */
+export function senderAccount({ hasKeys, isLive, installed = [] }: AccountChoice): string {
+  const hasMoved = installed.some(({ kind, name }) => kind === 'ServiceAccount' && name === SENDER_ACCOUNT.name);
+  return hasKeys || isLive || hasMoved ? SENDER_ACCOUNT.name : FACTS_ACCOUNT.name;
+}
+
+/** The Deployment with a derived key, and its rights for snapshots. */
 export function senderObjects(
   project: Project,
   cluster: string,
@@ -30,19 +89,67 @@ export function senderWorkload(
   publicKey: string,
   account: string = NAME,
 ): readonly JsonObject[] {
-  const { store, url, publicKeys, sealingKey, image = 'postern:latest' } = project;
+  return workloadOf({ project, cluster, credentials: { kind: 'derived', publicKey }, account, probes: false });
+}
+
+/** What differs between the two kinds of credentials. */
+interface StoreAccess {
+  /** The files of the ConfigMap. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly env: readonly JsonObject[];
+  readonly envFrom?: readonly JsonObject[];
+  readonly volumeMounts?: readonly JsonObject[];
+  readonly volumes?: readonly JsonObject[];
+}
+
+/** The running sender follows changes of both volumes, so nothing has to restart it. */
+function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], certificate?: string): StoreAccess {
+  if (url === undefined)
+    throw new InputError(
+      `${PROJECT_FILE} has no \`url\`, at which the sender of a joined cluster reaches the function`,
+    );
+  const trust = certificate === undefined ? {} : { certificate: CERTIFICATE_FILE };
+  return {
+    files: {
+      [PROJECT_FILE]: JSON.stringify({ store: url, publicKeys, url, sealingKey, ...trust }),
+      ...(certificate !== undefined && { [CERTIFICATE_FILE]: certificate }),
+    },
+    env: [{ name: 'POSTERN_CLUSTER_KEY', value: `/keys/${SENDER_KEY_FILE}` }],
+    volumeMounts: [{ name: 'keys', mountPath: '/keys', readOnly: true }],
+    volumes: [{ name: 'keys', secret: { secretName: SENDER_KEY_SECRET } }],
+  };
+}
+
+/** The image can be of store format 4, which reads its key and its settings only once. So the annotations replace the Pod when they change. */
+function throughBucket({ store, url, publicKeys, sealingKey }: Sender['project'], publicKey: string): StoreAccess {
+  const settings = JSON.stringify({ store, publicKeys, url, sealingKey });
+  const secretKeyRef = { name: SENDER_KEY_SECRET, key: SENDER_KEY_FILE };
+  return {
+    files: { [PROJECT_FILE]: settings },
+    annotations: {
+      'postern/facts-key': publicKey,
+      'postern/settings': `sha256-${createHash('sha256').update(settings).digest('hex')}`,
+    },
+    env: [{ name: 'POSTERN_SIGNING_KEY', valueFrom: { secretKeyRef } }],
+    envFrom: [{ secretRef: { name: 'postern-store', optional: true } }],
+  };
+}
+
+function workloadOf({ project, cluster, credentials, account, pod }: Sender): readonly JsonObject[] {
+  const access =
+    credentials.kind === 'own'
+      ? throughFunction(project, credentials.certificate)
+      : throughBucket(project, credentials.publicKey);
+  const { files, annotations = {}, env, envFrom, volumeMounts = [], volumes = [] } = access;
   const place = { name: NAME, namespace: NAMESPACE };
   const labels = { 'app.kubernetes.io/name': NAME };
-  const settings = JSON.stringify({ store, publicKeys, url, sealingKey });
   const container = {
     name: 'watch',
-    image,
+    image: project.image ?? 'postern:latest',
     command: ['node', '/postern/postern.mjs', 'facts', 'watch', cluster, '--context=', '--project=/project'],
-    env: [
-      { name: 'POSTERN_SIGNING_KEY', valueFrom: { secretKeyRef: { name: KEY_NAME, key: SENDER_KEY_FILE } } },
-      { name: 'POSTERN_READY_FILE', value: READY_FILE },
-    ],
-    envFrom: [{ secretRef: { name: 'postern-store', optional: true } }],
+    env: [...env, { name: 'POSTERN_READY_FILE', value: READY_FILE }],
+    ...(envFrom && { envFrom }),
     readinessProbe: { exec: { command: ['test', '-f', READY_FILE] } },
     resources: { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: '512Mi' } },
     securityContext: {
@@ -53,10 +160,21 @@ export function senderWorkload(
     volumeMounts: [
       { name: 'project', mountPath: '/project', readOnly: true },
       { name: 'tmp', mountPath: '/tmp' },
+      ...volumeMounts,
+    ],
+  };
+  const spec = {
+    serviceAccountName: account,
+    // No user ID: OpenShift gives each namespace its own range. Elsewhere that of the image counts.
+    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+    volumes: [
+      { name: 'project', configMap: { name: NAME } },
+      { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
+      ...volumes,
     ],
   };
   return [
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata: place, data: { [PROJECT_FILE]: settings } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: place, data: files },
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -64,31 +182,21 @@ export function senderWorkload(
       spec: {
         replicas: 1,
         selector: { matchLabels: labels },
-        template: {
-          // A Pod reads its key once, so a new key must replace it.
-          metadata: { labels, annotations: { 'postern/facts-key': publicKey } },
-          spec: {
-            serviceAccountName: account,
-            // No user ID: OpenShift gives each namespace its own range. Elsewhere that of the image counts.
-            securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
-            containers: [container],
-            volumes: [
-              { name: 'project', configMap: { name: NAME } },
-              { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
-            ],
-          },
-        },
+        template: podTemplate({ labels, annotations, spec, container }, pod),
       },
     },
   ];
 }
 
-/** The Secret with the key that the sender signs with. */
-export function senderKey(pem: string): JsonObject {
+/** The Secret with the key that the sender signs with, and during a rotation the key before it. Both are PEM. */
+export function senderKey(pem: string, previousPem?: string): JsonObject {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name: KEY_NAME, namespace: NAMESPACE },
-    data: { [SENDER_KEY_FILE]: btoa(pem) },
+    metadata: { name: SENDER_KEY_SECRET, namespace: NAMESPACE },
+    data: {
+      [SENDER_KEY_FILE]: btoa(pem),
+      ...(previousPem !== undefined && { [CLUSTER_KEY_FILES.previous]: btoa(previousPem) }),
+    },
   };
 }

@@ -4,8 +4,7 @@ import { type ClusterReader, type ObjectReference, referenceOf, referenceText } 
 import { NO_AKS_EXEMPTIONS, type Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
-import { canonicalJson } from '#runtime/bundle';
-import { SENDER_KEY_FILE } from '../facts/sender.ts';
+import { CLUSTER_KEY_FILES, canonicalJson } from '#runtime/bundle';
 import { withoutManagedNamespaces } from './managed-namespaces.ts';
 import { withoutVariables } from './manifest-text.ts';
 
@@ -81,7 +80,8 @@ export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, pr
 export function isOwn(object: JsonObject | undefined): boolean {
   if (stringAt(object, 'kind').endsWith('WebhookConfiguration')) return isOwnConfiguration(object);
   // The Secret with the sender's key has no mark, because users deliver it themselves after an export.
-  const isSenderKey = stringAt(object, 'kind') === 'Secret' && stringAt(object, 'data', SENDER_KEY_FILE) !== '';
+  const isSenderKey =
+    stringAt(object, 'kind') === 'Secret' && stringAt(object, 'data', CLUSTER_KEY_FILES.newest) !== '';
   return isSenderKey || stringAt(object, 'metadata', 'annotations', DIGEST) !== '';
 }
 

@@ -31,6 +31,23 @@ const REPORT = v.object({
   store: v.exactOptional(v.string()),
 });
 
+/** Readers of store format 4 ignore it, so a report that has it is still of that format. */
+const SENDER_STATUS = v.object({
+  /** By the sender's clock, RFC 3339. */
+  time: v.pipe(v.string(), v.isoTimestamp()),
+  /** The newest store format that the sender reads. */
+  format: v.number(),
+  /** The public key that it signs with. */
+  key: v.exactOptional(v.string()),
+  /** Why a job fails, for each that does. */
+  failures: v.object({
+    snapshot: v.exactOptional(v.string()),
+    probe: v.exactOptional(v.string()),
+    audit: v.exactOptional(v.string()),
+  }),
+});
+export type SenderStatus = Read<typeof SENDER_STATUS>;
+
 const PROOF = v.object({
   /** When the sender began to look, by its clock, RFC 3339. */
   time: v.pipe(v.string(), v.isoTimestamp()),
@@ -45,22 +62,41 @@ const PROOF = v.object({
   ]),
   /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
   objects: v.array(v.record(v.string(), v.unknown())),
+  /** Absent from a sender of store format 4. */
+  sender: v.exactOptional(SENDER_STATUS),
 });
 export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
 
+/** What a sender stores. One that has never probed has only its status to report. */
+export type SenderReport = Proof | { readonly time: string; readonly sender: SenderStatus };
+
 /** `undefined` when there is none. Rejects with `StoreError` or `BundleError`, also when neither the sender nor the project signed it. */
 export async function readProof(store: BundleStore, name: string, cluster: Cluster): Promise<Proof | undefined> {
-  const trusted = reportSigners(name, cluster);
-  const got = await store.get(probeKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted });
-  if (got.kind !== 'object') return undefined;
-  const fields = parseDocument(await gunzip(got.bytes, MAX_BUNDLE_BYTES), 'probe', DOCUMENT_FORMAT);
+  const fields = await readReport(store, name, cluster);
+  if (!fields || ('sender' in fields && !('probed' in fields))) return undefined;
   // INVARIANT: the objects were parsed from JSON
   return readFields(PROOF, fields, 'probe') as Proof;
 }
 
-/** Replaces the stored one, whoever signed that. Throws `InputError` when somebody else was first. */
-export async function storeProof(store: BundleStore, name: string, proof: Proof): Promise<void> {
-  const [key, bytes] = [probeKey(name), gzip(toBytes(JSON.stringify({ probe: 4, ...proof })))];
+/** What the sender last said of itself; `undefined` without a report, and for a sender of store format 4. Rejects like `readProof`. */
+export async function readSenderStatus(
+  store: BundleStore,
+  name: string,
+  cluster: Cluster,
+): Promise<SenderStatus | undefined> {
+  const { sender } = (await readReport(store, name, cluster)) ?? {};
+  return sender === undefined ? undefined : readFields(SENDER_STATUS, sender, 'probe');
+}
+
+async function readReport(store: BundleStore, name: string, cluster: Cluster): Promise<JsonObject | undefined> {
+  const got = await store.get(probeKey(name), { maxBytes: MAX_BUNDLE_BYTES, trusted: reportSigners(name, cluster) });
+  if (got.kind !== 'object') return undefined;
+  return parseDocument(await gunzip(got.bytes, MAX_BUNDLE_BYTES), 'probe', DOCUMENT_FORMAT);
+}
+
+/** Replaces the stored report, whoever signed that. Throws `InputError` when somebody else was first. */
+export async function storeProof(store: BundleStore, name: string, { time, ...rest }: SenderReport): Promise<void> {
+  const [key, bytes] = [probeKey(name), gzip(toBytes(JSON.stringify({ probe: 4, time, ...rest })))];
   const got = await store.get(key, { isUnverified: true });
   const put = await (got.kind === 'object' ? store.putIfMatch(key, bytes, got.etag) : store.putIfAbsent(key, bytes));
   if (put.kind === 'conflict')

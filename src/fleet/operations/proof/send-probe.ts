@@ -1,5 +1,6 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
+import { BundleError, DOCUMENT_FORMAT, StoreError } from '#runtime/bundle';
 import { observe } from '../connect/observe.ts';
 import { tokenDigest } from '../connect/tokens.ts';
 import type { Fleet } from '../fleet.ts';
@@ -8,7 +9,7 @@ import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
 import { probeCluster } from './probe.ts';
-import { type Proof, storeProof } from './proof.ts';
+import { type Proof, readProof, type SenderStatus, storeProof } from './proof.ts';
 
 export interface SentProbe {
   readonly context: string;
@@ -16,10 +17,15 @@ export interface SentProbe {
 }
 
 /**
- * `undefined` for a cluster without `sender: true`. A probe that fails is stored too. Throws `InputError` when the cluster cannot be read,
- * and rejects with `StoreError`.
+ * `undefined` for a cluster without `sender: true`. A probe that fails is stored too, and so are the `failures` of the sender's other jobs.
+ * Throws `InputError` when the cluster cannot be read, and rejects with `StoreError`.
  */
-export async function sendProbe(fleet: Fleet, name: string, givenContext?: string): Promise<SentProbe | undefined> {
+export async function sendProbe(
+  fleet: Fleet,
+  name: string,
+  givenContext?: string,
+  failures: SenderStatus['failures'] = {},
+): Promise<SentProbe | undefined> {
   const cluster = await existingCluster(fleet.store, name);
   if (!connectionOf(name, cluster).sender) return undefined;
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
@@ -29,11 +35,38 @@ export async function sendProbe(fleet: Fleet, name: string, givenContext?: strin
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
   const probed = await probeCluster(client, 'installed');
   const proof = withoutTokens(
-    { time, uid, version, ...(kubernetes && { kubernetes }), provider, probed, objects },
+    {
+      time,
+      uid,
+      version,
+      ...(kubernetes && { kubernetes }),
+      provider,
+      probed,
+      objects,
+      sender: statusOf(fleet, failures),
+    },
     installed,
   );
   await storeProof(fleet.store, name, proof);
   return { context, proof };
+}
+
+/**
+ * Stores the sender's status without a new probe. The last probe stays with its own time, so that it still grows old. Throws `InputError`,
+ * and rejects with `StoreError`.
+ */
+export async function sendStatus(fleet: Fleet, name: string, failures: SenderStatus['failures']): Promise<void> {
+  const cluster = await existingCluster(fleet.store, name);
+  const last = await readProof(fleet.store, name, cluster).catch((error: unknown) => {
+    if (error instanceof BundleError || (error instanceof StoreError && error.code === 'untrusted')) return undefined;
+    throw error;
+  });
+  const sender = statusOf(fleet, failures);
+  await storeProof(fleet.store, name, { time: sender.time, ...last, sender });
+}
+
+function statusOf({ now, signer }: Fleet, failures: SenderStatus['failures']): SenderStatus {
+  return { time: iso(now()), format: DOCUMENT_FORMAT, ...(signer && { key: signer.publicKey }), failures };
 }
 
 /** Without the status, the field managers, and kubectl's copy of the whole object. */
