@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { postern, VERBS } from '#apps/cli/postern.ts';
-import { tokenDigest } from '#fleet/operations/connect/tokens.ts';
+import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { loadProject, openProjectStore } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';

@@ -2,7 +2,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { changeCluster, fleetStatus, undeclaredClusters } from '#fleet/operations';
-import { tokenDigest } from '#fleet/operations/connect/tokens.ts';
+import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { channelKey, publish } from '#runtime/bundle';
 import { NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { build, exception, inEnv, NOT_BAD, namespace, policy } from '../fleet/operations/manifests.ts';

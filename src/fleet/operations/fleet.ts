@@ -21,8 +21,8 @@ import {
 } from '#fleet/project';
 import type { BundleStore, Signer } from '#runtime/bundle';
 import { type Reply, type RequestOptions, sendRequest } from '#runtime/serve/node';
+import { type Archive, createArchive } from './archive/archive.ts';
 import { onSignal } from './signals.ts';
-import { type Archive, createArchive } from './stored/archive.ts';
 
 export interface Fleet {
   readonly project: Project;

@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { createAuditor, readAudits, readCluster, verifyStore, watchAudits } from '#fleet/operations';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
-import { derivedFactsKey } from '#fleet/operations/connect/tokens.ts';
+import { derivedFactsKey } from '#fleet/operations/tokens.ts';
 import { auditKey, clusterKey, createSigningKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { deployment, noLatest, replica } from '../../authoring/check/stored.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';

@@ -1,8 +1,8 @@
 /** A whole fleet in one process: a signed store, the real function, clusters, and a clock that only moves when somebody waits. */
 
 import { connectCluster, makeMove, syncFleet } from '#fleet/operations';
+import { createArchive } from '#fleet/operations/archive/archive.ts';
 import { DISK } from '#fleet/operations/fleet.ts';
-import { createArchive } from '#fleet/operations/stored/archive.ts';
 import { createSealingKey, createSigningKey, readSigningKey, StoreError, signedStore, withHead } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { memoryStore } from '#runtime/store/memory.ts';

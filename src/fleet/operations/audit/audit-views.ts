@@ -4,9 +4,9 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { type CompiledPolicies, decidingLike, viewOf } from '#engine/policy';
 import type { Project } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
+import { unlessLost, type View } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { firstLabels, type Side, sideView, type View, wantedView } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
+import { firstLabels, type Side, sideView, wantedView } from '../revisions/views.ts';
 import { connectionOf, declaredIn, namespacesWithoutPolicies, routingOptionsOf } from '../stored/connection.ts';
 
 /** A bundle as one cluster enforces it. */

@@ -1,8 +1,8 @@
 /** The sender's side: audits its own cluster when that is due, and stores the findings. */
 import { timeSince } from '#engine/values';
 import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bundle';
+import { createArchive } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { createArchive } from '../stored/archive.ts';
 import { existingChannel, iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from '../stored/connection.ts';

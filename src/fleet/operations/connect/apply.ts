@@ -9,13 +9,13 @@ import { sendFacts } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
 import { changesFor, joinReferences, type ObjectChanges, refuseForeign } from '../objects/objects.ts';
-import { hasUnmarkedRights } from '../older-formats/rights.ts';
+import { hasUnmarkedRights } from '../objects/older-rights.ts';
 import { awaitServing, type ProbeFailure, probeFunction } from '../proof/probe.ts';
 import { changeCluster } from '../stored/clusters.ts';
 import { type ClusterRecord, connectionOf, senderKeyOf } from '../stored/connection.ts';
-import { retireRoutings } from '../stored/retire.ts';
 import { liveFacts, withPromisedRights, withRenewal } from './live-facts.ts';
 import { type ConnectionPlan, planConnection } from './plan.ts';
+import { retireRoutings } from './retire.ts';
 
 export interface Connected {
   /** The plan that was carried out. It has snapshots in place of live facts if the function does not reach the cluster's API. */

@@ -1,18 +1,17 @@
 /** The newest routing of a cluster, and the older ones that it may still be using. */
 
-import { InputError } from '#engine/diagnostics';
 import { activeExceptions, viewOf } from '#engine/policy';
 import { type Channel, type Cluster, type ClusterRouting, readChannel, urlRoutingOf } from '#runtime/bundle';
 import { holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
 import { readRetired } from '#runtime/serve';
+import { type Archive, unlessLost, type View } from '../archive/archive.ts';
+import type { MadeRouting } from '../archive/routings.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
-import { nextPin, presentPins } from '../revisions/pins.ts';
-import { isSameView, sideView, type View } from '../revisions/views.ts';
-import { type Archive, unlessLost } from '../stored/archive.ts';
-import { iso, previousRevision } from '../stored/channels.ts';
+import { MOST_ROUTINGS, nextPin, presentPins } from '../revisions/pins.ts';
+import { isSameView, sideView } from '../revisions/views.ts';
+import { iso } from '../stored/channels.ts';
 import { type Connection, connectionOf, routingOptionsOf } from '../stored/connection.ts';
-import type { MadeRouting } from '../stored/routings.ts';
 
 export interface RoutingChoice {
   readonly name: string;
@@ -34,19 +33,6 @@ export interface RoutingChoice {
 
 /** A file that is not in use is expected to be applied for so long. */
 const EXPORTED_MS = 30 * 86_400_000;
-/** Older ones are retired, unless the cluster is seen to use them. */
-export const MOST_ROUTINGS = 8;
-
-/** The revision that a rollback goes back to, after a canary is dropped. */
-export async function rollbackTarget({ store }: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
-  try {
-    return await previousRevision(store, name, channel);
-  } catch (error) {
-    if (error instanceof InputError) return undefined;
-    throw error;
-  }
-}
-
 /** It also covers the canary or shadow and the previous revision, so that neither a promotion nor one rollback waits for the cluster. */
 export async function newestRouting(
   { archive, now }: Fleet,

@@ -2,7 +2,7 @@
 import { type Cluster, readSigningKey } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { type Connection, connectionOf, senderKeyOf } from '../stored/connection.ts';
-import { derivedFactsKey } from './tokens.ts';
+import { derivedFactsKey } from '../tokens.ts';
 
 type Before = Pick<Cluster, 'facts' | 'connection'> | undefined;
 

@@ -3,7 +3,7 @@ import type { Cluster } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { wasRemoved } from '../stored/clusters.ts';
 import { connectionOf } from '../stored/connection.ts';
-import { derivedToken, newToken, tokenDigest } from './tokens.ts';
+import { derivedToken, newToken, tokenDigest } from '../tokens.ts';
 
 export interface ChosenToken {
   readonly token: string;

@@ -9,15 +9,15 @@ import type { Fleet } from '../fleet.ts';
 import { exportFolder, leavingFix } from '../hints.ts';
 import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
+import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { whenUnbound } from '../objects/suspend.ts';
-import { assumedRights, hasUnmarkedRights } from '../older-formats/rights.ts';
+import { type Observed, observe, refuseOtherCluster } from '../proof/observe.ts';
 import { recentSender } from '../proof/witness.ts';
 import { changeCluster, existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../stored/connection.ts';
 import { withLease } from '../stored/lease.ts';
 import { removeExport } from '../sync/export-files.ts';
 import { record } from './apply.ts';
-import { type Observed, observe, refuseOtherCluster } from './observe.ts';
 
 export interface Disconnection {
   readonly isDone: boolean;

@@ -8,11 +8,11 @@ import { membersOf } from '../move/members.ts';
 import { applyMove } from '../move/move.ts';
 import { planRelabel } from '../move/relabel.ts';
 import { type Installed, installedIn } from '../objects/installed.ts';
+import { requirePublishedCommit } from '../revisions/published-commit.ts';
 import { existingChannel } from '../stored/channels.ts';
 import { changeCluster, existingCluster, readCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf, declarationOf, declaredIn } from '../stored/connection.ts';
 import { withLease } from '../stored/lease.ts';
-import { requirePublishedCommit } from '../stored/published-commit.ts';
 import { applyConnection, type Connected } from './apply.ts';
 import { type ConnectionRequest, planConnection } from './plan.ts';
 

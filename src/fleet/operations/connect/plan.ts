@@ -10,33 +10,26 @@ import { isExcluded } from '#engine/webhook';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Channel, type Cluster, type ClusterRouting, clusterFormatOf, urlRoutingOf } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
+import { type Recipe, unlessLost, type View } from '../archive/archive.ts';
+import type { MadeRouting } from '../archive/routings.ts';
 import { viewsToAudit } from '../audit/audit-views.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
-import { refuseConflicts } from '../move/effects.ts';
 import { type Installed, isLate, reviewPath } from '../objects/installed.ts';
+import { type Observed, observe, refuseOtherCluster } from '../proof/observe.ts';
 import type { Witness } from '../proof/witness.ts';
-import { firstLabels, isSameLabels, type View, wantedView } from '../revisions/views.ts';
-import { type Recipe, unlessLost } from '../stored/archive.ts';
-import { existingChannel } from '../stored/channels.ts';
+import { firstLabels, isSameLabels, refuseConflicts, wantedView } from '../revisions/views.ts';
+import { existingChannel, rollbackTarget } from '../stored/channels.ts';
 import { readCluster } from '../stored/clusters.ts';
 import { type ClusterRecord, type Connection, connectionOf, isAudited } from '../stored/connection.ts';
 import { formatForSettings, requireDeployed } from '../stored/deployed.ts';
-import type { MadeRouting } from '../stored/routings.ts';
+import { derivedProbeToken, tokenDigest } from '../tokens.ts';
 import { type ChosenFacts, chooseFacts, NO_FACTS } from './choose-facts.ts';
-import {
-  keptRoutings,
-  newestRouting,
-  type RoutingChoice,
-  rollbackTarget,
-  routingForExport,
-} from './choose-routings.ts';
+import { keptRoutings, newestRouting, type RoutingChoice, routingForExport } from './choose-routings.ts';
 import { chooseSenderKey } from './choose-sender.ts';
 import { type ChosenToken, chooseToken } from './choose-token.ts';
 import { addressOf, clusterConfigurations, validatesFirst } from './configurations.ts';
-import { type Observed, observe, refuseOtherCluster } from './observe.ts';
 import { platformWarnings } from './platform-namespaces.ts';
-import { derivedProbeToken, tokenDigest } from './tokens.ts';
 import { withProber } from './with-prober.ts';
 
 export interface ConnectionRequest {

@@ -7,8 +7,8 @@ import { someOf } from '#authoring/output';
 import { AKS_LABEL, excludedNamespacesOf } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isExcluded } from '#engine/webhook';
+import type { Observed } from '../proof/observe.ts';
 import { type Connection, routingOptionsOf } from '../stored/connection.ts';
-import type { Observed } from './observe.ts';
 
 /** Throws `InputError` when the namespaces cannot be listed. */
 export async function platformWarnings(

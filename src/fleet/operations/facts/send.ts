@@ -16,10 +16,10 @@ import {
 } from '#runtime/bundle';
 import { FactError, type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
 import type { Fleet } from '../fleet.ts';
-import { assumedRoutings, inFirstFormat, withWholeParams } from '../older-formats/snapshot.ts';
 import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
+import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
 import { readFacts } from './read.ts';
 
 /** Older facts are not used. */

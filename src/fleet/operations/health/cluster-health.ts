@@ -12,16 +12,16 @@ import { hasAksExemptions } from '../objects/aks.ts';
 import { isBackstopDue, nativeChanges, wantedBackstop } from '../objects/backstop.ts';
 import { asObject, failsClosed, type Installed, installedIn, isLate } from '../objects/installed.ts';
 import { isCurrent } from '../objects/objects.ts';
+import { type ClusterOutage, outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
-import { hasOldWebhooks, oldWebhooksProblem } from '../older-formats/webhooks.ts';
 import type { Probed } from '../proof/probe.ts';
+import { explainFailure } from '../proof/probe-cause.ts';
+import { storeProblem } from '../proof/store-problem.ts';
 import { isWitness, type Silence, type Witness } from '../proof/witness.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { firstLabels, isSameLabels, isSameView, wantedView } from '../revisions/views.ts';
 import { connectionOf, declaredIn, routingOptionsOf } from '../stored/connection.ts';
-import { type ClusterOutage, outageIn } from './outage.ts';
-import { explainFailure } from './probe-cause.ts';
-import { storeProblem } from './store-problem.ts';
+import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 
 export interface Health {
   readonly state: 'enforcing' | 'pending' | 'failing' | 'not verified';

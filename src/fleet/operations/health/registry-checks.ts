@@ -5,8 +5,8 @@ import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
 import { editAt, once } from '#engine/values';
 import { PROBE_REGISTRIES, parseRegistryReports } from '#runtime/review';
+import { unlessLost } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { type Check, Skipped } from './checks.ts';
 
 /** One check for each registry and each trusted root of the bundle. Only the function can try a registry: it has the credentials. */

@@ -5,15 +5,15 @@ import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, isCanary, readChannel } from '#runtime/bundle';
+import { unlessLost } from '../archive/archive.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { exportFolder, fixFor, NO_ACCESS_FIX, syncFix } from '../hints.ts';
 import { findWitness } from '../proof/witness.ts';
+import { reserveWarnings } from '../revisions/reserve.ts';
 import { firstLabels, wantedView } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { channelNames } from '../stored/channels.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { connectionOf, contextOf, declaredIn } from '../stored/connection.ts';
-import { reserveWarnings } from '../stored/reserve.ts';
 import { type Health, healthOf, lastRouting } from './cluster-health.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
 

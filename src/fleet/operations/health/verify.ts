@@ -1,14 +1,15 @@
 /** Reads everything in the store as a function would. */
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
+import { fetchBundle } from '../archive/bundles.ts';
 import { readAudit } from '../audit/document.ts';
 import type { Fleet } from '../fleet.ts';
+import { snapshotTime } from '../proof/store-problem.ts';
 import { presentPins } from '../revisions/pins.ts';
-import { channelNames, existingChannel, fetchBundle, isExpired, iso } from '../stored/channels.ts';
+import { channelNames, existingChannel, isExpired, iso } from '../stored/channels.ts';
 import { clusterNames, readCluster } from '../stored/clusters.ts';
 import { connectionOf, isAudited } from '../stored/connection.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
-import { snapshotTime } from './store-problem.ts';
 
 /** One finding for each channel and each cluster. */
 export async function verifyStore({ store, archive, now, progress }: Fleet): Promise<readonly Finding[]> {

@@ -1,18 +1,16 @@
 /** What a revision of a channel means for each of its clusters. It needs no access to any of them. */
 
 import { clusterWarnings } from '#compiler/compile';
-import { type Diagnostic, InputError } from '#engine/diagnostics';
-import type { Labels } from '#engine/kubernetes';
-import { type CompiledPolicies, paramConflicts, viewKey, viewOf } from '#engine/policy';
+import type { Diagnostic } from '#engine/diagnostics';
+import { viewKey, viewOf } from '#engine/policy';
 import type { Channel, Pin } from '#runtime/bundle';
-import { MOST_ROUTINGS } from '../connect/choose-routings.ts';
+import { unlessLost } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { isBackstopDue } from '../objects/backstop.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
 import { lostDenials, refuseLostDenials } from '../revisions/gains.ts';
-import { nextPin, presentPins } from '../revisions/pins.ts';
-import { firstLabels, isSameView, wantedView } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
+import { MOST_ROUTINGS, nextPin, presentPins } from '../revisions/pins.ts';
+import { firstLabels, isSameView, refuseConflicts, wantedView } from '../revisions/views.ts';
 import type { StoredClusters } from '../stored/clusters.ts';
 import { connectionOf } from '../stored/connection.ts';
 import type { Intent, Target } from './intent.ts';
@@ -92,11 +90,4 @@ export async function effectsOf(
   const pins = [...groups.values(), ...kept.filter((pin) => pin.clusters.length > 0)];
   const diagnostics = [...new Map([...warnings.values()].flat().map((one) => [one.message, one])).values()];
   return { pins, needsPins, pending, unconfirmed, backstopDue, unreadable, diagnostics };
-}
-
-/** Throws `InputError` when two params of one name apply to a cluster. */
-export function refuseConflicts(compiled: CompiledPolicies, name: string, labels: Labels): void {
-  const [conflict] = paramConflicts(compiled, labels);
-  if (conflict !== undefined)
-    throw new InputError(`${conflict} to the cluster \`${name}\`: narrow one of the two selectors`);
 }

@@ -1,8 +1,8 @@
 /** A publish, promotion or rollback as a whole command, under the lease. */
 import { readChannel } from '#runtime/bundle';
 import { type Fleet, requireSigner } from '../fleet.ts';
+import { recordPromotion, requirePublishedCommit } from '../revisions/published-commit.ts';
 import { Overtaken, withLease } from '../stored/lease.ts';
-import { recordPromotion, requirePublishedCommit } from '../stored/published-commit.ts';
 import type { Intent } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
 

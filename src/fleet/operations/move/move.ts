@@ -15,14 +15,15 @@ import {
   storeBundle,
 } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
+import { unlessLost } from '../archive/archive.ts';
+import { fetchBundle } from '../archive/bundles.ts';
 import type { Fleet } from '../fleet.ts';
 import { exportFolder, syncCommand } from '../hints.ts';
 import { refuseLargeBackstop } from '../objects/backstop.ts';
 import { formatFor, inFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, refuseLoss, shortened } from '../revisions/changes.ts';
 import { wantedView } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
-import { fetchBundle, iso } from '../stored/channels.ts';
+import { iso } from '../stored/channels.ts';
 import { readClusters, type StoredClusters } from '../stored/clusters.ts';
 import { requireDeployed } from '../stored/deployed.ts';
 import { Overtaken } from '../stored/lease.ts';

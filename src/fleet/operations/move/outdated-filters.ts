@@ -1,7 +1,7 @@
 /** A move without a sync changes what the function decides, but not what the webhooks refuse while it is down. */
 import { pinFor } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
-import { outageIn } from '../health/outage.ts';
+import { outageIn } from '../objects/outage.ts';
 import { readClusters } from '../stored/clusters.ts';
 import type { MovePlan } from './move.ts';
 

@@ -1,10 +1,10 @@
 /** A rollback changes the store and not Git. The next sync must not undo it by accident, not even with an unrelated commit. */
 import type { BundleStore, Channel } from '#runtime/bundle';
+import { unlessLost } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { rollbacksOf } from '../older-formats/history.ts';
 import { objectsOf } from '../revisions/changes.ts';
 import { labelsText, type Side, sideView } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { revisionIfKept } from '../stored/channels.ts';
 import type { Intent, Target } from './intent.ts';
 import type { Member } from './members.ts';

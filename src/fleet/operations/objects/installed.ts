@@ -6,7 +6,7 @@ import { lateName, NO_AKS_EXEMPTIONS, PROBE_WEBHOOK, type Webhook, type WebhookC
 import type { JsonObject } from '#engine/values';
 import { parseCaller } from '#engine/webhook';
 import { isDigest } from '#runtime/bundle';
-import { tokenDigest } from '../connect/tokens.ts';
+import { tokenDigest } from '../tokens.ts';
 import { isOwn, REVIEW_PATH } from './objects.ts';
 
 /** The temporary configuration of `sync`. It decides nothing, so it does not count as installed. */

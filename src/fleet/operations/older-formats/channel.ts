@@ -1,14 +1,13 @@
 /** A channel is written in the newest format that the deployed function is known to read. */
-import type { Channel } from '#runtime/bundle';
+import type { Channel, StoredChannel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
-import type { Target } from '../move/intent.ts';
 import type { StoredClusters } from '../stored/clusters.ts';
 import { reasonToDeploy, requireDeployed } from '../stored/deployed.ts';
 
 /** Throws `InputError` when the function does not read the format `needed`. A rollback never waits for a function that hangs. */
 export async function formatFor(
   fleet: Fleet,
-  { found, restored }: Target,
+  { found, restored }: { readonly found: StoredChannel | undefined; readonly restored?: Channel },
   { clusters }: StoredClusters,
   needed: number,
 ): Promise<number> {

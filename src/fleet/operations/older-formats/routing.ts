@@ -1,6 +1,6 @@
 /** Store format 1 has no routings. A cluster is assumed to have the webhooks that a command of that format wrote for its bundle. */
 import type { Cluster } from '#runtime/bundle';
-import { type Archive, unlessLost } from '../stored/archive.ts';
+import { type Archive, unlessLost } from '../archive/archive.ts';
 import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
 
 /** The id of the routing that store format 1 has for a cluster and a bundle; `undefined` when the bundle is lost. */

@@ -1,13 +1,13 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { BundleError, DOCUMENT_FORMAT, StoreError } from '#runtime/bundle';
-import { observe } from '../connect/observe.ts';
-import { tokenDigest } from '../connect/tokens.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, type Installed, nativeObjectsIn } from '../objects/installed.ts';
 import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
+import { observe } from './observe.ts';
 import { probeCluster } from './probe.ts';
 import { type Proof, readProof, type SenderStatus, storeProof } from './proof.ts';
 

@@ -3,10 +3,10 @@ import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
+import { unlessLost, type View } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { type Change, changesBetween } from './changes.ts';
-import { isSameView, labelsText, type View } from './views.ts';
+import { isSameView, labelsText } from './views.ts';
 
 /** For people: `Deny binding a`, `Exception b`. */
 export interface Gains {

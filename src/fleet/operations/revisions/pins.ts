@@ -2,9 +2,12 @@
 
 import { viewKey } from '#engine/policy';
 import { type Channel, type Cluster, digestFor, type Pin, pinFor, publishedPin, urlRoutingOf } from '#runtime/bundle';
+import type { Archive, View } from '../archive/archive.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
-import type { Archive } from '../stored/archive.ts';
-import { isSameLabels, isSameView, type View } from './views.ts';
+import { isSameLabels, isSameView } from './views.ts';
+
+/** So many routings stay in a cluster's document. Older ones are retired, unless the cluster is seen to use them. */
+export const MOST_ROUTINGS = 8;
 
 /** What each routing of a cluster serves now, the newest routing last. */
 export async function presentPins(

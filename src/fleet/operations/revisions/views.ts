@@ -1,12 +1,12 @@
 /** A revision is a bundle and the labels by which each cluster sees it. */
-import type { Labels } from '#engine/kubernetes';
-import { type Channel, type Cluster, canonicalJson, isCanary } from '#runtime/bundle';
-import { connectionOf } from '../stored/connection.ts';
 
-export interface View {
-  readonly digest: string;
-  readonly labels?: Labels;
-}
+import { InputError } from '#engine/diagnostics';
+import type { Labels } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { paramConflicts } from '#engine/policy';
+import { type Channel, type Cluster, canonicalJson, isCanary } from '#runtime/bundle';
+import type { View } from '../archive/archive.ts';
+import { connectionOf } from '../stored/connection.ts';
 
 /** The stable part of a revision, or its candidate. */
 export type Side = Pick<Channel, 'digest' | 'labels'>;
@@ -44,4 +44,11 @@ export function labelsText(labels: Labels = {}): string {
       .sort()
       .join(',') || 'none'
   );
+}
+
+/** Throws `InputError` when two params of one name apply to a cluster. */
+export function refuseConflicts(compiled: CompiledPolicies, name: string, labels: Labels): void {
+  const [conflict] = paramConflicts(compiled, labels);
+  if (conflict !== undefined)
+    throw new InputError(`${conflict} to the cluster \`${name}\`: narrow one of the two selectors`);
 }

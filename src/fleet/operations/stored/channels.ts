@@ -4,33 +4,17 @@ import { shortDigest } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import {
-  type Bundle,
-  BundleError,
   type BundleStore,
-  bundleKey,
   type Candidate,
   type Channel,
-  decodeBundle,
   FOLDERS,
-  MAX_BUNDLE_BYTES,
   readChannel,
   readRevision,
   type StoredChannel,
   StoreError,
 } from '#runtime/bundle';
-
-export interface OpenBundle {
-  readonly bundle: Bundle;
-  readonly digest: string;
-  readonly bytes: Uint8Array<ArrayBuffer>;
-}
-
-/** The bundle of a digest. Rejects with `StoreError` or `BundleError`. */
-export async function fetchBundle(store: BundleStore, digest: string): Promise<OpenBundle> {
-  const got = await store.get(bundleKey(digest), { maxBytes: MAX_BUNDLE_BYTES });
-  if (got.kind !== 'object') throw new BundleError('missing', `the store has no bundle ${digest}`);
-  return { bundle: await decodeBundle(got.bytes, digest), digest, bytes: got.bytes };
-}
+import { fetchBundle } from '../archive/bundles.ts';
+import type { Fleet } from '../fleet.ts';
 
 /**
  * What a channel has now. A bundle that is lost or damaged must not keep people from publishing a new one. Rejects with `StoreError` when
@@ -129,4 +113,14 @@ export function revisionIfKept(store: BundleStore, name: string, revision: numbe
     if (error instanceof StoreError && error.code === 'unavailable') throw error;
     return undefined;
   });
+}
+
+/** The revision that a rollback goes back to, after a canary is dropped. */
+export async function rollbackTarget({ store }: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
+  try {
+    return await previousRevision(store, name, channel);
+  } catch (error) {
+    if (error instanceof InputError) return undefined;
+    throw error;
+  }
 }

@@ -6,7 +6,9 @@ import { EXACT_VERSIONS, type Labels } from '#engine/kubernetes';
 import { type Read, readBy } from '#engine/schema';
 import { CONNECTION_FIELDS, type DeclaredCluster, isAddress, type Project, SERVICE } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
-import { FACTS_ACCOUNT } from '../facts/rights.ts';
+
+/** The namespace of everything that postern runs in a cluster. */
+export const OWN_NAMESPACE = 'postern';
 
 const REFERENCES = v.array(
   v.object({ apiVersion: v.string(), kind: v.string(), namespace: v.exactOptional(v.string()), name: v.string() }),
@@ -125,7 +127,7 @@ export function routingOptionsOf({
     prefilter,
     timeoutSeconds,
     excludedNamespaces: record.hasSender
-      ? [...new Set([...excludedNamespacesOf({ excludedNamespaces }), FACTS_ACCOUNT.namespace])]
+      ? [...new Set([...excludedNamespacesOf({ excludedNamespaces }), OWN_NAMESPACE])]
       : excludedNamespaces,
     service: service === undefined ? undefined : serviceReference(service),
   };

@@ -5,12 +5,12 @@ import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf } from '#compiler/webhook
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
+import { unlessLost } from '../archive/archive.ts';
 import { RENEW_CREDENTIALS } from '../connect/live-facts.ts';
 import type { ConnectionPlan } from '../connect/plan.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ObjectChanges } from '../objects/objects.ts';
 import { labelsText } from '../revisions/views.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { canDeploySender, connectionOf, routingOptionsOf } from '../stored/connection.ts';
 import { rangesText } from './source-ranges.ts';
 

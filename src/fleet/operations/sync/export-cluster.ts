@@ -8,17 +8,17 @@ import { applyConnection, type Connected, documentOf, record } from '../connect/
 import { objectsWithin } from '../connect/choose-facts.ts';
 import { endRotation } from '../connect/operations.ts';
 import { type ConnectionPlan, type ConnectionRequest, planConnection } from '../connect/plan.ts';
-import { tokenDigest } from '../connect/tokens.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
-import { outageIn } from '../health/outage.ts';
 import { wantedBackstop } from '../objects/backstop.ts';
 import { installedAmong, installedIn } from '../objects/installed.ts';
+import { outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { type ProbeFailure, probeCluster } from '../proof/probe.ts';
 import { recentSender } from '../proof/witness.ts';
 import { changeCluster, readCluster } from '../stored/clusters.ts';
 import { canDeploySender, connectionOf, senderKeyOf } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
 import { notes, settingChanges } from './describe.ts';
 import {
   CHART,

@@ -3,12 +3,12 @@ import { type ObjectReference, referenceOf } from '#authoring/cluster';
 import type { WebhookConfiguration } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
+import { unlessLost } from '../archive/archive.ts';
 import type { ConnectionPlan } from '../connect/plan.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, failsClosed, withEntries } from '../objects/installed.ts';
 import { type ObjectChanges, replacing } from '../objects/objects.ts';
 import type { ProbeCause } from '../proof/probe.ts';
-import { unlessLost } from '../stored/archive.ts';
 import { actionsOf } from './describe.ts';
 import { applyNative, pruneNative } from './native-order.ts';
 

@@ -8,11 +8,11 @@ import { readBy } from '#engine/schema';
 import { type JsonObject, stringAt } from '#engine/values';
 import { type Cluster, isDigest } from '#runtime/bundle';
 import type { ConnectionRequest } from '../connect/plan.ts';
-import { tokenDigest } from '../connect/tokens.ts';
 import type { Fleet } from '../fleet.ts';
 import { failsClosed, installedIn } from '../objects/installed.ts';
 import { readCluster, wasRemoved } from '../stored/clusters.ts';
 import { connectionOf, senderKeyOf } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
 import type { Exported } from './export-files.ts';
 
 const CHART = v.object({

@@ -11,7 +11,7 @@ import {
 } from '#runtime/bundle';
 import type { ConnectionPlan } from '../connect/plan.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { Overtaken } from './lease.ts';
+import { Overtaken } from '../stored/lease.ts';
 
 export async function retireRoutings(
   fleet: Fleet,

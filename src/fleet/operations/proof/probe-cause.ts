@@ -1,11 +1,11 @@
 /** The API server hides the message of a function that refuses it. This finds out more. */
 
 import type { Cluster } from '#runtime/bundle';
-import { derivedProbeToken } from '../connect/tokens.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
 import { type ProbeCause, probeFunction } from '../proof/probe.ts';
 import { connectionOf } from '../stored/connection.ts';
+import { derivedProbeToken } from '../tokens.ts';
 
 /** The reason of a failed probe, with more detail. `caller` is what the API server sent. Never rejects. */
 export async function explainFailure(

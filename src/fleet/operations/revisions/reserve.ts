@@ -7,11 +7,11 @@ import { encodeBase64 } from '#engine/values';
 import { type BundleStore, signedStore } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import type { Reserve } from '#runtime/store/reserve.ts';
+import { createArchive } from '../archive/archive.ts';
 import { presentPins } from '../revisions/pins.ts';
-import { createArchive } from './archive.ts';
-import { existingChannel } from './channels.ts';
-import { clusterNames, existingCluster, readCluster, readClusters } from './clusters.ts';
-import { readNote } from './notes.ts';
+import { existingChannel } from '../stored/channels.ts';
+import { clusterNames, existingCluster, readCluster, readClusters } from '../stored/clusters.ts';
+import { readNote } from '../stored/notes.ts';
 
 /** `unsigned` is the store without the check of signatures, `time` RFC 3339. Throws `InputError` when a cluster has no bundle that can run. */
 export async function readReserve(

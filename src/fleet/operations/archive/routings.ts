@@ -19,7 +19,7 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { type FactsScope, holdsScope, joinScopes, scopeOf } from '#runtime/facts';
-import { withFormat3Parts } from '../older-formats/prefilter.ts';
+import { withFormat3Parts } from './older-prefilter.ts';
 
 export interface FleetRouting extends Routing {
   readonly labels: Labels;

@@ -2,12 +2,12 @@
  * A cache of what never changes: bundles, routings, and what follows from them. Most clusters of a fleet share these, so an operation
  * computes each once. It also holds what a plan has made and nothing has stored yet.
  */
+import type { Labels } from '#engine/kubernetes';
 
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { BundleError, type BundleStore, digestOf, toBytes } from '#runtime/bundle';
 import { RELEASE } from '#runtime/serve/release.ts';
-import type { View } from '../revisions/views.ts';
-import { fetchBundle } from './channels.ts';
+import { fetchBundle } from './bundles.ts';
 import {
   changesSeveralEntries,
   covers,
@@ -18,6 +18,12 @@ import {
   type RoutingRequest,
   storeRouting,
 } from './routings.ts';
+
+/** A bundle as one cluster sees it: bindings and params can select clusters by their labels. */
+export interface View {
+  readonly digest: string;
+  readonly labels?: Labels;
+}
 
 /** A routing, and a digest of all that it was made from, this build of postern included. */
 export interface Recipe {

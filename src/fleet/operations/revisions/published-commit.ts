@@ -12,8 +12,8 @@ import { type Checkout, COMMIT, type Commit } from '#fleet/project';
 import { isName, readChannel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { commitOfRevision } from '../older-formats/history.ts';
-import { Overtaken } from './lease.ts';
-import { type Note, readNote } from './notes.ts';
+import { Overtaken } from '../stored/lease.ts';
+import { type Note, readNote } from '../stored/notes.ts';
 
 const TRIAL = v.object({
   commit: COMMIT,
