@@ -40,5 +40,5 @@ await testRelease(
     'shadow decides nothing': true,
     exception: false,
   },
-  startRegistry,
+  { prepare: startRegistry },
 );

@@ -12,20 +12,40 @@ import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-/** A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow. */
+/**
+ * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;
+ * `{"<has>": […]}` is a string with these parts.
+ */
 function kept(was) {
   if (was === '<any>') return expect.toSatisfy((now) => now !== undefined);
   if (was === null || typeof was !== 'object') return was;
   if (Array.isArray(was)) return was.map(kept);
+  if (was['<has>']) return expect.toSatisfy((now) => was['<has>'].every((part) => String(now).includes(part)));
   if (was['<some>']) return expect.arrayContaining(was['<some>'].map(kept));
   return expect.objectContaining(Object.fromEntries(Object.entries(was).map(([key, one]) => [key, kept(one)])));
 }
 
+/** The names of metrics, each with the names of its labels. */
+function metricsIn(exposition) {
+  const labels = {};
+  for (const [, name, rest] of exposition.matchAll(/^(?:# TYPE )?(postern_\w+)(.*)/gm)) {
+    labels[name] ??= {};
+    for (const [, label] of rest.matchAll(/(\w+)="/g)) labels[name][label] = true;
+  }
+  return labels;
+}
+
 /**
  * Declares the tests of a release. `afterWrites` says which recorded reviews are allowed after its recorded writes, twenty days later.
- * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run.
+ * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
+ * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
+ * the recorded writes.
  */
-export async function testRelease(release, afterWrites, prepare = async () => (same) => same) {
+export async function testRelease(
+  release,
+  afterWrites,
+  { prepare = async () => (same) => same, keepsUrl = false, more } = {},
+) {
   const folder = fs.mkdtempSync(join(tmpdir(), 'postern-compat-'));
   const at = (name) => join(folder, name);
   const read = (name) => fs.readFileSync(at(name), 'utf8');
@@ -33,6 +53,7 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
   const moved = await prepare(folder);
   const recorded = JSON.parse(moved(read('recorded.json')));
   const { written, reviews } = JSON.parse(moved(read('reviews.json')));
+  const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];
   const running = { port: 0, server: undefined, log: '' };
 
   const environment = (days = 0) => ({
@@ -41,6 +62,10 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
     AWS_EC2_METADATA_DISABLED: 'true',
     NODE_OPTIONS: `--import ${pathToFileURL(at('clock.mjs'))}`,
     CLOCK_SHIFT_MS: String(Date.parse(written) + days * 86_400_000 - Date.now()),
+    ...(keepsUrl && {
+      PORT_MAP: `${new URL(recordedUrl).port}:${running.port}`,
+      NODE_EXTRA_CA_CERTS: at('.postern/tls.crt'),
+    }),
   });
 
   const node = (args, env = environment()) =>
@@ -50,11 +75,15 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
       );
     });
 
+  const postern = (line, days = 0) => node([resolve('dist/postern.mjs'), ...line.split(' ')], environment(days));
+
+  /** `code` is an exit code, or a list of those that are right. */
   async function command(line, code, ...parts) {
-    const { out, err, ...ended } = await node([resolve('dist/postern.mjs'), ...line.split(' ')]);
-    expect(ended.code, err + out).toBe(code);
+    const { out, err, ...ended } = await postern(line);
+    expect([code].flat(), err + out).toContain(ended.code);
     for (const part of parts) expect(out).toContain(part);
-    if (line in recorded.json) expect(JSON.parse(out)).toEqual(kept(recorded.json[line]));
+    if (line in recorded.json)
+      expect(line.endsWith('prometheus') ? metricsIn(out) : JSON.parse(out)).toEqual(kept(recorded.json[line]));
   }
 
   async function ask(route, body) {
@@ -78,7 +107,7 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
       POSTERN_PUBLIC_KEYS: read('postern.yaml')
         .match(/ed25519:[\w-]{43}/g)
         .join(),
-      POSTERN_CLUSTERS: 'prod,dev,edge,far',
+      POSTERN_CLUSTERS: reviews.some(({ route }) => route.includes('/far/')) ? 'prod,dev,edge,far' : 'prod,dev,edge',
       POSTERN_TLS_CERT: '.postern/tls.crt',
       POSTERN_TLS_KEY: '.postern/tls.key',
       POSTERN_THREADS: '1',
@@ -102,7 +131,7 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
     await node([resolve('dist/postern.mjs'), 'init', 'new', '--url', url], { ...environment(), CLOCK_SHIFT_MS: '0' });
     fs.renameSync(at('new/.postern'), at('.postern'));
     const [key] = /ed25519:[\w-]{43}/.exec(read('new/postern.yaml'));
-    const project = read('postern.yaml').replace(/^url: .*/m, `url: ${url}`);
+    const project = read('postern.yaml').replace(/^url: .*/m, `url: ${keepsUrl ? recordedUrl : url}`);
     fs.writeFileSync(at('postern.yaml'), project.replace('publicKeys:\n', `publicKeys:\n- ${key}\n`));
     await once(free.close(), 'close');
     await serve(0);
@@ -115,7 +144,7 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
 
   // The log is that of the reviews, and the last tests write to the store.
   describe(release, { shuffle: false }, () => {
-    it.each(reviews)('review: $name', async ({ route, review, status, answer }) => {
+    async function replay({ route, review, status, answer }) {
       const got = await ask(route, review);
       expect(got.status).toBe(status);
       if (!answer) return;
@@ -125,18 +154,18 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
       ];
       const [response, object] = effect(answer);
       expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
-    });
+    }
+
+    it.each(reviews.filter(({ waits }) => !waits))('review: $name', replay);
+
+    const waiting = reviews.filter(({ waits }) => waits);
+    if (waiting.length > 0) it('reviews that wait for a newer snapshot', () => Promise.all(waiting.map(replay)));
 
     it('/status, /metrics and the log keep their fields', async () => {
       expect(JSON.parse((await ask('/status')).body)).toEqual(kept(recorded.json['/status']));
-      const labels = {};
-      for (const [, name, rest] of (await ask('/metrics')).body.matchAll(/^(?:# TYPE )?(postern_\w+)(.*)/gm)) {
-        labels[name] ??= {};
-        for (const [, label] of rest.matchAll(/(\w+)="/g)) labels[name][label] = true;
-      }
-      expect(labels).toEqual(kept(recorded.json['/metrics']));
+      expect(metricsIn((await ask('/metrics')).body)).toEqual(kept(recorded.json['/metrics']));
       const denial = () => JSON.parse(running.log.split('\n').find((line) => line.includes('"denied"')));
-      await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recorded.json.log));
+      await expect.poll(denial, { timeout: 10_000 }).toEqual(kept(recorded.json.log ?? recorded.json['log: review']));
     });
 
     it.each(recorded.commands)('%s', command);
@@ -153,7 +182,9 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
 
     it('its variables are documented', () => {
       const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
-      const named = pages.flatMap((name) => fs.readFileSync(join('docs', name), 'utf8').match(/POSTERN_\w+/g) ?? []);
+      const named = pages.flatMap(
+        (name) => fs.readFileSync(join('docs', name), 'utf8').match(/\b[A-Z][A-Z\d_]+/g) ?? [],
+      );
       expect(named).toEqual(expect.arrayContaining(recorded.variables));
     });
 
@@ -165,6 +196,8 @@ export async function testRelease(release, afterWrites, prepare = async () => (s
         expect(JSON.parse((await ask(route, review)).body).response.allowed, name).toBe(allowed);
       }
     });
+
+    more?.({ postern, read, expectRecorded: (name, now) => expect(now).toEqual(kept(recorded.json[name])), recorded });
 
     it('a changed document is refused', async () => {
       fs.writeFileSync(at('store/clusters/prod.json'), read('store/clusters/prod.json').replace('self-managed', 'eks'));

@@ -1,0 +1,47 @@
+/** Store format 4: narrow exceptions, a folder of clusters, a shadow, probes, audits, and imported Rego. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { testRelease } from './recorded-release.ts';
+
+function more({ postern, read, expectRecorded, recorded }) {
+  async function json(line, codes, days = 0) {
+    const { code, out, err } = await postern(`${line} -o json`, days);
+    expect(codes, err + out).toContain(code);
+    return JSON.parse(out);
+  }
+
+  it('a day later, the senders are silent', async () => {
+    const { clusters } = await json('status', [1], 1);
+    expectRecorded(
+      'status, later',
+      clusters.map(({ name, sender }) => ({ name, isSilent: sender?.isSilent ?? null })),
+    );
+  });
+
+  it.each(Object.entries(recorded.files))('%s keeps its names', (file, names) => {
+    const text = readFileSync(file, 'utf8');
+    expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
+  });
+
+  // Without the old signing key, the clusters get new tokens.
+  it('its files for GitOps can be written again, still filter, and can be suspended', async () => {
+    const { clusters } = await json('sync --rotate', [0, 1]);
+    expect(clusters.map(({ name }) => name).sort()).toEqual(['dev', 'edge', 'prod']);
+    for (const { name } of clusters) {
+      expect(read(`clusters/${name}/webhooks.yaml`)).toContain(`timeoutSeconds: ${name === 'edge' ? 3 : 20}`);
+      expect(read(`.postern/clusters/${name}.yaml`)).toMatch(/postern-token.*POSTERN_TOKEN/s);
+    }
+    const isCalled = async (object) =>
+      (await json(`webhooks explain -f clusters/edge/webhooks.yaml objects/${object}.yaml`, [0])).some(
+        ({ phase, outcome }) => phase === 'validate' && outcome === 'called',
+      );
+    expect([await isCalled('compliant'), await isCalled('foreign')]).toEqual([false, true]);
+    expectRecorded('suspend', await json('suspend edge', [0]));
+  });
+}
+
+await testRelease(
+  'a296064',
+  { 'shadow decides nothing': false, violator: false, 'exception: one check': false, 'exception: patterns': true },
+  { keepsUrl: true, more },
+);
