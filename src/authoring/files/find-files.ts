@@ -19,8 +19,15 @@ export interface FoundFile {
   readonly isDiscovered: boolean;
 }
 
-/** The extensions that kubectl reads, and the one name of a kustomization that has none. */
-const MANIFESTS = /\.(?:ya?ml|json)$|^Kustomization$/;
+/** The extensions that kubectl reads, also in upper case, and the one name of a kustomization that has none. */
+const MANIFESTS = /\.(?:[yY][aA]?[mM][lL]|[jJ][sS][oO][nN])$|^Kustomization$/;
+/** Near misses of those: `.yam`, `.ymal`, `.jsn`, a space at the end, and the `.txt` that Notepad adds. */
+const NEAR_MISSES = /\.(?:y[aml]{2,4}|js[no]{1,3})(?:\.txt| +)?$/i;
+
+/** Whether a file was probably meant as a manifest, but is not read under this name. */
+export function hasMistypedExtension(path: string): boolean {
+  return NEAR_MISSES.test(path) && !MANIFESTS.test(path);
+}
 
 /** The YAML and JSON files at some paths, each once: in the order given, those of a folder by name. Throws `InputError`. */
 export async function findManifests(

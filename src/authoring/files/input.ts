@@ -5,7 +5,7 @@ import { type Io, oneLine, someOf } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
 import { InputError, type Source } from '#engine/diagnostics';
 import { groupBy, stringAt } from '#engine/values';
-import { excluding, filesAt, findManifests } from './find-files.ts';
+import { excluding, filesAt, findManifests, hasMistypedExtension } from './find-files.ts';
 import { OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 import { findPackages, renderCommand } from './packages.ts';
 import { decodeText, readBytes, textChunks } from './read-text.ts';
@@ -20,18 +20,22 @@ export interface ManifestFile extends Source {
 
 /**
  * Reads the manifests at some paths: in the order given, the files of a folder by name. Of a folder it leaves out tests, hidden files,
- * and, with a note, patches, templates and files that hold no Kubernetes object. Throws `InputError`.
+ * and, with a note, patches, templates, files with a mistyped extension and those that hold no Kubernetes object. Throws `InputError`.
  */
 export async function readManifests(
   paths: readonly string[],
   io: Io,
   exclude: readonly string[] = [],
 ): Promise<readonly ManifestFile[]> {
-  const files = await findManifests(paths, exclude, isHidden);
+  const skipped: { readonly path: string; readonly reason: string }[] = [];
+  const files = await findManifests(paths, exclude, (path) => {
+    if (isHidden(path)) return true;
+    if (hasMistypedExtension(path)) skipped.push({ path, reason: 'the extension is not .yaml, .yml or .json' });
+    return false;
+  });
   const packages = await findPackages(files.flatMap(({ path, isDiscovered }) => (isDiscovered ? [path] : [])));
   const own = await ownOutputAmong(files);
   const sources: ManifestFile[] = [];
-  const skipped: { readonly path: string; readonly reason: string }[] = [];
   const reasonToSkip = (path: string, text: string): string | undefined => {
     if (own.has(path)) return OWN_OUTPUT;
     if (text.startsWith('{"signatures":[')) return 'documents of a store';

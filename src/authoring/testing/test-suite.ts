@@ -1,7 +1,7 @@
 /** Runs test files against the policies in their folders. */
 
 import { dirname, resolve } from 'node:path';
-import { compileSources, readDocument, readManifests, readText } from '#authoring/files';
+import { compileSources, readManifests, readSettingsDocument, readText } from '#authoring/files';
 import { type Io, oneLine, paint, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import {
   clusterView,
@@ -101,7 +101,7 @@ export async function loadTests(
   { kubernetes, exclude, view, load = (compiled) => loadEngine(compiled) }: SuiteOptions,
 ): Promise<LoadedTests | undefined> {
   const text = await readText(path, io);
-  const file = readTestFile(path, readDocument(path, text));
+  const file = readTestFile(path, readSettingsDocument(path, text));
   const folder = dirname(path);
   const paths = file.policies.length === 0 ? [folder] : file.policies.map((one) => resolve(folder, one));
   const sources = await readManifests(paths, io, exclude);

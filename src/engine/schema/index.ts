@@ -17,6 +17,9 @@ export function readBy<Schema extends v.GenericSchema>(
   schema: Schema,
   value: unknown,
 ): { readonly value: Read<Schema> } | { readonly faults: readonly SchemaFault[] } {
+  const lists = listsForMaps(schema as Nesting, value, []);
+  if (lists.length > 0)
+    return { faults: lists.map((path) => ({ path, message: `\`${fieldText(path)}\` must be an object, not a list` })) };
   const result = v.safeParse(schema, value, {
     abortPipeEarly: true,
     message: ({ expected }) => NAMES[expected ?? ''] ?? `${expected}`,
@@ -66,4 +69,19 @@ function fieldsAt({ wrapped, entries = {}, item, value }: Nesting, path: FieldPa
   if (wrapped) return fieldsAt(wrapped, path);
   const [step, ...rest] = path;
   return step === undefined ? Object.keys(entries) : fieldsAt(item ?? value ?? entries[step] ?? {}, rest);
+}
+
+/** The paths of lists where the schema has a record. Valibot would read `[prod, eu]` as `{0: prod, 1: eu}`. */
+function listsForMaps(
+  { wrapped, entries, item, value }: Nesting,
+  given: unknown,
+  path: FieldPath,
+): readonly FieldPath[] {
+  if (wrapped) return listsForMaps(wrapped, given, path);
+  if (typeof given !== 'object' || given === null) return [];
+  if (value && Array.isArray(given) && given.length > 0) return [path];
+  return Object.entries(given).flatMap(([key, field]) => {
+    const inner = item ?? value ?? entries?.[key];
+    return inner ? listsForMaps(inner, field, [...path, item ? Number(key) : key]) : [];
+  });
 }

@@ -1,7 +1,7 @@
 /** The clusters of a project: those in `postern.yaml`, and one for each file of `clusterFolder`, which a program such as Terraform can write. */
 import { readdir } from 'node:fs/promises';
 import { join, parse } from 'node:path';
-import { decodeText, readBytes, readDocument, reasonOf } from '#authoring/files';
+import { decodeText, readBytes, readSettingsDocument, reasonOf } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 import { readBy } from '#engine/schema';
 import { isObject } from '#engine/values';
@@ -11,10 +11,13 @@ import { DECLARED_CLUSTER, type DeclaredCluster } from './schema.ts';
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
 
 const EXTENSIONS = ['.yaml', '.yml', '.json'];
+/** Files that belong in any folder of a repository. */
+const DOCUMENTATION = /^(?:README|OWNERS|CODEOWNERS|LICENSE)(?:\.txt)?$|\.md$/i;
 
 /**
  * Adds the clusters of a folder to those that are `declared`. A cluster that is overlooked counts as removed, so anything in doubt is an
- * error: a missing folder, a subfolder, an empty file. Hidden files and those of other types are skipped. Throws `InputError`.
+ * error: a missing folder, a subfolder, an empty file, an unknown extension. Hidden files, documentation and backups of a cluster's file
+ * are skipped. Throws `InputError`.
  */
 export async function withClusterFiles(declared: Clusters, folder: string): Promise<Clusters> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
@@ -28,7 +31,11 @@ export async function withClusterFiles(declared: Clusters, folder: string): Prom
     const { name, ext } = parse(entry.name);
     if (entry.isDirectory())
       throw new InputError(`\`${path}\` is a folder, and \`clusterFolder\` takes only files: move it`);
-    if (!EXTENSIONS.includes(ext.toLowerCase())) continue;
+    if (DOCUMENTATION.test(entry.name) || isBackup(entry.name, entries)) continue;
+    if (!EXTENSIONS.includes(ext.toLowerCase()))
+      throw new InputError(
+        `\`${path}\`: the file of a cluster ends with ${EXTENSIONS.join(', ')}: rename it, or move it out of \`clusterFolder\``,
+      );
     if (!isName(name))
       throw new InputError(
         `\`${path}\`: the file name is that of the cluster, so use lower-case letters, digits, dots and dashes`,
@@ -40,8 +47,14 @@ export async function withClusterFiles(declared: Clusters, folder: string): Prom
   return Object.fromEntries(clusters);
 }
 
+/** As editors, sed and Git leave them beside the original: `prod.yaml~`, `prod.yaml.bak`, `prod.yaml.orig`. */
+function isBackup(file: string, entries: readonly { readonly name: string }[]): boolean {
+  const [, original] = /^(.+)(?:~|\.bak|\.orig)$/.exec(file) ?? [];
+  return entries.some(({ name }) => name === original);
+}
+
 async function readClusterFile(path: string): Promise<DeclaredCluster> {
-  const document = readDocument(path, decodeText(await readBytes(path), path));
+  const document = readSettingsDocument(path, decodeText(await readBytes(path), path));
   if (!isObject(document))
     throw new InputError(`\`${path}\` must hold the fields of a cluster; write \`{}\` for one with only the defaults`);
   // Terraform writes null for an optional variable that is not set.

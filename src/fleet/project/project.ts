@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { decodeText, readBytes, readDocument } from '#authoring/files';
+import { decodeText, readBytes, readSettingsDocument } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Read, readBy } from '#engine/schema';
@@ -30,7 +30,7 @@ export async function loadProject(given: string | undefined): Promise<Project> {
     const where = given === undefined ? 'here or in a folder above' : `in \`${given}\``;
     throw new InputError(`found no ${PROJECT_FILE} ${where}; \`postern init <folder>\` makes one`);
   }
-  const read = readBy(PROJECT_SCHEMA, readDocument(path, decodeText(await readBytes(path), path)));
+  const read = readBy(PROJECT_SCHEMA, readSettingsDocument(path, decodeText(await readBytes(path), path)));
   if ('faults' in read) {
     const faults = read.faults.map(({ message }) => message).join('; ');
     throw new InputError(`\`${path}\`: ${faults}. docs/reference/settings.md lists the fields`);

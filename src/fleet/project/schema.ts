@@ -146,6 +146,12 @@ export const PROJECT_SCHEMA = v.strictObject({
       v.pipe(v.string(), v.nonEmpty('a folder')),
     ),
   ),
+  branch: v.exactOptional(
+    described(
+      'The Git branch to which CI pushes the folder `out`, and which Flux or Argo CD reads.',
+      v.pipe(v.string(), v.regex(/^\w[\w.-]*(?:\/\w[\w.-]*)*$/, 'the name of a branch, like postern-manifests')),
+    ),
+  ),
   clusterFolder: v.exactOptional(
     described(
       'A folder with one file `<name>.yaml` or `<name>.json` for each further cluster.',
@@ -159,14 +165,7 @@ export const PROJECT_SCHEMA = v.strictObject({
     ),
   ),
   clusters: v.nullish(
-    described(
-      'The clusters of `postern sync`, by name.',
-      v.pipe(
-        // A record takes a list for an object with the keys 0, 1, …
-        v.record(NAME, v.nullish(DECLARED_CLUSTER, {})),
-        v.check((clusters) => !('0' in clusters), 'an object like {prod: {context: prod}}'),
-      ),
-    ),
+    described('The clusters of `postern sync`, by name.', v.record(NAME, v.nullish(DECLARED_CLUSTER, {}))),
     {},
   ),
 });

@@ -29,6 +29,8 @@ it('each file is a cluster, with the defaults', async () => {
       'fleet/us.json': '{}',
       'fleet/README.md': 'Terraform writes these.',
       'fleet/.us.json.swp': '',
+      'fleet/us.json~': '',
+      'fleet/CODEOWNERS': '',
     }),
   ).toEqual({
     local: { sender: false, kubernetes: '1.34', labels },
@@ -46,6 +48,23 @@ it.each([
   ['a name of postern.yaml', { 'fleet/local.yaml': '{}' }, 'declared twice'],
   ['two files of one name', { 'fleet/a.yaml': '{}', 'fleet/a.json': '{}' }, 'declared twice'],
   ['a misspelt field', { 'fleet/a.yaml': 'failclosed: true' }, /a\.yaml.*failclosed/],
+  ['an unknown extension', { 'fleet/a.yam': '{}' }, /a\.yam`.*ends with \.yaml/],
+  ['no extension', { 'fleet/a': '{}' }, 'ends with .yaml'],
+  ['a backup without its original', { 'fleet/a.yaml.bak': '{}' }, 'ends with .yaml'],
+  ['labels as a list', { 'fleet/a.yaml': 'labels: [prod, eu]' }, /a\.yaml.*`labels` must be an object, not a list/],
+  [
+    'default labels as a list',
+    { 'postern.yaml': 'store: s\nclusterDefaults: {labels: [a]}' },
+    '`clusterDefaults.labels` must',
+  ],
+  [
+    'labels as a list in postern.yaml',
+    { 'postern.yaml': 'store: s\nclusters: {a: {labels: [a]}}' },
+    '`clusters.a.labels` must',
+  ],
+  ['a repeated JSON key', { 'fleet/a.json': '{"failClosed": true, "failClosed": false}' }, /a\.json.*repeated/s],
+  ['a repeated label', { 'fleet/a.json': '{"labels": {"env": "a",\n\t"env": "b"}}' }, 'repeated'],
+  ['a repeated key in postern.yaml as JSON', { 'postern.yaml': '{"store": "a", "store": "b"}' }, 'repeated'],
   ['a context for all', { 'postern.yaml': 'store: s\nclusterDefaults: {context: a}' }, 'context'],
 ])('%s is an error', async (_, files, message) => {
   await expect(clustersOf(files)).rejects.toThrow(message);
