@@ -1,4 +1,4 @@
-/** A Node server: bundles from the folder `POSTERN_STORE`, or from a bucket when that is `s3://<bucket>[/<prefix>]`. */
+/** A Node server: bundles from the folder `POSTERN_STORE`, from a bucket (`s3://…`), or through a function (`https://…`). */
 import { createApp } from '#runtime/serve';
 import { createLog, createPool, listen, renewTls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';

@@ -1,9 +1,9 @@
 /**
- * Cloudflare Workers, where violations are kept: the bucket for `functions/worker.ts`, which then has no binding of its own to it. A
- * binding of a bucket may always write everywhere. This one reads, and writes violations only. No address leads to it.
+ * Cloudflare Workers: the bucket for `functions/worker.ts`, which then has no binding of its own to it. A binding of a bucket may always
+ * write everywhere. This one reads, and writes only what clusters may (`CLUSTER_RIGHTS`). No address leads to it.
  */
 import { WorkerEntrypoint } from 'cloudflare:workers';
-import { FOLDERS } from '#runtime/bundle';
+import { prefixesFor } from '#runtime/bundle';
 import type { R2BucketLike } from '#runtime/store/r2.ts';
 
 export default class extends WorkerEntrypoint<{ readonly BUNDLES: R2BucketLike }> implements R2BucketLike {
@@ -20,11 +20,15 @@ export default class extends WorkerEntrypoint<{ readonly BUNDLES: R2BucketLike }
     return { etag, size, ...(arrayBuffer ? { arrayBuffer } : {}) };
   }
 
-  async put(...[key, ...rest]: Parameters<R2BucketLike['put']>): ReturnType<R2BucketLike['put']> {
-    if (!key.startsWith(FOLDERS.violations)) throw new Error(`the function may only write below ${FOLDERS.violations}`);
-    const object = await this.env.BUNDLES.put(key, ...rest);
+  async put(...[key, value, options]: Parameters<R2BucketLike['put']>): ReturnType<R2BucketLike['put']> {
+    const access = options?.onlyIf?.etagDoesNotMatch === '*' ? 'create' : 'replace';
+    const prefixes = prefixesFor(access);
+    if (!prefixes.some((prefix) => key.startsWith(prefix)))
+      throw new Error(`the function may ${access} objects only below ${prefixes.join(', ')}`);
+    const object = await this.env.BUNDLES.put(key, value, options);
     return object && { etag: object.etag };
   }
+
   async list(...asked: Parameters<R2BucketLike['list']>): ReturnType<R2BucketLike['list']> {
     const page = await this.env.BUNDLES.list(...asked);
     return {

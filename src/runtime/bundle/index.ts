@@ -42,7 +42,7 @@ export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, readFields, toBytes }
 export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
-export { gunzip, gunzipText, gzip, unpackedSize } from './gzip.ts';
+export { gunzip, gunzipStart, gunzipText, gzip, unpackedSize } from './gzip.ts';
 export { HEAD_SETTLE_MS, withHead } from './head.ts';
 export {
   auditKey,
@@ -68,6 +68,7 @@ export {
   readSigningKey,
   type Signer,
   signedStore,
+  verifiedDocument,
 } from './signing.ts';
 export { isInRanges, SOURCE_RANGES } from './source-ranges.ts';
 export {
@@ -82,7 +83,9 @@ export {
   encodeViolations,
   MAX_VIOLATIONS_BYTES,
   parseViolations,
+  VIOLATION_SLOTS,
   type Violation,
   type ViolationBatch,
   violationsText,
 } from './violations.ts';
+export { ANSWER_HEADER, contentDigest, fromEntityTag, MAX_RETIRED_KEYS, MAX_ROUTED_BYTES, RETIRED_HEADER, STORE_PATH, signatureHeaders, toEntityTag, verifyRequest } from './signed-request.ts';

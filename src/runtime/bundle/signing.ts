@@ -29,6 +29,8 @@ export interface SignedStoreOptions {
 }
 
 const ED25519 = { name: 'Ed25519' };
+/** RFC 8032. */
+const SIGNATURE_BYTES = 64;
 const PUBLIC_KEY = /^ed25519:[A-Za-z0-9_-]{43}$/;
 /** Room for the line of signatures in addition to the limit of the caller. */
 const MAX_SIGNATURES_BYTES = 4_096;
@@ -52,20 +54,21 @@ export function signedStore(store: BundleStore, { trusted, signer }: SignedStore
   };
   return {
     ...store,
+    unverified: store,
     get: async (key, options = {}) => {
       if (isUnsigned(key) || options.isUnverified) return store.get(key, options);
       const { maxBytes, trusted: others = [] } = options;
       const limit = maxBytes === undefined ? {} : { maxBytes: maxBytes + MAX_SIGNATURES_BYTES };
       const got = await store.get(key, { ...options, ...limit });
-      return got.kind === 'object' ? { ...got, bytes: await verified(key, got.bytes, [...trusted, ...others]) } : got;
+      return got.kind === 'object' ? { ...got, bytes: await verifiedDocument(key, got.bytes, [...trusted, ...others]) } : got;
     },
     putIfAbsent: async (key, bytes) => store.putIfAbsent(key, await sealed(key, bytes)),
     putIfMatch: async (key, bytes, etag) => store.putIfMatch(key, await sealed(key, bytes), etag),
   };
 }
 
-/** The bytes of a document after a check of its signatures. */
-async function verified(
+/** The bytes of a document after a check of its signatures. Rejects with `StoreError` `untrusted`. */
+export async function verifiedDocument(
   key: string,
   bytes: Uint8Array<ArrayBuffer>,
   trusted: readonly PublicKey[],
@@ -74,10 +77,20 @@ async function verified(
   const document = bytes.slice(end + 1);
   for (const { publicKey, signature } of signaturesIn(bytes.subarray(0, Math.max(end, 0)))) {
     if (!trusted.includes(publicKey)) continue;
-    const verifier = await crypto.subtle.importKey('raw', rawKey(publicKey), ED25519, false, ['verify']);
-    if (await crypto.subtle.verify(ED25519, verifier, signature, signedBytes(key, document))) return document;
+    if (await isSignedBy(publicKey, signature, signedBytes(key, document))) return document;
   }
   throw new StoreError('untrusted', `\`${key}\` has no signature of a trusted key`);
+}
+
+export async function isSignedBy(
+  publicKey: PublicKey,
+  signature: Uint8Array<ArrayBuffer>,
+  bytes: Uint8Array<ArrayBuffer>,
+): Promise<boolean> {
+  // workerd throws for a signature of another length.
+  if (signature.byteLength !== SIGNATURE_BYTES) return false;
+  const verifier = await crypto.subtle.importKey('raw', rawKey(publicKey), ED25519, false, ['verify']);
+  return crypto.subtle.verify(ED25519, verifier, signature, bytes);
 }
 
 /** Whether a stored document begins with a line of signatures. It does not check them. */

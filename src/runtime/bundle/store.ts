@@ -44,6 +44,10 @@ export interface BundleStore {
   list(prefix: string): Promise<readonly string[]>;
   /** The same keys with their etags, where a listing has them. It shows every write that ended before it began. */
   readonly listEtags?: (prefix: string) => Promise<ReadonlyMap<string, string | undefined>>;
+  /** Of a store that checks signatures: the store beneath it, whose documents are as they are stored. */
+  readonly unverified?: BundleStore;
+  /** Of a store that has only what one cluster may read: the name of that cluster. */
+  readonly cluster?: string;
 }
 
 const KEY = /^[a-z0-9][a-z0-9._-]*(?:\/[a-z0-9][a-z0-9._-]*)*$/;

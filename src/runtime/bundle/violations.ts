@@ -38,6 +38,8 @@ export interface ViolationBatch {
 
 /** More bytes of a batch are not read. Functions write far less. */
 export const MAX_VIOLATIONS_BYTES = 1024 * 1024;
+/** The number of keys for one hour of a cluster. */
+export const VIOLATION_SLOTS = 2_000;
 const MAX_UNPACKED_BYTES = 4 * 1024 * 1024;
 const FORMAT = 1;
 

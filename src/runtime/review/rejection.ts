@@ -8,7 +8,7 @@ import type { Status } from '#engine/kubernetes';
 
 export interface Rejection {
   readonly kind: 'rejection';
-  readonly code: 400 | 403 | 404 | 413 | 415 | 429 | 500 | 503 | 504;
+  readonly code: 400 | 401 | 403 | 404 | 409 | 413 | 415 | 429 | 500 | 503 | 504;
   readonly message: string;
   /** Seconds after which the call may succeed. */
   readonly retryAfter?: number;
@@ -16,8 +16,10 @@ export interface Rejection {
 
 const REASONS: Readonly<Record<Rejection['code'], string>> = {
   400: 'BadRequest',
+  401: 'Unauthorized',
   403: 'Forbidden',
   404: 'NotFound',
+  409: 'Conflict',
   413: 'RequestEntityTooLarge',
   415: 'UnsupportedMediaType',
   429: 'TooManyRequests',

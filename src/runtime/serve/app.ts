@@ -2,7 +2,7 @@
 import type { Context } from 'hono';
 import { Hono } from 'hono/tiny';
 import { parseCaller } from '#engine/webhook';
-import { DOCUMENT_FORMAT } from '#runtime/bundle';
+import { DOCUMENT_FORMAT, STORE_PATH } from '#runtime/bundle';
 import { jsonResponse, NOT_FOUND, reject, rejectionResponse } from '#runtime/review';
 import { createClusters } from './clusters/clusters.ts';
 import { mainServing } from './clusters/state.ts';
@@ -14,6 +14,7 @@ import { type Asked, isProbe, type Reviewed, reviewSteps } from './review-steps.
 import { socketAddress } from './source-check.ts';
 import { gaugesOf, statusOf } from './status-report.ts';
 import { withFailureLog } from './store-failures.ts';
+import { createStoreRoutes } from './store-routes/routes.ts';
 import { createTokenCheck, NO_TOKENS } from './token.ts';
 import { createViolationLog, type ViolationLog } from './violation-log.ts';
 
@@ -121,6 +122,11 @@ export function createApp(options: AppOptions): App {
   const path = '/v1/clusters/:cluster/:token/:phase{validate|mutate}';
   hono.post(path, handleReview);
   hono.post(`${path}/:entry{[a-z0-9.-]+}`, handleReview);
+  // In a store without signatures, anybody who can write to it could add a key. A local copy is no store for others.
+  if (store.unverified && store.cluster === undefined) {
+    const storeRoutes = createStoreRoutes(options, store.unverified);
+    hono.on(['GET', 'PUT'], `${STORE_PATH}/*`, ({ req }) => storeRoutes(req.raw));
+  }
   hono.get('/healthz', () => new Response('ok\n'));
   // The command asks before it writes a newer format. A function that reads only format 1 answers 404 here.
   hono.get('/formats', () => jsonResponse({ documents: DOCUMENT_FORMAT }));

@@ -1,4 +1,4 @@
-/** Reads a JSON body, up to a limit. */
+/** Reads a body, up to a limit. */
 import { type Rejection, reject } from '#runtime/review';
 
 /** So much of a body that is too large is read and dropped: a client that still writes does not see the response. */
@@ -43,6 +43,21 @@ export async function readBody(request: Request, maxBytes: number): Promise<stri
       reader.cancel().catch(() => undefined);
       return tooLarge(text);
     }
+  }
+}
+
+/** The bytes of the body; `undefined` as soon as it is known to have more than `maxBytes`. */
+export async function readBytes(request: Request, maxBytes: number): Promise<Uint8Array<ArrayBuffer> | undefined> {
+  if (Number(request.headers.get('content-length')) > maxBytes) return undefined;
+  const reader = request.body?.getReader();
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  let size = 0;
+  for (;;) {
+    const chunk = await reader?.read();
+    if (!chunk || chunk.done) return new Uint8Array(await new Blob(chunks).arrayBuffer());
+    size += chunk.value.byteLength;
+    if (size > maxBytes) return void reader?.cancel().catch(() => undefined);
+    chunks.push(chunk.value);
   }
 }
 

@@ -3,7 +3,7 @@
  * denied tries again and again.
  *
  * **Bounds.** An instance writes every 20 seconds for a cluster (but see `takesEarlyWrite`), and a batch has room for some text. All instances together
- * write at most `SLOTS` batches for one hour of a cluster: a batch takes a free key at random, and without one it is dropped. What is
+ * write at most `VIOLATION_SLOTS` batches for one hour of a cluster: a batch takes a free key at random, and without one it is dropped. What is
  * dropped is counted, and a later batch has the number.
  *
  * Only plain values are kept between requests, and each write belongs to the request that begins it: on Workers, a request must not
@@ -15,6 +15,7 @@ import { timeSince } from '#engine/values';
 import {
   type BundleStore,
   encodeViolations,
+  VIOLATION_SLOTS,
   type Violation,
   type ViolationBatch,
   violationsKey,
@@ -51,8 +52,7 @@ const QUIET_PAUSE_MS = 10 * 60_000;
 const MAX_BATCH_TEXT = 200_000;
 /** Characters of the violations of all clusters. A Worker has 128 MB for everything. */
 const MAX_TEXT = 4_000_000;
-/** The number of keys for one hour of a cluster, and how many of them a batch tries. */
-const SLOTS = 2_000;
+/** How many keys a batch tries. */
 const MAX_ATTEMPTS = 5;
 
 /** What was collected for one cluster since its last batch. */
@@ -116,7 +116,7 @@ export function createViolationLog({ store, now, onLoss }: ViolationLogOptions):
     try {
       const bytes = await encodeViolations(batch);
       for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-        const slot = String(Math.floor(Math.random() * SLOTS)).padStart(4, '0');
+        const slot = String(Math.floor(Math.random() * VIOLATION_SLOTS)).padStart(4, '0');
         if ((await store.putIfAbsent(violationsKey(cluster, time, slot), bytes)).kind === 'stored') return;
       }
     } catch (error) {

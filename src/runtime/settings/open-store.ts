@@ -2,6 +2,7 @@
 import { type BundleStore, FOLDERS, isSigned } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { type Reserve, withReserve } from '#runtime/store/reserve.ts';
+import { isFunctionUrl, openClusterStore } from './cluster-store.ts';
 import { parseStoreAddress } from './schemes.ts';
 import { readPublicKeys, trustedStore } from './trusted-store.ts';
 
@@ -11,8 +12,12 @@ export async function openStore(address: string, variables: object = process.env
   return parsed ? parsed.open(parsed, variables) : fileStore(address);
 }
 
-/** The same for a server, which demands signatures and can have a reserve. Only in a folder of this machine they may be missing. */
+/**
+ * The same for a server, which demands signatures and can have a reserve. Only in a folder of this machine they may be missing.
+ * A function's URL makes the server the local copy of one cluster.
+ */
 export async function openTrustedStore(address: string, variables: object, reserve?: Reserve): Promise<BundleStore> {
+  if (isFunctionUrl(address)) return trustedStore(await openClusterStore(address, variables), variables);
   const opened = await openStore(address, variables);
   const store = reserve ? withReserve(opened, reserve) : opened;
   const isFolder = parseStoreAddress(address) === undefined;

@@ -7,7 +7,7 @@ import { readUnsealingKey } from './unsealing-key.ts';
 import { textOf } from './variables.ts';
 
 export interface ServerSettings {
-  /** Address of the store: a folder, or `s3://<bucket>[/<prefix>]`. */
+  /** Address of the store: a folder, `s3://<bucket>[/<prefix>]`, or the URL of a function. */
   readonly store: string;
   /** Empty for all addresses of this machine. */
   readonly host: string;

@@ -136,7 +136,8 @@ export function createClusters(options: ClustersOptions): Clusters {
 
   const run = async (name: string, signal: AbortSignal, isAwaited: boolean): Promise<ClusterState> => {
     const before = peek(name);
-    const isFirst = states.size + unknown.size === 0;
+    // A local copy may read only its own channel, so it does not guess one.
+    const isFirst = states.size + unknown.size === 0 && store.cluster === undefined;
     const reading = { store, cache, now, refreshMs, channels, routings: use.recent(name), isFirst, isAwaited };
     const watching = followsHead(before) && head.refresh(refreshMs / 2, signal);
     const after = keep(name, await readCluster(reading, name, before, signal));

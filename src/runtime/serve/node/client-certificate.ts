@@ -6,6 +6,9 @@ import type { App } from '../app.ts';
 
 const NO_CERTIFICATE = reject(403, 'reviews need a client certificate that POSTERN_TLS_CLIENT_CA has signed');
 
+/** Reviews are POSTs. Only the store routes take a PUT, and their requests are signed. */
+const UNCERTIFIED_METHODS = ['GET', 'HEAD', 'PUT'];
+
 export function requireClientCertificate(
   fetch: App['fetch'],
 ): (request: Request, bindings: HttpBindings | Http2Bindings) => Response | Promise<Response> {
@@ -17,7 +20,7 @@ export function requireClientCertificate(
     return verified.has(socket);
   };
   return (request, bindings) =>
-    request.method === 'GET' || request.method === 'HEAD' || isVerified(bindings.incoming.socket)
+    UNCERTIFIED_METHODS.includes(request.method) || isVerified(bindings.incoming.socket)
       ? fetch(request, bindings)
       : rejectionResponse(NO_CERTIFICATE);
 }

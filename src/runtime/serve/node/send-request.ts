@@ -1,6 +1,7 @@
-import { type Agent, request as requestHttp } from 'node:http';
+import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { ReplyTooLong } from '#runtime/facts';
+import type { StoreCall } from '#runtime/store/function.ts';
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -23,14 +24,42 @@ export interface Reply {
 
 const MAX_REPLY_BYTES = 32 * 1024 * 1024;
 
+/** Enough to upload the largest object on a slow line. */
+const STORE_TIMEOUT_MS = 30_000;
+
 /** Sends a request with JSON. `fetch` cannot be told which certificate to trust. Errors do not name the URL: it can hold a token. */
-export function sendRequest(url: string, options: RequestOptions): Promise<Reply> {
-  const { headers, body, certificate, agent, timeoutMs, onData } = options;
+export async function sendRequest(url: string, options: RequestOptions): Promise<Reply> {
+  const { headers, body } = options;
+  const { response, bytes } = await exchange(url, {
+    ...options,
+    method: body === undefined ? 'GET' : 'POST',
+    headers: { ...headers, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
+  });
+  return { status: response.statusCode ?? 0, text: bytes.toString('utf8'), date: response.headers.date ?? '' };
+}
+
+/** Calls a store route like `fetch`. `certificate` is PEM; without it, the authorities that Node trusts count. */
+export async function fetchTrusting(certificate: string | undefined, url: string, call: StoreCall): Promise<Response> {
+  const trust = certificate === undefined ? {} : { certificate };
+  const { response, bytes } = await exchange(url, { ...call, ...trust, timeoutMs: STORE_TIMEOUT_MS });
+  const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
+  return new Response(bytes.length === 0 ? null : new Uint8Array(bytes), { status: response.statusCode ?? 0, headers });
+}
+
+interface Exchange extends Omit<RequestOptions, 'body'> {
+  readonly method: string;
+  readonly body?: string | Uint8Array;
+  readonly signal?: AbortSignal;
+}
+
+function exchange(url: string, options: Exchange): Promise<{ response: IncomingMessage; bytes: Buffer }> {
+  const { method, headers, body, certificate, agent, timeoutMs, signal, onData } = options;
   return new Promise((resolve, reject) => {
     const send = url.startsWith('http:') ? requestHttp : requestHttps;
     const sent = send(url, {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: { ...headers, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
+      method,
+      headers,
+      signal,
       ...(certificate === undefined ? {} : { ca: certificate }),
       ...(agent ? { agent } : {}),
     });
@@ -55,10 +84,7 @@ export function sendRequest(url: string, options: RequestOptions): Promise<Reply
         chunks.push(chunk);
       });
       response.on('error', reject);
-      response.on('end', () => {
-        const { statusCode: status = 0, headers: received } = response;
-        resolve({ status, text: Buffer.concat(chunks).toString('utf8'), date: received.date ?? '' });
-      });
+      response.on('end', () => resolve({ response, bytes: Buffer.concat(chunks) }));
     });
     sent.end(body);
   });

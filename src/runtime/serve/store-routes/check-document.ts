@@ -1,0 +1,93 @@
+/**
+ * What the function checks before it stores a document of a cluster. It parses no snapshot and no audit: that would hold up reviews, and
+ * each reader checks what it reads.
+ */
+import {
+  BundleError,
+  type ClusterRight,
+  decodeViolations,
+  gunzipStart,
+  MAX_BUNDLE_BYTES,
+  MAX_VIOLATIONS_BYTES,
+  StoreError,
+  unpackedSize,
+  VIOLATION_SLOTS,
+  verifiedDocument,
+  violationsKey,
+} from '#runtime/bundle';
+import { type Rejection, reject } from '#runtime/review';
+
+/** The most that a cluster's clock may differ from the function's. S3 allows 15 minutes, and Kerberos 5. */
+export const MAX_SKEW_MS = 5 * 60_000;
+
+/** How each signed document begins: its kind and format, and its time. */
+const BEGINNINGS: Partial<Record<ClusterRight['kind'], RegExp>> = {
+  snapshot: /^\{"time":"([^"]+)","facts":\d+[,}]/,
+  probe: /^\{"probe":\d+,"time":"([^"]+)"/,
+  audit: /^\{"audit":\d+,"time":"([^"]+)"/,
+};
+/** Characters that hold any of these beginnings. */
+const BEGINNING_LENGTH = 100;
+
+export interface Upload {
+  readonly kind: ClusterRight['kind'];
+  readonly cluster: string;
+  /** The cluster's public keys. */
+  readonly keys: readonly string[];
+  readonly key: string;
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  /** What it would replace, as it is stored. */
+  readonly replaced: Uint8Array<ArrayBuffer> | undefined;
+}
+
+/** Why an upload is not stored, if it is not. `charge` gets the bytes that are unpacked. `now` is in milliseconds since the epoch. */
+export async function objectionTo(
+  upload: Upload,
+  now: number,
+  charge: (bytes: number) => void,
+): Promise<Rejection | undefined> {
+  try {
+    return await (upload.kind === 'violations' ? checkViolations : checkSigned)(upload, now, charge);
+  } catch (error) {
+    if (!(error instanceof BundleError || error instanceof StoreError)) throw error;
+    return reject(error.code === 'too-large' ? 413 : 400, `the ${upload.kind} cannot be stored: ${error.message}`);
+  }
+}
+
+const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replaced }, now, charge) => {
+  const document = await verifiedDocument(key, bytes, keys);
+  // Unpacking stops at the size that the document declares, so it costs no more than was charged.
+  const size = Math.min(unpackedSize(document), MAX_BUNDLE_BYTES);
+  charge(size);
+  const time = timeIn(kind, await gunzipStart(document, BEGINNING_LENGTH, size));
+  if (Number.isNaN(time)) return reject(400, `the ${kind} does not begin with its format and its time`);
+  if (time > now + MAX_SKEW_MS) return reject(400, `the ${kind} is dated in the future`);
+  const storedTime = replaced ? await storedTimeOf(kind, replaced) : Number.NaN;
+  // A stored document from the future would lock the sender out until then.
+  if (time < storedTime && storedTime <= now)
+    return reject(409, `the store has a newer ${kind}, of ${new Date(storedTime).toISOString()}`);
+  return undefined;
+};
+
+/** A cluster can fill no more keys than a function can: so many for each hour, and only for this hour. */
+const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now, charge) => {
+  const [, slot = ''] = /\/(\d{4})\.ndjson\.gz$/.exec(key) ?? [];
+  const isOfNow = [now - MAX_SKEW_MS, now + MAX_SKEW_MS].some((time) => violationsKey(cluster, time, slot) === key);
+  if (!isOfNow || Number(slot) >= VIOLATION_SLOTS) return reject(400, 'this is no key for violations of this hour');
+  const size = unpackedSize(bytes);
+  if (Math.max(size, bytes.byteLength) > MAX_VIOLATIONS_BYTES)
+    return reject(413, `violations may have ${MAX_VIOLATIONS_BYTES} bytes`);
+  charge(size);
+  await decodeViolations(bytes, (packed) => gunzipStart(packed, size, size));
+  return undefined;
+};
+
+/** `NaN` for a damaged document, which anything may replace. Its signature does not matter: an old key may have made it. */
+async function storedTimeOf(kind: ClusterRight['kind'], stored: Uint8Array<ArrayBuffer>): Promise<number> {
+  const document = stored.subarray(stored.indexOf(0x0a) + 1);
+  return timeIn(kind, await gunzipStart(document, BEGINNING_LENGTH).catch(() => ''));
+}
+
+function timeIn(kind: ClusterRight['kind'], beginning: string): number {
+  return Date.parse(BEGINNINGS[kind]?.exec(beginning)?.[1] ?? '');
+}

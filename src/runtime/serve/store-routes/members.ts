@@ -1,0 +1,46 @@
+/** The documents of the clusters that call the store routes. Reviews have their own copies, so neither waits for the other's reads. */
+import { timeSince } from '#engine/values';
+import { type BundleStore, type Cluster, clusterKey, decodeCluster, MAX_DOCUMENT_BYTES } from '#runtime/bundle';
+import { createLookups } from '../clusters/lookups.ts';
+import { sharedLoads } from '../clusters/shared-load.ts';
+
+/** A key that leaves a cluster's document is refused after this time. */
+const MAX_AGE_MS = 1_000;
+/** How often the clusters are listed while too many unknown names are asked for. */
+const LISTING_MS = 15_000;
+
+export interface Members {
+  /** `undefined` for a cluster that is unknown or removed. Rejects with `StoreError`, `BundleError` or `TooManyLookups`. */
+  find(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
+  /** The same without the cache. */
+  reread(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
+}
+
+export function createMembers(store: BundleStore, now: () => number, shareReads: boolean): Members {
+  const loadOnce = sharedLoads(shareReads);
+  const lookups = createLookups(store, now, LISTING_MS, loadOnce);
+  /** Only names that have a document: anybody can make up others. */
+  const held = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
+
+  const reread: Members['reread'] = async (name, signal) => {
+    const readAt = now();
+    const got = await store.get(clusterKey(name), { maxBytes: MAX_DOCUMENT_BYTES, signal });
+    if (got.kind !== 'object') return void held.delete(name);
+    const document = decodeCluster(got.bytes);
+    const cluster = 'removed' in document ? undefined : document;
+    held.set(name, { cluster, readAt });
+    return cluster;
+  };
+
+  return {
+    reread,
+    async find(name, signal) {
+      const known = held.get(name);
+      if (known && timeSince(known.readAt, now()) < MAX_AGE_MS) return known.cluster;
+      if (!known) await lookups.take(name, signal);
+      await loadOnce(name, signal, async (own) => void (await reread(name, own)));
+      if (!known && held.has(name)) lookups.refund();
+      return held.get(name)?.cluster;
+    },
+  };
+}

@@ -1,0 +1,53 @@
+/**
+ * What one cluster may ask of the store routes in one instance: a token bucket, and a number of requests at a time. So a sender that floods
+ * them takes a bounded share of the CPU and the memory that reviews need, and nothing from other clusters.
+ */
+import { timeSince } from '#engine/values';
+
+/** A request costs one token, and one more for so many bytes that it carries or that are unpacked for it. */
+const BYTES_PER_TOKEN = 1024 * 1024;
+/**
+ * A sender that stores a snapshot of 12 MB each second uses about 20 tokens a second, and each local copy that waits for a newer snapshot
+ * uses 5.
+ */
+const TOKENS_PER_SECOND = 40;
+const MAX_TOKENS = 160;
+const MAX_RUNNING = 12;
+/** On Workers, a request whose client goes away never ends its turn. */
+const LONGEST_TURN_MS = 30_000;
+
+export interface Turn {
+  /** The bucket can go into debt: the size of an object is known only after it was read. */
+  charge(bytes: number): void;
+  end(): void;
+}
+
+interface Account {
+  tokens: number;
+  countedAt: number;
+  readonly running: Set<{ readonly since: number }>;
+}
+
+/** The result gives a cluster its turn, or `undefined` when it must wait. Call it only for clusters that exist. */
+export function createQuota(now: () => number): (cluster: string) => Turn | undefined {
+  const accounts = new Map<string, Account>();
+  return (cluster) => {
+    const time = now();
+    const account = accounts.get(cluster) ?? { tokens: MAX_TOKENS, countedAt: time, running: new Set() };
+    accounts.set(cluster, account);
+    const earned = (Math.max(0, time - account.countedAt) * TOKENS_PER_SECOND) / 1000;
+    account.tokens = Math.min(MAX_TOKENS, account.tokens + earned);
+    account.countedAt = time;
+    for (const one of account.running) if (timeSince(one.since, time) > LONGEST_TURN_MS) account.running.delete(one);
+    if (account.tokens < 1 || account.running.size >= MAX_RUNNING) return undefined;
+    const turn = { since: time };
+    account.tokens -= 1;
+    account.running.add(turn);
+    return {
+      charge(bytes) {
+        account.tokens -= bytes / BYTES_PER_TOKEN;
+      },
+      end: () => void account.running.delete(turn),
+    };
+  };
+}

@@ -1,0 +1,156 @@
+/**
+ * The store routes: `GET` and `PUT /v1/store/<cluster>/<key>`. A cluster reads and writes what is its own, and needs no access to the bucket.
+ * Documents pass through with their signatures. docs/reference/interfaces.md has the statuses.
+ */
+import {
+  ANSWER_HEADER,
+  BundleError,
+  type BundleStore,
+  type Cluster,
+  type ClusterRight,
+  checkedKey,
+  contentDigest,
+  fromEntityTag,
+  isName,
+  MAX_ROUTED_BYTES,
+  RETIRED_HEADER,
+  STORE_PATH,
+  StoreError,
+  toEntityTag,
+  verifyRequest,
+} from '#runtime/bundle';
+import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/review';
+import { readBytes } from '../body.ts';
+import { TooManyLookups } from '../clusters/lookups.ts';
+import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
+import { after } from '../deadline.ts';
+import type { AppOptions } from '../options.ts';
+import { createTokenAlarm } from '../token-alarm.ts';
+import { MAX_SKEW_MS, objectionTo } from './check-document.ts';
+import { createMembers } from './members.ts';
+import { createQuota, type Turn } from './quota.ts';
+import { type Claim, rightFor } from './rights.ts';
+
+/** A request with a valid signature. */
+interface Call {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly key: string;
+  readonly request: Request;
+  readonly turn: Turn;
+  readonly signal: AbortSignal;
+}
+
+const TOO_MANY = reject(429, 'too many requests to the store', 1);
+
+/** `options.store` checks signatures, and `unverified` is the same store without that. */
+export function createStoreRoutes(
+  { store, log, now = Date.now, shareReads = false }: AppOptions,
+  unverified: BundleStore,
+): (request: Request) => Promise<Response> {
+  const members = createMembers(store, now, shareReads);
+  const takeTurn = createQuota(now);
+  let failure = '';
+  const alarm = createTokenAlarm(now, (_, count) => log({ event: 'store-failure', count, message: failure }));
+
+  /** The cluster can have read a newer document than the cached one, which names another channel or bundle. */
+  const rightOf = async (call: Call, access: Claim['access']): Promise<ClusterRight | undefined> => {
+    const { name, cluster, key, request, signal } = call;
+    const claim = { name, cluster, key, access, retired: request.headers.get(RETIRED_HEADER)?.split(' ') ?? [] };
+    const right = await rightFor(store, claim);
+    const newer = right ? undefined : await members.reread(name, signal);
+    return newer && newer.revision !== cluster.revision ? rightFor(store, { ...claim, cluster: newer }) : right;
+  };
+
+  const read = async (call: Call): Promise<Response | Rejection> => {
+    const { name, key, request, turn, signal } = call;
+    if (!(await rightOf(call, 'read'))) return reject(403, `the cluster \`${name}\` may not read this`);
+    const ifNoneMatch = fromEntityTag(request.headers.get('if-none-match'));
+    const got = await unverified.get(key, { ...(ifNoneMatch && { ifNoneMatch }), maxBytes: MAX_ROUTED_BYTES, signal });
+    if (got.kind !== 'object') return answer(got.kind === 'missing' ? 204 : 304);
+    turn.charge(got.bytes.byteLength);
+    return answer(200, got.etag, got.bytes);
+  };
+
+  const write = async (call: Call): Promise<Response | Rejection> => {
+    const { name, cluster, key, request, turn, signal } = call;
+    const etag = fromEntityTag(request.headers.get('if-match'));
+    if (etag === undefined && request.headers.get('if-none-match') !== '*')
+      return reject(400, 'a write needs `If-Match` or `If-None-Match: *`');
+    const right = await rightOf(call, etag === undefined ? 'create' : 'replace');
+    if (!right) return reject(403, `the cluster \`${name}\` may not write this`);
+    const bytes = await readBytes(request, MAX_ROUTED_BYTES);
+    turn.charge(bytes?.byteLength ?? MAX_ROUTED_BYTES);
+    if (!bytes) return reject(413, `an object may have ${MAX_ROUTED_BYTES} bytes`);
+    if (request.headers.get('content-digest') !== (await contentDigest(bytes)))
+      return reject(400, 'the body does not have the digest in `Content-Digest`');
+    const found = etag === undefined ? undefined : await unverified.get(key, { signal });
+    const replaced = found?.kind === 'object' && found.etag === etag ? found.bytes : undefined;
+    if (found && !replaced) return answer(412);
+    const upload = { kind: right.kind, cluster: name, keys: cluster.keys ?? [], key, bytes, replaced };
+    const objection = await objectionTo(upload, now(), turn.charge);
+    if (objection) return objection;
+    const put = await (etag === undefined ? unverified.putIfAbsent(key, bytes) : unverified.putIfMatch(key, bytes, etag));
+    return put.kind === 'stored' ? answer(204, put.etag) : answer(412);
+  };
+
+  const respond = async (request: Request): Promise<Response | Rejection> => {
+    const { method, headers } = request;
+    const path = new URL(request.url).pathname;
+    const [name, ...segments] = path.slice(STORE_PATH.length + 1).split('/');
+    if (!isName(name) || !headers.has('signature')) return NOT_FOUND;
+    const signal = after(CHECK_TIMEOUT_MS);
+    const cluster = await members.find(name, signal);
+    const signature = await verifyRequest({ method, path, headers }, cluster?.keys ?? []);
+    if (!cluster || !signature) return NOT_FOUND;
+    if (Math.abs(signature.createdAt - now()) > MAX_SKEW_MS) return wrongClock(signature.createdAt, now());
+    const turn = takeTurn(name);
+    if (!turn) return TOO_MANY;
+    try {
+      const call = { name, cluster, key: segments.join('/'), request, turn, signal };
+      if (!isKey(call.key)) return reject(400, 'this is no key of the store');
+      return await (method === 'PUT' ? write(call) : read(call));
+    } finally {
+      turn.end();
+    }
+  };
+
+  /** Anybody can get these answers, so they lack the provider's text, which follows a semicolon. The log has it. */
+  const rejectionOf = (error: unknown): Rejection => {
+    if (error instanceof TooManyLookups) return TOO_MANY;
+    const isTimeout = error instanceof Error && error.name === 'TimeoutError';
+    if (!(error instanceof StoreError || error instanceof BundleError || isTimeout)) throw error;
+    if (error instanceof StoreError && error.code === 'too-large') return reject(413, error.message);
+    failure = error.message;
+    alarm.rejected('');
+    return reject(503, `the function cannot use its store: ${error.message.replace(/;.*/s, '')}`, 1);
+  };
+
+  return async (request) => {
+    const response = await respond(request).catch(rejectionOf);
+    return 'kind' in response ? rejectionResponse(response) : response;
+  };
+}
+
+function answer(status: number, etag?: string, body?: Uint8Array<ArrayBuffer>): Response {
+  const headers = {
+    [ANSWER_HEADER]: '1',
+    'cache-control': 'no-store, no-transform',
+    ...(etag !== undefined && { etag: toEntityTag(etag) }),
+    ...(body && { 'content-type': 'application/octet-stream' }),
+  };
+  return new Response(body ?? null, { status, headers });
+}
+
+function wrongClock(signedAt: number, now: number): Rejection {
+  const [theirs, ours] = [signedAt, now].map((time) => new Date(time).toISOString());
+  return reject(401, `the request was signed at ${theirs}, but it is ${ours}: set the clock of the cluster's nodes`);
+}
+
+function isKey(key: string): boolean {
+  try {
+    return checkedKey(key) === key;
+  } catch {
+    return false;
+  }
+}
