@@ -1,5 +1,5 @@
 /** The objects of a running cluster. */
-import { type ClusterLister, resourceText, type ServedResource } from '#authoring/cluster';
+import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedResource } from '#authoring/cluster';
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule } from '#engine/kubernetes';
@@ -24,13 +24,6 @@ const DEPENDENTS = [
   ['apps', 'replicasets'],
   ['batch', 'jobs'],
 ] as const;
-
-/** The default `--chunk-size` of kubectl. */
-const MOST_PER_PAGE = 500;
-/** An object can have 1.5 MiB, the limit of etcd, so the first page of a resource is small. */
-const FIRST_PAGE = 25;
-/** Characters of JSON. Later pages are sized for this, by the objects of the page before. */
-const PAGE_SIZE = 2 * 1024 * 1024;
 
 const PLUGIN_KINDS: readonly string[] = CONTEXT_KINDS.plugins;
 
@@ -92,8 +85,7 @@ async function* objectsOf(client: ClusterLister, served: ServedResource, namespa
     });
     if (page instanceof InputError) return yield { name: resourceText(served), error: page, isMatched: true };
     for (const object of page.objects) yield { object, resource: served.resource };
-    const fitting = Math.floor((PAGE_SIZE * page.objects.length) / Math.max(page.size, 1));
-    limit = Math.min(Math.max(fitting, 1), MOST_PER_PAGE);
+    limit = limitAfter(page);
     token = page.token;
   } while (token !== undefined);
 }

@@ -1,4 +1,5 @@
-/** What fleet operations need of a cluster. `kubectlClient` is the real one. Methods reject with `InputError`, mostly a `ClusterError`. */
+/** What fleet operations need of a cluster. `kubectlClient` and `podClient` are the real ones. Methods reject with `InputError`, mostly a `ClusterError`. */
+import type { CompiledLookup } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { ClusterInfo } from './cluster-info.ts';
 
@@ -71,6 +72,8 @@ export interface Query {
   readonly namespace?: string;
   readonly name?: string;
   readonly selector?: string;
+  /** Only the fields that this look-up reads are needed. A client may drop the others, and reject with `FactError` when they are too many. */
+  readonly lookup?: CompiledLookup;
 }
 
 export interface ObjectReference {

@@ -68,3 +68,13 @@ export function causeInKubectl(stderr: string): string {
     distinct.length > MOST_LINES ? [...distinct.slice(0, MOST_LINES - 1), '…', ...distinct.slice(-1)] : distinct;
   return kept.join(' ');
 }
+
+/** Errors of webhooks quote their URLs, which hold the cluster's token. */
+export function withoutTokens(text: string): string {
+  return text.replace(/(\/v1\/clusters\/[^/\s]+\/)[^/\s]+/g, '$1<token>');
+}
+
+/** Whether `kubectl get --raw` failed because the API server has no such path. */
+export function isUnknownPath(error: unknown): boolean {
+  return hasCode(error, 'other') && (error as Error).message.includes('(NotFound)');
+}

@@ -53,6 +53,12 @@ export async function clusterInfo(io: Io, context: string): Promise<ClusterInfo>
   };
 }
 
+/** The same from the API server's `/version` alone. */
+export function infoOfVersion(info: JsonObject): ClusterInfo {
+  const [version, kubernetes] = [stringAt(info, 'gitVersion'), minorVersionOf(info)];
+  return { server: '', version, ...(kubernetes && { kubernetes }), provider: providerOf('', version) };
+}
+
 /** The first minor version whose `/version` says which one it emulates. */
 const EMULATION_SINCE = 33;
 

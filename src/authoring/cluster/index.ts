@@ -13,4 +13,8 @@ export { type ClusterInfo, clusterInfo, providerByMarks } from './cluster-info.t
 export { toolEnvironment } from './environment.ts';
 export { getObjects } from './kubectl.ts';
 export { kubectlClient } from './kubectl-client.ts';
-export { resourceText, withoutManagedFields } from './listing.ts';
+export { FIRST_PAGE, limitAfter, pagesOf, resourceText, withoutManagedFields } from './listing.ts';
+export { type PodApi, podApi, StatusError } from './pod-api.ts';
+export { podClient, readerOf } from './pod-client.ts';
+export { pathOf } from './pod-discovery.ts';
+export { openWatch, type WatchEvent } from './pod-watch.ts';

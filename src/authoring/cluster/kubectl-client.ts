@@ -2,13 +2,15 @@
 import { spawn } from 'node:child_process';
 import type { Io } from '#authoring/output';
 import { isObject, type JsonObject, objectAt, objectsAt, parseJson, stringAt, stringifyJson } from '#engine/values';
+import { collectionPath } from '#runtime/facts';
 import { type ClusterClient, type ObjectReference, type Query, referenceOf, referenceText } from './client.ts';
+import { isUnknownPath } from './cluster-error.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { credentialsOf, endpointOf } from './credentials.ts';
 import { toolEnvironment } from './environment.ts';
 import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownership.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
-import { discover, readPage } from './listing.ts';
+import { discover, keptObjects, nameSelector, rawReader, readPage } from './listing.ts';
 
 /** An empty `context` is the present one, or the service account of the Pod that this runs in. */
 export function kubectlClient(io: Io, context: string): ClusterClient {
@@ -23,7 +25,7 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
   return {
     get,
     info: () => clusterInfo(io, context),
-    list: (query) => getObjects(io, context, ...queryArguments(query), '--show-managed-fields'),
+    list: (query) => list(io, context, query),
     resources: () => discover(io, context),
     page: (request) => readPage(io, context, request),
     endpoint: () => endpointOf(io, context),
@@ -73,11 +75,21 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
   };
 }
 
+/** `kubectl get` holds all objects in memory, so a look-up is read in pages. Only `kubectl get` can say why a path is unknown. */
+async function list(io: Io, context: string, query: Query): Promise<readonly JsonObject[]> {
+  const whole = (): Promise<readonly JsonObject[]> =>
+    getObjects(io, context, ...queryArguments(query), '--show-managed-fields');
+  if (!query.lookup || query.name !== undefined) return whole();
+  return keptObjects(rawReader(io, context), `${collectionPath(query.lookup)}?`, query).catch((error: unknown) =>
+    isUnknownPath(error) ? whole() : Promise.reject(error),
+  );
+}
+
 function queryArguments({ resource, namespace, name, selector }: Query): readonly string[] {
   return [
     resource,
     namespace === undefined ? '--all-namespaces' : `--namespace=${namespace}`,
-    ...(name === undefined ? [] : [`--field-selector=metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`]),
+    ...(name === undefined ? [] : [`--field-selector=${nameSelector(name)}`]),
     ...(selector ? [`--selector=${selector}`] : []),
   ];
 }

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import type { Io } from '#authoring/output';
 import { isList, isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
-import { ClusterError, errorOfKubectl } from './cluster-error.ts';
+import { ClusterError, errorOfKubectl, withoutTokens } from './cluster-error.ts';
 import { toolEnvironment } from './environment.ts';
 
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
@@ -36,7 +36,7 @@ export function runKubectl(io: Io, context: string, args: readonly string[], inp
   return new Promise((resolve) => {
     const options = { env: toolEnvironment(io.env), maxBuffer: MAX_OUTPUT_BYTES, timeout: TIMEOUT_MS };
     const child = execFile('kubectl', inContext(context, args), options, (error, stdout, printed) => {
-      const stderr = printed.replace(/(\/v1\/clusters\/[^/\s]+\/)[^/\s]+/g, '$1<token>');
+      const stderr = withoutTokens(printed);
       if (!error) return resolve({ stdout, stderr });
       const isMissing = error.code === 'ENOENT';
       resolve({

@@ -1,7 +1,19 @@
 /** Lists all objects of a resource in pages, so that memory does not grow with the cluster. */
 import type { Io } from '#authoring/output';
-import { isList, JsonError, type JsonObject, objectAt, objectsAt, parseJson, stringAt, valueAt } from '#engine/values';
-import type { Discovery, Page, PageRequest, ServedResource } from './client.ts';
+import { apiVersionOf } from '#engine/kubernetes';
+import {
+  isList,
+  JsonError,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  parseJson,
+  stringAt,
+  stringifyJson,
+  valueAt,
+} from '#engine/values';
+import { collectionPath, projection, SNAPSHOT_LIMITS } from '#runtime/facts';
+import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
 import { ClusterError, unavailableApisIn } from './cluster-error.ts';
 import { getObjects, kubectl } from './kubectl.ts';
 
@@ -42,23 +54,92 @@ export function resourceText({ resource, group }: Pick<ServedResource, 'resource
  * but keeps all pages in memory. A resource without a version has no known path, so it comes whole. Throws `ClusterError`.
  */
 export async function readPage(io: Io, context: string, request: PageRequest): Promise<Page> {
-  const { served, namespace, limit, token } = request;
-  const { resource, group, version, namespaced } = served;
-  if (version === undefined) {
-    const place = namespace ? `--namespace=${namespace}` : '--all-namespaces';
-    return { objects: await getObjects(io, context, resourceText(served), place), size: 0 };
+  const { served, namespace } = request;
+  if (served.version !== undefined) return pageAt(rawReader(io, context), pagePath(request));
+  const place = namespace ? `--namespace=${namespace}` : '--all-namespaces';
+  return { objects: await getObjects(io, context, resourceText(served), place), size: 0 };
+}
+
+/** The body of a GET to the API server. Throws `ClusterError`. */
+export type ReadText = (path: string) => Promise<string>;
+
+export function rawReader(io: Io, context: string): ReadText {
+  return (path) => kubectl(io, context, ['get', '--raw', path]);
+}
+
+/** For a resource with a version. */
+export function pagePath({ served, namespace, limit, token }: PageRequest): string {
+  const { resource, group, version = '', namespaced } = served;
+  const place = namespaced && namespace ? { namespace } : {};
+  const path = collectionPath({ apiVersion: apiVersionOf({ group, version }), resource, ...place });
+  return `${path}?${pageParameters(limit, token)}`;
+}
+
+export async function pageAt(read: ReadText, path: string): Promise<Page> {
+  const { objects, size, token } = await wholePageAt(read, path);
+  return { objects: objects.map(withoutManagedFields), size, ...(token && { token }) };
+}
+
+/** A page whose objects have all their fields. */
+interface WholePage extends Page {
+  /** A watch from here misses nothing. */
+  readonly resourceVersion: string;
+}
+
+/** An object can have 1.5 MiB, the limit of etcd, so the first page of a resource is small. */
+export const FIRST_PAGE = 25;
+/** The default `--chunk-size` of kubectl. */
+const MOST_PER_PAGE = 500;
+/** Characters of JSON. Later pages are sized for this, by the objects of the page before. */
+const PAGE_SIZE = 2 * 1024 * 1024;
+
+/** The `limit` of the next page. */
+export function limitAfter({ objects, size }: Page): number {
+  const fitting = Math.floor((PAGE_SIZE * objects.length) / Math.max(size, 1));
+  return Math.min(Math.max(fitting, 1), MOST_PER_PAGE);
+}
+
+/** All pages of a collection. `path` has a `?`, and any selectors after it. */
+export async function* pagesOf(read: ReadText, path: string): AsyncGenerator<WholePage> {
+  let limit = FIRST_PAGE;
+  let token: string | undefined;
+  do {
+    const page = await wholePageAt(read, `${path}${path.endsWith('?') ? '' : '&'}${pageParameters(limit, token)}`);
+    [limit, token] = [limitAfter(page), page.token];
+    yield page;
+  } while (token !== undefined);
+}
+
+/** The objects of a query. Of a look-up, only one page is ever whole in memory. Throws `ClusterError` or `FactError`. */
+export async function keptObjects(read: ReadText, path: string, { lookup }: Query): Promise<readonly JsonObject[]> {
+  const cut = lookup && projection(lookup, SNAPSHOT_LIMITS);
+  const kept: (readonly JsonObject[])[] = [];
+  for await (const { objects } of pagesOf(read, path)) {
+    // V8 keeps the text of a whole page for as long as a slice of it lives.
+    kept.push(cut ? objectsAt(parseJson(stringifyJson(objects.map(cut)))) : objects);
   }
-  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  const path = `${root}${namespaced && namespace ? `/namespaces/${namespace}` : ''}/${resource}`;
-  const query = new URLSearchParams({ limit: String(limit), ...(token && { continue: token }) });
-  const text = await kubectl(io, context, ['get', '--raw', `${path}?${query}`]);
-  const list = listIn(text, path);
+  return kept.flat();
+}
+
+/** The field selector for the object of a name. */
+export function nameSelector(name: string): string {
+  return `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`;
+}
+
+function pageParameters(limit: number, token: string | undefined): URLSearchParams {
+  return new URLSearchParams({ limit: String(limit), ...(token && { continue: token }) });
+}
+
+async function wholePageAt(read: ReadText, path: string): Promise<WholePage> {
+  const text = await read(path);
+  const list = listIn(text, path.replace(/\?.*/, ''));
   // The items of a built-in list have no type of their own.
   const type = { apiVersion: stringAt(list, 'apiVersion'), kind: stringAt(list, 'kind').replace(/List$/, '') };
   const next = stringAt(list, 'metadata', 'continue');
   return {
-    objects: objectsAt(list, 'items').map((item) => ({ ...type, ...withoutManagedFields(item) })),
+    objects: objectsAt(list, 'items').map((item) => ({ ...type, ...item })),
     size: text.length,
+    resourceVersion: stringAt(list, 'metadata', 'resourceVersion'),
     ...(next && { token: next }),
   };
 }

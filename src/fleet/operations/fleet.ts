@@ -67,6 +67,8 @@ export interface FleetOptions {
   readonly isDeployed?: boolean;
   /** Accepts a signing key that the function trusts for the facts of one cluster only. */
   readonly anyKey?: boolean;
+  /** In place of the project's store. */
+  readonly store?: BundleStore;
 }
 
 /** So many clusters, or objects of the store, are worked on at the same time. */
@@ -96,9 +98,9 @@ export const DISK: Disk = {
 export async function openFleet(
   project: Project,
   io: Io,
-  { isDeployed = false, anyKey = false }: FleetOptions = {},
+  { isDeployed = false, anyKey = false, store: given }: FleetOptions = {},
 ): Promise<Fleet> {
-  const store = await openProjectStore(project, io, anyKey);
+  const store = given ?? (await openProjectStore(project, io, anyKey));
   const trust = once(() => trustOf(project));
   return {
     project,

@@ -62,6 +62,18 @@ export { type Pin, pinFor, publishedPin, type Served, servedFor, urlRoutingOf } 
 export { decodeRetired, encodeRetired, LOST_ROUTINGS } from './retired.ts';
 export { createSealingKey, seal, unseal } from './sealing.ts';
 export {
+  ANSWER_HEADER,
+  contentDigest,
+  fromEntityTag,
+  MAX_RETIRED_KEYS,
+  MAX_ROUTED_BYTES,
+  RETIRED_HEADER,
+  STORE_PATH,
+  signatureHeaders,
+  toEntityTag,
+  verifyRequest,
+} from './signed-request.ts';
+export {
   createSigningKey,
   isPublicKey,
   isSigned,
@@ -88,4 +100,3 @@ export {
   type ViolationBatch,
   violationsText,
 } from './violations.ts';
-export { ANSWER_HEADER, contentDigest, fromEntityTag, MAX_RETIRED_KEYS, MAX_ROUTED_BYTES, RETIRED_HEADER, STORE_PATH, signatureHeaders, toEntityTag, verifyRequest } from './signed-request.ts';

@@ -55,7 +55,10 @@ export async function signatureHeaders(
 }
 
 /** `undefined` unless one of `keys` has signed all that must be signed. The caller checks the time, and the body against its digest. */
-export async function verifyRequest(request: SignedParts, keys: readonly string[]): Promise<RequestSignature | undefined> {
+export async function verifyRequest(
+  request: SignedParts,
+  keys: readonly string[],
+): Promise<RequestSignature | undefined> {
   const [, label, parameters = '', list = '', rest = ''] =
     SIGNATURE_INPUT.exec(request.headers.get('signature-input') ?? '') ?? [];
   const [, signedLabel, signature] =

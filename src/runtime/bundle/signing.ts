@@ -60,7 +60,9 @@ export function signedStore(store: BundleStore, { trusted, signer }: SignedStore
       const { maxBytes, trusted: others = [] } = options;
       const limit = maxBytes === undefined ? {} : { maxBytes: maxBytes + MAX_SIGNATURES_BYTES };
       const got = await store.get(key, { ...options, ...limit });
-      return got.kind === 'object' ? { ...got, bytes: await verifiedDocument(key, got.bytes, [...trusted, ...others]) } : got;
+      return got.kind === 'object'
+        ? { ...got, bytes: await verifiedDocument(key, got.bytes, [...trusted, ...others]) }
+        : got;
     },
     putIfAbsent: async (key, bytes) => store.putIfAbsent(key, await sealed(key, bytes)),
     putIfMatch: async (key, bytes, etag) => store.putIfMatch(key, await sealed(key, bytes), etag),

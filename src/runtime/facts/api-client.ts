@@ -62,7 +62,11 @@ export function versionPath(apiVersion: string): string {
   return apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
 }
 
-export function collectionPath({ apiVersion, namespace, resource }: ParamNeed): string {
+export function collectionPath({
+  apiVersion,
+  namespace,
+  resource,
+}: Pick<ParamNeed, 'apiVersion' | 'namespace' | 'resource'>): string {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `${versionPath(apiVersion)}${place}/${resource}`;
 }

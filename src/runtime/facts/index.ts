@@ -1,9 +1,9 @@
-export { type ApiCall, type CallApi, ReplyTooLong } from './api-client.ts';
+export { type ApiCall, type CallApi, collectionPath, ReplyTooLong, versionPath } from './api-client.ts';
 export { type Cache, createCache, type SingleFlight, singleFlight } from './cache.ts';
 export { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts, unknownFact } from './fact-source.ts';
 export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
-export { projection, tooLarge } from './projection.ts';
+export { projection, SNAPSHOT_LIMITS, tooLarge } from './projection.ts';
 export { type RetryRule, withRetries } from './retry.ts';
 export {
   FACTS_SCOPE,

@@ -20,7 +20,7 @@ export function isFunctionUrl(address: string): boolean {
 }
 
 /** The key in a file, and then the one that a rotation has left beside it. Rejects when a file cannot be read, or holds no key. */
-export async function readClusterKeys(path: string): Promise<readonly Signer[]> {
+export async function readClusterKeys(path: string): Promise<readonly [Signer, ...Signer[]]> {
   const read = async (file: string): Promise<Signer> =>
     readSigningKey(await readFile(file, 'utf8')).catch(() => {
       throw new Error(`${file} is not an Ed25519 key in PEM form`);

@@ -1,6 +1,5 @@
 /** `postern facts`: sends what policies must know about a cluster, once or all the time. */
 
-import { rmSync, writeFileSync } from 'node:fs';
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import {
@@ -8,15 +7,13 @@ import {
   createAuditor,
   FACTS_MAX_AGE_SECONDS,
   isComplete,
-  openFleet,
   queriesOf,
+  readSenderSettings,
+  runSender,
   type Sent,
   type SentProbe,
   sendFacts,
   sendProbe,
-  watchAudits,
-  watchFacts,
-  watchProbes,
 } from '#fleet/operations';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -50,41 +47,30 @@ export const facts: Verb = defineVerb({
     const every = Number(args.text('every') ?? 60);
     if (!(every >= 5 && every < FACTS_MAX_AGE_SECONDS))
       throw new InputError(`--every must be from 5 to ${FACTS_MAX_AGE_SECONDS - 1} seconds`);
-    const fleet = await openFleet(await readProject(args), io, { anyKey: true });
     const context = args.text('context');
+    const target = { name, context, readProject: () => readProject(args) };
     if (action === 'push') {
+      const fleet = await (await readSenderSettings(target, io)).open();
       const code = print(name, await sendFacts(fleet, name, context), io);
       const ofProbe = printProbe(name, await sendProbe(fleet, name, context), io);
       return printAudit(name, await createAuditor(fleet, name, { context })(), io) || ofProbe || code;
     }
     const stop = new AbortController();
     void io.interrupted().then(() => stop.abort());
-    const options = { context, everyMs: every * 1000, signal: stop.signal };
-    const codes: Record<'facts' | 'probe', ExitCode> = { facts: 1, probe: 0 };
-    const note = (loop: keyof typeof codes, code: ExitCode): void => {
-      codes[loop] = code;
-      noteReadiness(codes.facts === 0 && codes.probe === 0, io);
-    };
-    await Promise.all([
-      watchFacts(fleet, name, { ...options, onResult: (result) => note('facts', print(name, result, io)) }),
-      watchProbes(fleet, name, { ...options, onResult: (result) => note('probe', printProbe(name, result, io)) }),
-      // No verdict depends on an audit, so one that fails leaves the Pod ready.
-      watchAudits(fleet, name, { ...options, onResult: (result) => printAudit(name, result, io) }),
-    ]);
+    await runSender(
+      {
+        ...target,
+        everyMs: every * 1000,
+        signal: stop.signal,
+        onSnapshot: (result) => print(name, result, io),
+        onProbe: (result) => printProbe(name, result, io),
+        onAudit: (result) => printAudit(name, result, io),
+      },
+      io,
+    );
     return 0;
   },
 });
-
-/** For the readiness probe of a Pod. */
-function noteReadiness(isReady: boolean, io: Io): void {
-  const file = io.env['POSTERN_READY_FILE'];
-  try {
-    if (file && isReady) writeFileSync(file, '');
-    else if (file) rmSync(file, { force: true });
-  } catch (error) {
-    io.err(`postern: cannot write POSTERN_READY_FILE: ${error instanceof Error ? error.message : String(error)}\n`);
-  }
-}
 
 function print(name: string, result: Sent | Error, io: Io): ExitCode {
   const failures = result instanceof Error ? [result.message] : result.failures;

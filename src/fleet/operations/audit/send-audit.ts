@@ -23,6 +23,13 @@ const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
 /** Keeps the memory of the sender bounded: see docs/maintainers/benchmarks.md. */
 const MOST_FINDINGS = 50_000;
 
+interface AuditorOptions {
+  readonly context?: string | undefined;
+  readonly signal?: AbortSignal;
+  /** Called after each audit with why it failed or lacked a right, if it did, and without that for a cluster that is not audited. */
+  readonly onOutcome?: (failure: string | undefined) => void;
+}
+
 /**
  * Each call of the result audits the cluster if that is due: at first, after a new revision, when an exception ends, and each hour. It
  * resolves to `undefined` otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
@@ -31,14 +38,14 @@ const MOST_FINDINGS = 50_000;
 export function createAuditor(
   fleet: Fleet,
   name: string,
-  { context, signal }: { readonly context?: string | undefined; readonly signal?: AbortSignal } = {},
+  { context, signal, onOutcome }: AuditorOptions = {},
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
   let exceptedUntil = Number.POSITIVE_INFINITY;
   return async () => {
     const cluster = await existingCluster(fleet.store, name);
     const connection = connectionOf(name, cluster);
-    if (!isAudited(connection)) return undefined;
+    if (!isAudited(connection)) return void onOutcome?.(undefined);
     const { channel } = await existingChannel(fleet.store, cluster.channel);
     const { ownerLabel } = connection.record;
     const inputs = canonicalJson([
@@ -63,7 +70,12 @@ export function createAuditor(
       channel,
       context ?? contextOf(fleet.project, name, cluster),
       signal,
-    );
+    ).catch((error: Error) => {
+      onOutcome?.(error.message);
+      throw error;
+    });
+    const forbidden = audit?.gaps.filter(({ code }) => code === 'forbidden').map(({ reason }) => reason);
+    if (forbidden) onOutcome?.(forbidden.join('; ') || undefined);
     if (!audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) last = { ...last, failures: 0 };
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
     return audit;

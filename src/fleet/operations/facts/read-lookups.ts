@@ -1,10 +1,9 @@
 /** Collects the looked-up objects of a snapshot, within its size limit. */
 import type { CompiledLookup } from '#engine/policy';
-import { type JsonObject, stringifyJson } from '#engine/values';
-import { FactError, projection, tooLarge } from '#runtime/facts';
+import { groupBy, type JsonObject, stringifyJson } from '#engine/values';
+import { FactError, projection, SNAPSHOT_LIMITS, tooLarge } from '#runtime/facts';
 
-/** Characters of JSON for all look-ups together. A Worker reads snapshots of up to 16 MB, which also hold namespaces and params. */
-const MAX_LENGTH = 12_000_000;
+const MAX_LENGTH = SNAPSHOT_LIMITS.length;
 
 export interface LookedUp {
   /** For each look-up that could be read, its objects with only the fields that policies read. */
@@ -13,24 +12,40 @@ export interface LookedUp {
   readonly oversized: readonly CompiledLookup[];
 }
 
-/** Look-ups that differ only in their fields share a listing. The reason for each one that is left out is added to `failures`. */
+/** Look-ups that differ only in their fields share a listing. For each look-up, the one with the fields of all these. */
+function sharedListings(lookups: readonly CompiledLookup[]): ReadonlyMap<CompiledLookup, CompiledLookup> {
+  const groups = groupBy(lookups, ({ apiVersion, resource, namespace, name }) =>
+    JSON.stringify([apiVersion, resource, namespace, name]),
+  );
+  const shared = new Map<CompiledLookup, CompiledLookup>();
+  for (const group of groups.values()) {
+    const [first] = group;
+    const all = first && group.length > 1 ? { ...first, fields: group.flatMap(({ fields }) => fields) } : undefined;
+    for (const lookup of group) shared.set(lookup, all ?? lookup);
+  }
+  return shared;
+}
+
+/** The reason for each look-up that is left out is added to `failures`. */
 export async function readLookups(
   list: (lookup: CompiledLookup) => Promise<readonly JsonObject[]>,
   lookups: readonly CompiledLookup[],
   failures: Set<Error>,
 ): Promise<LookedUp> {
-  const listings = new Map<string, Promise<readonly JsonObject[]>>();
+  const shared = sharedListings(lookups);
+  const listings = new Map([...new Set(shared.values())].map((all) => [all, list(all)]));
   const oversized: CompiledLookup[] = [];
   const leaveOut = (lookup: CompiledLookup, error: Error): void => {
     failures.add(error);
-    if (error instanceof FactError && error.code === 'too-large') oversized.push(lookup);
+    if (isTooLarge(error)) oversized.push(lookup);
   };
-  const read = lookups.map(async (lookup) => {
-    const key = JSON.stringify([lookup.apiVersion, lookup.resource, lookup.namespace, lookup.name]);
-    const listing = listings.get(key) ?? list(lookup);
-    listings.set(key, listing);
-    const project = projection(lookup, { objects: Number.POSITIVE_INFINITY, length: MAX_LENGTH });
-    const objects = await listing.then((all) => all.map(project)).catch((error: Error) => leaveOut(lookup, error));
+  const read = [...shared].map(async ([lookup, all]) => {
+    // The fields of one look-up can fit where those of all do not.
+    const listing = listings
+      .get(all)
+      ?.catch((error) => (all !== lookup && isTooLarge(error) ? list(lookup) : Promise.reject(error)));
+    const project = projection(lookup, SNAPSHOT_LIMITS);
+    const objects = await listing?.then((found) => found.map(project)).catch((error: Error) => leaveOut(lookup, error));
     return objects ? [[lookup, objects] as const] : [];
   });
   const objects = new Map((await Promise.all(read)).flat());
@@ -44,4 +59,8 @@ export async function readLookups(
     leaveOut(lookup, tooLarge(lookup, `all look-ups of a snapshot together have more than ${MAX_LENGTH / 1e6} MB`));
   }
   return { objects, oversized };
+}
+
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof FactError && error.code === 'too-large';
 }

@@ -12,7 +12,14 @@ import type { Provider } from '#compiler/webhook';
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own, stringAt } from '#engine/values';
-import { type FactsScope, OVERSIZED, oversizedEntry, type ParamScope } from '#runtime/facts';
+import {
+  type FactsScope,
+  OVERSIZED,
+  oversizedEntry,
+  type ParamScope,
+  projection,
+  SNAPSHOT_LIMITS,
+} from '#runtime/facts';
 import { readLookups } from './read-lookups.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -68,12 +75,12 @@ export async function readFacts(client: Lister, scope: FactsScope, provider: Pro
 }
 
 /**
- * The objects of a look-up, uncut. There are none if the cluster serves the resource in no version. If it serves only another version,
- * objects may exist, and this rejects with kubectl's error.
+ * The objects of a look-up. There are none if the cluster serves the resource in no version. If it serves only another version,
+ * objects may exist, and this rejects with the client's error.
  */
 async function listLookup(client: Lister, lookup: CompiledLookup): Promise<readonly JsonObject[]> {
   try {
-    return await client.list(lookupQuery(lookup));
+    return await client.list({ ...lookupQuery(lookup), lookup });
   } catch (error) {
     if (hasCode(error, 'not-served') && !(await isServed(client, lookup))) return [];
     throw error;
@@ -95,6 +102,14 @@ export async function isServed(client: Lister, lookup: CompiledLookup): Promise<
 
 function lookupQuery({ verb: _, fields: __, ...objects }: CompiledLookup): Query {
   return paramQuery(objects);
+}
+
+/** Drops from an object of a query what no snapshot holds. Throws `FactError` for a looked-up object that is too large. */
+export function cutterFor({ resource, lookup, name, selector }: Query): (object: JsonObject) => JsonObject {
+  if (lookup) return projection(lookup, { ...SNAPSHOT_LIMITS, length: Number.POSITIVE_INFINITY });
+  // Params stay whole.
+  if (name !== undefined || selector !== undefined) return (object) => object;
+  return resource.endsWith(RBAC_GROUP) ? decisive : withoutManagedFields;
 }
 
 /** All that `readFacts` lists. */

@@ -1,26 +1,18 @@
 /** Sends the snapshot of a cluster's facts to the store. */
 
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
-import {
-  type BundleStore,
-  type Cluster,
-  canonicalJson,
-  factsKey,
-  gzip,
-  seal,
-  snapshotSigners,
-  toBytes,
-} from '#runtime/bundle';
-import { FactError, type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
+import { type BundleStore, type Cluster, canonicalJson, factsKey, seal, snapshotSigners } from '#runtime/bundle';
+import { type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
 import type { Fleet } from '../fleet.ts';
 import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
 import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
 import { readFacts } from './read.ts';
+import { isTooLarge } from './read-lookups.ts';
 
 /** Older facts are not used. */
 export const FACTS_MAX_AGE_SECONDS = 300;
@@ -75,7 +67,7 @@ export async function putFacts(
   document: JsonObject,
   etag?: string,
 ): Promise<boolean> {
-  const [key, bytes] = [factsKey(name), gzip(toBytes(stringifyJson(document)))];
+  const [key, bytes] = [factsKey(name), new Uint8Array(gzipSync(stringifyJson(document)))];
   const put = etag === undefined ? await store.putIfAbsent(key, bytes) : await store.putIfMatch(key, bytes, etag);
   return put.kind === 'stored';
 }
@@ -98,7 +90,7 @@ async function snapshotScope(fleet: Fleet, name: string, cluster: Cluster): Prom
 
 /** A right or a definition that is missing will still be missing at the next try, and a list still too large. */
 function isLasting(error: Error): boolean {
-  return hasCode(error, 'forbidden', 'not-served') || (error instanceof FactError && error.code === 'too-large');
+  return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);
 }
 
 /** A snapshot is replaced whoever signed it. */

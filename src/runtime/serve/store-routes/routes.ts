@@ -90,7 +90,9 @@ export function createStoreRoutes(
     const upload = { kind: right.kind, cluster: name, keys: cluster.keys ?? [], key, bytes, replaced };
     const objection = await objectionTo(upload, now(), turn.charge);
     if (objection) return objection;
-    const put = await (etag === undefined ? unverified.putIfAbsent(key, bytes) : unverified.putIfMatch(key, bytes, etag));
+    const put = await (etag === undefined
+      ? unverified.putIfAbsent(key, bytes)
+      : unverified.putIfMatch(key, bytes, etag));
     return put.kind === 'stored' ? answer(204, put.etag) : answer(412);
   };
 

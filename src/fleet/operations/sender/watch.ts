@@ -3,11 +3,12 @@ import type { ClusterClient, Query } from '#authoring/cluster';
 import { timeSince } from '#engine/values';
 import type { Audit } from '../audit/document.ts';
 import { createAuditor } from '../audit/send-audit.ts';
+import { queriesOf } from '../facts/read.ts';
+import { type Sent, sendFacts } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { WEBHOOK_RESOURCES } from '../objects/installed.ts';
-import { type SentProbe, sendProbe } from '../proof/send-probe.ts';
-import { queriesOf } from './read.ts';
-import { type Sent, sendFacts } from './send.ts';
+import type { SenderStatus } from '../proof/proof.ts';
+import { type SentProbe, sendProbe, sendStatus } from '../proof/send-probe.ts';
 
 export interface WatchOptions<Result> {
   readonly context: string | undefined;
@@ -23,6 +24,16 @@ interface Watched {
   readonly queries: readonly Query[];
   /** Sends again soon, also without a change. */
   readonly isUnsettled?: boolean;
+}
+
+interface ProbeOptions extends WatchOptions<SentProbe | undefined> {
+  /** Why the sender's jobs fail now. A report follows soon after another job begins or stops failing. */
+  readonly failures?: () => SenderStatus['failures'];
+}
+
+interface AuditOptions extends WatchOptions<Audit | undefined> {
+  /** Called after each turn, with why the cluster is not being audited, if it is not. */
+  readonly onFailure?: (failure: string | undefined) => void;
 }
 
 /** Between the beginnings of two sends. R2 takes one write a second to one key. */
@@ -42,7 +53,37 @@ export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sen
 }
 
 /** The same for probes. The API server needs a moment to use new webhooks, so it probes until two results in a row are equal. */
-export function watchProbes(fleet: Fleet, name: string, options: WatchOptions<SentProbe | undefined>): Promise<void> {
+export function watchProbes(fleet: Fleet, name: string, options: ProbeOptions): Promise<void> {
+  const { context, everyMs, failures = (): SenderStatus['failures'] => ({}) } = options;
+  const otherFailures = (): SenderStatus['failures'] => {
+    const { probe: _, ...others } = failures();
+    return others;
+  };
+  // Only the names of the jobs are compared: the text of a failure can differ each time.
+  const jobsIn = (some: SenderStatus['failures']): string => Object.keys(some).sort().join();
+  let reportedJobs = '';
+  let status = { jobs: '', at: Number.NEGATIVE_INFINITY };
+
+  /** Without a probe to report. A probe that fails is tried again soon, and that must not cost a write each time. */
+  const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
+    if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;
+    status = { jobs: jobsIn(all), at: fleet.now() };
+    await sendStatus(fleet, name, all).catch(({ message }: Error) =>
+      fleet.notify(`postern: cannot report the sender's status: ${message}`),
+    );
+  };
+  const send = async (): Promise<SentProbe | undefined> => {
+    const others = otherFailures();
+    reportedJobs = jobsIn(others);
+    const sent = await sendProbe(fleet, name, context, others).catch(async (error: Error) => {
+      await reportStatus({ ...others, probe: error.message });
+      throw error;
+    });
+    if (sent) status = { jobs: reportedJobs, at: fleet.now() };
+    else await reportStatus(others);
+    return sent;
+  };
+
   let last = '';
   const watchedAfter = (sent: SentProbe | undefined): Watched => {
     if (!sent) return { context: '', queries: [] };
@@ -53,12 +94,22 @@ export function watchProbes(fleet: Fleet, name: string, options: WatchOptions<Se
     last = seen;
     return { context: sent.context, queries: WEBHOOK_RESOURCES.map((resource) => ({ resource })), isUnsettled };
   };
-  return keepSending(fleet, options, () => sendProbe(fleet, name, options.context), watchedAfter);
+  return keepSending(fleet, options, send, watchedAfter, () => jobsIn(otherFailures()) !== reportedJobs);
 }
 
 /** The same for audits. It watches nothing in the cluster: each turn asks the store for a new revision. */
-export function watchAudits(fleet: Fleet, name: string, options: WatchOptions<Audit | undefined>): Promise<void> {
-  return keepSending(fleet, options, createAuditor(fleet, name, options), () => ({ context: '', queries: [] }));
+export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): Promise<void> {
+  /** Of the last audit that was tried. It lasts through the turns in which none is due. */
+  let failure: string | undefined;
+  const onOutcome = (outcome: string | undefined): void => {
+    failure = outcome;
+  };
+  const onResult: AuditOptions['onResult'] = (result) => {
+    options.onResult(result);
+    options.onFailure?.(result instanceof Error ? result.message : failure);
+  };
+  const audit = createAuditor(fleet, name, { ...options, onOutcome });
+  return keepSending(fleet, { ...options, onResult }, audit, () => ({ context: '', queries: [] }));
 }
 
 async function keepSending<Result>(
@@ -66,6 +117,7 @@ async function keepSending<Result>(
   { everyMs, signal, onResult }: WatchOptions<Result>,
   send: () => Promise<Result>,
   watchedAfter: (result: Result) => Watched,
+  hasNews: () => boolean = () => false,
 ): Promise<void> {
   let watching = { key: '', stop: new AbortController() };
   let isChanged = false;
@@ -76,6 +128,8 @@ async function keepSending<Result>(
     isChanged = false;
     const started = fleet.now();
     const result = await send().catch((error: Error) => error);
+    // The signal cuts a send short, and that is no failure of the sender.
+    if (signal.aborted && result instanceof Error) break;
     onResult(result);
     const watched = result instanceof Error ? undefined : watchedAfter(result);
     if (watched && JSON.stringify(watched.queries) !== watching.key) {
@@ -85,7 +139,7 @@ async function keepSending<Result>(
         void keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal);
     }
     const pause = !watched || watched.isUnsettled ? RETRY_MS : everyMs;
-    while (!signal.aborted && timeSince(started, fleet.now()) < (isChanged ? LEAST_PAUSE_MS : pause))
+    while (!signal.aborted && timeSince(started, fleet.now()) < (isChanged || hasNews() ? LEAST_PAUSE_MS : pause))
       await fleet.sleep(POLL_MS);
   }
   watching.stop.abort();

@@ -1,0 +1,87 @@
+/** Requests of a Pod to its own API server, with its service account ("Accessing the Kubernetes API from a Pod" in the Kubernetes manual). */
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import type { Io } from '#authoring/output';
+import { JsonError, type JsonObject, objectAt, parseJson, stringAt } from '#engine/values';
+import { ClusterError } from './cluster-error.ts';
+
+const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** The API server's own limit for a request that is no watch. */
+const TIMEOUT_MS = 60_000;
+
+export interface ApiRequest {
+  /** With a body it is a POST. */
+  readonly body?: string;
+  /** For the whole answer. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Resolves when the headers of the answer have come, whatever its status. Rejects with `ClusterError`. */
+export type PodApi = (path: string, request?: ApiRequest) => Promise<IncomingMessage>;
+
+/** An answer of the API server that is no success. */
+export class StatusError extends ClusterError {
+  readonly status: number;
+  constructor(status: number, path: string, message: string) {
+    const text = `the API server answered ${status} to ${path.replace(/\?.*/, '')}${message && `: ${message}`}`;
+    super(status === 403 ? 'forbidden' : 'other', text);
+    this.status = status;
+  }
+}
+
+/** `undefined` outside a Pod, and where `KUBECONFIG` names another way to a cluster. */
+export function podApi(env: Io['env']): PodApi | undefined {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG: kubeconfig } = env;
+  if (!host || !port || kubeconfig) return undefined;
+  const server = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  const folder = env['POSTERN_SERVICE_ACCOUNT_DIR'] || ACCOUNT_FOLDER;
+  const send: PodApi = async (path, { body, timeoutMs = TIMEOUT_MS, signal } = {}) => {
+    // The kubelet replaces the token before it expires, so each request reads it again.
+    const [token, ca] = await Promise.all([readFile(join(folder, 'token'), 'utf8'), readFile(join(folder, 'ca.crt'))]);
+    const headers = {
+      accept: 'application/json',
+      authorization: `Bearer ${token.trim()}`,
+      'user-agent': 'postern',
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+    };
+    return new Promise((resolve, reject) => {
+      const sent = request(`${server}${path}`, { method: body === undefined ? 'GET' : 'POST', headers, ca, signal });
+      const timer = setTimeout(() => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
+      sent.on('close', () => clearTimeout(timer));
+      sent.on('error', reject).on('response', resolve).end(body);
+    });
+  };
+  return (path, options) => send(path, options).catch(throwUnreachable);
+}
+
+export function throwUnreachable(error: Error): never {
+  if (error instanceof ClusterError) throw error;
+  throw new ClusterError('other', `cannot reach the API server with the Pod's service account: ${error.message}`);
+}
+
+/** The whole body. Rejects with `ClusterError` when it is cut short. */
+export async function textOf(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = await response.toArray().catch(throwUnreachable);
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+/** The response to a GET that succeeds. Rejects with `ClusterError`. */
+export async function opened(api: PodApi, path: string, options?: ApiRequest): Promise<IncomingMessage> {
+  const response = await api(path, options);
+  if (response.statusCode === 200) return response;
+  throw new StatusError(response.statusCode ?? 0, path, stringAt(objectIn(await textOf(response)), 'message'));
+}
+
+/** `undefined` for anything but a JSON object. */
+export function objectIn(text: string): JsonObject | undefined {
+  try {
+    return objectAt(parseJson(text));
+  } catch (error) {
+    if (error instanceof JsonError) return undefined;
+    throw error;
+  }
+}

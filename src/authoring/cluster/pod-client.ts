@@ -1,0 +1,76 @@
+/** The cluster that a Pod runs in, without kubectl. It can do what a sender needs: read, and make dry runs. */
+import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
+import { collectionPath } from '#runtime/facts';
+import type { ClusterClient, Query } from './client.ts';
+import { ClusterError, withoutTokens } from './cluster-error.ts';
+import { infoOfVersion } from './cluster-info.ts';
+import { keptObjects, pageAt, pagePath, type ReadText } from './listing.ts';
+import { objectIn, opened, type PodApi, textOf } from './pod-api.ts';
+import { discoverInPod, pathOf } from './pod-discovery.ts';
+import { openWatch } from './pod-watch.ts';
+
+/** RFC 7234: `299 - "text"`, where a backslash escapes the next character. */
+const WARNING = /^\d{3} \S+ "((?:[^"\\]|\\.)*)"/;
+
+export function podClient(api: PodApi): ClusterClient {
+  const read = readerOf(api);
+  const listOne = async (query: Query): Promise<readonly JsonObject[]> =>
+    keptObjects(read, await pathOf(api, query), query);
+  const unsupported = (): Promise<never> =>
+    Promise.reject(new ClusterError('other', 'this needs kubectl and a context: a Pod only reads its cluster'));
+  return {
+    async info() {
+      const version = objectIn(await read('/version'));
+      if (!version) throw new ClusterError('other', 'the answer to /version is not JSON');
+      return infoOfVersion(version);
+    },
+    async list(query) {
+      const lists = query.resource.split(',').map((resource) => listOne({ ...query, resource }));
+      return (await Promise.all(lists)).flat();
+    },
+    resources: () => discoverInPod(api),
+    page: (request) => pageAt(read, pagePath(request)),
+    dryRun: (object) => dryRun(api, object).catch(({ message }: Error) => ({ isAdmitted: false, text: message })),
+    watch: (query, onChange, signal) => watch(api, query, onChange, signal).catch(() => undefined),
+    get: unsupported,
+    apply: unsupported,
+    delete: unsupported,
+    endpoint: unsupported,
+    credentials: unsupported,
+  };
+}
+
+export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
+  return async (path) => textOf(await opened(api, path, { signal }));
+}
+
+/** Goes on from where each watch ended, so that the objects that exist are reported only once. */
+async function watch(api: PodApi, query: Query, onChange: () => void, signal: AbortSignal): Promise<void> {
+  const path = await pathOf(api, query);
+  let version = '';
+  let before: string;
+  do {
+    before = version;
+    for await (const { type, object } of await openWatch(api, path, version, signal)) {
+      version = stringAt(object, 'metadata', 'resourceVersion');
+      if (type !== 'BOOKMARK') onChange();
+    }
+  } while (version !== before);
+}
+
+/** The text has the form that kubectl prints. */
+async function dryRun(api: PodApi, object: JsonObject): ReturnType<ClusterClient['dryRun']> {
+  const [apiVersion, kind] = [stringAt(object, 'apiVersion'), stringAt(object, 'kind')];
+  const row = BUILTIN_RESOURCES.find((one) => one.kind === kind && apiVersionOf(one) === apiVersion);
+  if (!row || row.namespaced) throw new Error(`a Pod makes no dry run of a ${kind}`);
+  const path = `${collectionPath({ apiVersion, resource: row.resource })}?dryRun=All&fieldValidation=Ignore`;
+  const response = await api(path, { body: stringifyJson(object) });
+  const answer = objectIn(await textOf(response));
+  const isAdmitted = response.statusCode === 201;
+  const warnings = (response.headersDistinct['warning'] ?? []).map(
+    (header) => `Warning: ${WARNING.exec(header)?.[1]?.replace(/\\(.)/g, '$1') ?? header}`,
+  );
+  const errors = isAdmitted ? [] : [`Error from server: ${stringAt(answer, 'message') || response.statusCode}`];
+  return { isAdmitted, text: withoutTokens([...warnings, ...errors].join('\n')) };
+}
