@@ -92,11 +92,9 @@ spec:
         envFrom:
         - configMapRef:
             name: postern
-        # Credentials of the store, and POSTERN_UNSEALING_KEY for live facts.
-        - secretRef:
-            name: postern-store
-            optional: true
         env:
+        - name: POSTERN_SECRETS_DIR
+          value: /secrets
         - name: POSTERN_TLS_CERT
           value: /tls/tls.crt
         - name: POSTERN_TLS_KEY
@@ -137,7 +135,15 @@ spec:
         - name: tls
           mountPath: /tls
           readOnly: true
+        - name: secrets
+          mountPath: /secrets
+          readOnly: true
       volumes:
+      # Credentials of the store, and POSTERN_UNSEALING_KEY for live facts.
+      - name: secrets
+        secret:
+          secretName: postern-store
+          optional: true
       - name: tls
         secret:
           secretName: postern-tls

@@ -3,11 +3,14 @@ import { createApp } from '#runtime/serve';
 import { createLog, createPool, listen, renewTls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
+import { readSecretFiles } from '#runtime/settings/secret-files.ts';
 import { readServerSettings, readThreads } from '#runtime/settings/server.ts';
 import reserve from './reserve.mjs';
 
 /** Rejects when a setting cannot be used, or the port is taken. */
 async function start(): Promise<void> {
+  // The AWS SDK reads its credentials only from there.
+  Object.assign(process.env, readSecretFiles(process.env));
   const settings = readSettings(process.env, createLog());
   const { store, host, port, readTls, unsealingKey } = readServerSettings(process.env);
   const tls = readTls();

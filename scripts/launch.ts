@@ -22,6 +22,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     lookups: { file: 'test/bench/lookups.ts', about: 'reviews that look up other objects' },
     prefilter: { file: 'test/bench/prefilter.ts', about: 'its size, its compilation and an unchanged sync' },
     runtime: { file: 'test/bench/runtime.ts', about: 'bursts, reads of the store, memory and cost' },
+    sender: { file: 'test/bench/sender.ts', about: "the sender's memory, with many Pods under a look-up and an audit" },
     sync: { file: 'test/bench/sync.ts', about: 'a sync of up to 300 simulated clusters' },
   },
   fuzz: {

@@ -5,7 +5,7 @@ import { type BundleStore, StoreError } from '#runtime/bundle';
 const bytes = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 
 /** Declares the contract's tests; `open` gives a fresh, empty store each time it is called. */
-export function storeContract(name: string, open: () => BundleStore | Promise<BundleStore>): void {
+export function storeContract(name: string, open: () => BundleStore | Promise<BundleStore>, mayList = true): void {
   const stored = async (store: BundleStore, key: string, text: string): Promise<string> => {
     const put = await store.putIfAbsent(key, bytes(text));
     if (put.kind !== 'stored') throw new Error('the key was there already');
@@ -91,8 +91,9 @@ export function storeContract(name: string, open: () => BundleStore | Promise<Bu
       expect(await textOf(store, 'channels/race.json')).toBe(winners[0]);
     });
 
-    it('lists the keys that begin with a prefix', async () => {
+    it(mayList ? 'lists the keys that begin with a prefix' : 'refuses to list', async () => {
       const store = await open();
+      if (!mayList) return expect(store.list('a/')).rejects.toMatchObject({ code: 'denied' });
       for (const key of ['a/2.json', 'a/1.json', 'a.json', 'b/1.json']) await store.putIfAbsent(key, bytes('x'));
       expect(await store.list('a/')).toEqual(['a/1.json', 'a/2.json']);
       expect(await store.list('a')).toEqual(['a.json', 'a/1.json', 'a/2.json']);

@@ -1,6 +1,7 @@
 /** The objects of `audit.ts`, and an API server that makes each page when it is asked for. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 
 /** Of 20 objects, one is a Deployment, one its ReplicaSet, and the others its Pods. */
@@ -85,8 +86,11 @@ export function teamNamespace(index: number): object {
   };
 }
 
-/** Serves discovery and paged lists on loopback. With `areDistinct`, all objects are Pods without a controller. */
-export async function startListServer(objects: number, areDistinct: boolean) {
+/**
+ * Serves discovery, paged lists and watches on loopback, over TLS if it has a certificate. With `areDistinct`, all objects are Pods without
+ * a controller.
+ */
+export async function startListServer(objects: number, areDistinct: boolean, tls?: { cert: string; key: string }) {
   const workloads = areDistinct ? 0 : objects / (REPLICAS + 2);
   const resources = [
     ['/api/v1', 'namespaces', 'Namespace', NAMESPACES, teamNamespace],
@@ -115,12 +119,43 @@ export async function startListServer(objects: number, areDistinct: boolean) {
     const start = Number(searchParams.get('continue'));
     const end = Math.min(start + Number(searchParams.get('limit') ?? count), count);
     const items = Array.from({ length: end - start }, (_, at) => make?.(start + at));
-    return { apiVersion, kind: `${kind}List`, metadata: end < count ? { continue: String(end) } : {}, items };
+    return {
+      apiVersion,
+      kind: `${kind}List`,
+      metadata: { resourceVersion: '1', ...(end < count && { continue: String(end) }) },
+      items,
+    };
   };
-  const server = createServer(({ url = '' }, response) => {
+  let [podListings, version] = [0, 1];
+  const podWatches = new Set<ServerResponse>();
+  const respond = ({ url = '' }: IncomingMessage, response: ServerResponse): void => {
+    const asked = new URL(url, 'http://127.0.0.1');
+    const isOfPods = asked.pathname === '/api/v1/pods';
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify(answerTo(new URL(url, 'http://127.0.0.1'))));
-  });
+    if (!asked.searchParams.has('watch')) {
+      if (isOfPods && !asked.searchParams.has('continue')) podListings++;
+      response.end(JSON.stringify(answerTo(asked)));
+      return;
+    }
+    response.flushHeaders();
+    if (isOfPods) podWatches.add(response.on('close', () => podWatches.delete(response)));
+  };
+  const server = tls ? createTlsServer(tls, respond) : createServer(respond);
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() };
+  const { port } = server.address() as AddressInfo;
+  return {
+    url: `${tls ? 'https' : 'http'}://127.0.0.1:${port}`,
+    port,
+    podListings: () => podListings,
+    /** Tells the watches of one more Pod. */
+    addPod(): void {
+      const pod = barePod(objects + ++version) as { metadata: object };
+      const object = { ...pod, metadata: { ...pod.metadata, resourceVersion: String(version) } };
+      for (const watch of podWatches) watch.write(`${JSON.stringify({ type: 'ADDED', object })}\n`);
+    },
+    close(): void {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
 }

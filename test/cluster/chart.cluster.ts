@@ -30,7 +30,7 @@ it.skipIf(!helm)('the chart installs, upgrades and uninstalls', async () => {
 
   const get = async (what) => JSON.parse(await sh(`kubectl -n infra get ${what} -o json`));
   const { metadata, spec } = (await get('deployment/gate')).spec.template;
-  const [{ env, envFrom }] = spec.containers;
+  const [{ env, volumeMounts }] = spec.containers;
   const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
   expect(readSettings(variables)).toMatchObject({ clusters: ['prod', 'dev'], statusTokens: [expect.any(String)] });
   expect(readPublicKeys(variables)).toHaveLength(1);
@@ -39,7 +39,8 @@ it.skipIf(!helm)('the chart installs, upgrades and uninstalls', async () => {
   expect(spec.volumes.at(-1)).toMatchObject({ name: 'registry-ca', configMap: { name: 'registry' } });
   expect(spec.enableServiceLinks).toBe(false);
   expect((await get('service/gate')).spec.selector).toEqual(metadata.labels);
-  expect((await get(`secret/${envFrom[0].secretRef.name}`)).data).toHaveProperty('POSTERN_UNSEALING_KEY');
+  expect(volumeMounts[1]).toMatchObject({ name: spec.volumes[1].name, mountPath: variables.POSTERN_SECRETS_DIR });
+  expect((await get(`secret/${spec.volumes[1].secret.secretName}`)).data).toHaveProperty('POSTERN_UNSEALING_KEY');
   expect((await get(`secret/${spec.volumes[0].secret.secretName}`)).type).toBe('kubernetes.io/tls');
 
   await sh('kubectl label namespace infra pod-security.kubernetes.io/enforce=restricted');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { manifestText } from '#fleet/operations';
-import { senderObjects } from '#fleet/operations/facts/sender.ts';
+import { senderObjects } from '#fleet/operations/pods/sender.ts';
 import { condaPrograms } from '../conda.ts';
 import { mutation, NATIVE, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { startCluster } from './cluster.ts';

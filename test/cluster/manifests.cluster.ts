@@ -1,7 +1,7 @@
 /** What postern installs in a cluster is accepted as it is. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
-import { senderKey, senderObjects } from '#fleet/operations/facts/sender.ts';
+import { senderKey, senderObjects } from '#fleet/operations/pods/sender.ts';
 import { createSigningKey } from '#runtime/bundle';
 import { type Cluster, startCluster } from './cluster.ts';
 

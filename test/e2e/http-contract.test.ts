@@ -32,7 +32,7 @@ const PATH = `/v1/clusters/prod/${TOKEN}`;
 
 const platforms: readonly (readonly [string, (settings: Settings) => Promise<Platform>])[] = [
   ['Cloudflare Worker with R2', (settings) => startWorker(settings)],
-  ['Cloudflare Worker that may write violations only', (settings) => startWorker(settings, 'store worker')],
+  ['Cloudflare Worker behind the store Worker', (settings) => startWorker(settings, 'store worker')],
   ['AWS Lambda behind a function URL with S3', (settings) => startLambda(settings, functionUrlEvent)],
   ['AWS Lambda behind an HTTP API with S3', (settings) => startLambda(settings, httpApiEvent)],
   ['Node server with a folder', startNode],

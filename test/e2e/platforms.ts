@@ -18,6 +18,7 @@ export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
+  readonly bytes: Buffer;
 }
 
 export interface Sent {
@@ -25,7 +26,7 @@ export interface Sent {
   /** Path with its query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body: string;
+  readonly body: string | Uint8Array;
 }
 
 export interface Platform {
@@ -55,8 +56,8 @@ export type Settings = Readonly<Record<string, string>>;
 
 /** The key that signs what the tests publish. */
 const signer = await readSigningKey(await createSigningKey());
-const signed = (store: BundleStore): BundleStore => signedStore(store, { trusted: [signer.publicKey], signer });
-const TRUST = { POSTERN_PUBLIC_KEYS: signer.publicKey };
+export const signed = (store: BundleStore): BundleStore => signedStore(store, { trusted: [signer.publicKey], signer });
+export const TRUST = { POSTERN_PUBLIC_KEYS: signer.publicKey };
 
 /** Tests and scripts run in the root of the project. */
 const dist = resolve('dist');
@@ -177,11 +178,8 @@ export async function startLambda(settings: Settings, eventOf: (sent: Sent) => o
     keys: store.list,
     send: async (sent) => {
       const { statusCode, headers, body, isBase64Encoded } = await module.handler(eventOf(sent));
-      return {
-        status: statusCode,
-        headers,
-        body: isBase64Encoded ? Buffer.from(body, 'base64').toString('utf8') : body,
-      };
+      const bytes = Buffer.from(body ?? '', isBase64Encoded ? 'base64' : 'utf8');
+      return { status: statusCode, headers, body: bytes.toString('utf8'), bytes };
     },
     frozen: async (run) => {
       await run();
@@ -218,6 +216,7 @@ function sendOverTls(port: number, ca: string, { method, path, headers, body }: 
           status: response.statusCode ?? 0,
           headers: Object.fromEntries(all),
           body: Buffer.concat(chunks).toString('utf8'),
+          bytes: Buffer.concat(chunks),
         });
       });
     });

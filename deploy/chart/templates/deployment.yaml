@@ -33,11 +33,6 @@ spec:
       containers:
       - name: postern
         image: {{ required "set `image` to the image that you built from the Dockerfile" .Values.image | quote }}
-        {{- with .Values.envSecret }}
-        envFrom:
-        - secretRef:
-            name: {{ quote . }}
-        {{- end }}
         env:
         - name: POSTERN_STORE
           value: {{ required "set `store` as in postern.yaml" .Values.store | quote }}
@@ -47,6 +42,9 @@ spec:
           value: {{ join "," .Values.clusters | quote }}
         - {name: POSTERN_TLS_CERT, value: /tls/tls.crt}
         - {name: POSTERN_TLS_KEY, value: /tls/tls.key}
+        {{- if .Values.envSecret }}
+        - {name: POSTERN_SECRETS_DIR, value: /secrets}
+        {{- end }}
         {{- if .Values.tls.clientCaConfigMap }}
         - {name: POSTERN_TLS_CLIENT_CA, value: /client-ca/ca.crt}
         {{- end }}
@@ -82,6 +80,9 @@ spec:
           capabilities: {drop: [ALL]}
         volumeMounts:
         - {name: tls, mountPath: /tls, readOnly: true}
+        {{- if .Values.envSecret }}
+        - {name: secrets, mountPath: /secrets, readOnly: true}
+        {{- end }}
         {{- if .Values.tls.clientCaConfigMap }}
         - {name: client-ca, mountPath: /client-ca, readOnly: true}
         {{- end }}
@@ -92,6 +93,11 @@ spec:
       - name: tls
         secret:
           secretName: {{ .Values.tls.secret | quote }}
+      {{- with .Values.envSecret }}
+      - name: secrets
+        secret:
+          secretName: {{ quote . }}
+      {{- end }}
       {{- with .Values.tls.clientCaConfigMap }}
       - name: client-ca
         configMap:

@@ -1,13 +1,14 @@
 import { resolve } from 'node:path';
 import { Miniflare } from 'miniflare';
 import { afterAll, expect, it } from 'vitest';
+import { CLUSTER_RIGHTS } from '#runtime/bundle';
 import type { R2BucketLike } from '#runtime/store/r2.ts';
 
-/** A Worker like the function, after somebody took it over: it writes what the path names. `/list` lists the violations. */
+/** A Worker like the function, after somebody took it over: it writes what the path names, with `?new` only to a free key. `/list` lists the violations. */
 const TAKEN_OVER = `export default { async fetch(request, env) {
   const key = new URL(request.url).pathname.slice(1);
   if (key === 'list') return Response.json(await env.BUNDLES.list({ prefix: 'violations/' }));
-  return env.BUNDLES.put(key, new Uint8Array([1])).then(
+  return env.BUNDLES.put(key, new Uint8Array([1]), request.url.endsWith('?new') ? { onlyIf: { etagDoesNotMatch: '*' } } : {}).then(
     () => new Response('written'),
     (error) => new Response(error.message, { status: 403 }),
   );
@@ -22,19 +23,18 @@ const miniflare = new Miniflare({
 });
 afterAll(() => miniflare.dispose());
 
-it.each([
-  ['violations/prod/1.gz', 200],
-  ['channels/stable', 403],
-  ['clusters/prod', 403],
-  ['violations-other', 403],
-])('the Worker before the bucket answers a write of `%s` with %i', async (key, status) => {
-  const response = await miniflare.dispatchFetch(`http://localhost/${key}`);
-  expect([response.status, await response.text()]).toEqual([
-    status,
-    status === 200 ? 'written' : 'the function may only write below violations/',
-  ]);
+const writes = ['create', 'replace'].flatMap((access) => [
+  ...CLUSTER_RIGHTS.map((right) => [access, right.key.replace(/\{\w+\}|\*/g, access), right.access.includes(access)]),
+  ...['violations-other', 'notes/lease.json', 'routings/a.json.gz'].map((key) => [access, key, false]),
+]);
+
+it.each(writes)('the Worker before the bucket may %s `%s` if a cluster may: %s', async (access, key, isAllowed) => {
+  const response = await miniflare.dispatchFetch(`http://localhost/${key}${access === 'create' ? '?new' : ''}`);
+  expect(await response.text()).toMatch(
+    isAllowed ? /^written$/ : `the function may ${access} objects only below facts/`,
+  );
   const bucket = (await miniflare.getR2Bucket('BUNDLES', 'store')) as unknown as R2BucketLike;
-  expect((await bucket.get(key)) !== null).toBe(status === 200);
+  expect((await bucket.get(key)) !== null).toBe(isAllowed);
 });
 
 it('the Worker before the bucket lists keys', async () => {

@@ -8,10 +8,10 @@ import { type FactsScope, isEmptyScope } from '#runtime/facts';
 import { FLOW_CONTROL_GROUP, priorityFor } from '../facts/priority.ts';
 import { liveRights } from '../facts/rights.ts';
 import { FACTS_MAX_AGE_SECONDS, trustedBy } from '../facts/send.ts';
-import { senderKey, senderObjects } from '../facts/sender.ts';
 import { unservedLookups } from '../facts/unserved.ts';
 import type { Fleet } from '../fleet.ts';
 import { marked } from '../objects/objects.ts';
+import { senderKey, senderObjects } from '../pods/sender.ts';
 import type { Connection } from '../stored/connection.ts';
 import { chooseSenderKey } from './choose-sender.ts';
 

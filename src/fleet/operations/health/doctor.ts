@@ -2,7 +2,6 @@
 
 import pMap from 'p-map';
 import type { ClusterReader } from '#authoring/cluster';
-import { age } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
@@ -18,7 +17,7 @@ import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { registryChecks } from './registry-checks.ts';
-import { senderChecks } from './sender-checks.ts';
+import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
 
 export interface Diagnosis {
   readonly function: readonly Finding[];
@@ -75,18 +74,14 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
     return `enforcing revision ${revision} of ${cluster.channel}${facts}, ${outage?.summary ?? `failing ${failClosed ? 'closed' : 'open'}`}${health.fix === undefined ? '' : `: ${health.fix}`}`;
   };
   // The other checks need the cluster itself.
-  if (witness && !isWitness(witness)) return [['probe', probe]];
+  if (witness && !isWitness(witness)) return [['probe', probe], ...(await reportedSenderChecks(fleet, name, cluster))];
   if (proof)
-    return [
-      ['cluster', version],
-      ['probe', probe],
-      ['sender', async () => `it reported ${age(proof.time, fleet.now())} ago`],
-    ];
+    return [['cluster', version], ['probe', probe], ...(await reportedSenderChecks(fleet, name, cluster, proof))];
   return [
     ['cluster', version],
     ['probe', probe],
     ...(await twinChecks(fleet, client, name, cluster, channel)),
-    ...senderChecks(fleet.project, name, cluster, client, fix),
+    ...senderChecks(fleet, name, cluster, client, fix),
     ...(await lookupChecks(cluster, client)),
     ...(await registryChecks(fleet, client, digestFor(channel, name))),
   ];

@@ -1,40 +1,84 @@
-/** Whether the facts sender of a cluster works. A sync sends a snapshot too, and that hides a broken sender for five minutes. */
+/** Whether the sender of a cluster does all its jobs. A sync sends a snapshot too, and that hides a broken sender for five minutes. */
 import { type ClusterClient, hasCode } from '#authoring/cluster';
+import { age, oneLine } from '#authoring/output';
 import { type JsonObject, valueAt } from '#engine/values';
-import { isAddress, type Project } from '#fleet/project';
-import type { Cluster } from '#runtime/bundle';
+import { isAddress } from '#fleet/project';
+import { BundleError, type Cluster, StoreError } from '#runtime/bundle';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
+import type { Fleet } from '../fleet.ts';
+import { type Proof, readSenderStatus } from '../proof/proof.ts';
 import { connectionOf } from '../stored/connection.ts';
 import { type Check, Skipped } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
-/** None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. `fix` is what deploys the sender. */
+/** A sender reports each minute. An older status can be that of a Pod which is gone. */
+const MAX_STATUS_AGE_MS = 5 * 60_000;
+
+const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit' } as const;
+
+/**
+ * For a cluster that `client` reaches. None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. `fix` is what
+ * deploys the sender.
+ */
 export function senderChecks(
-  project: Project,
+  fleet: Fleet,
   name: string,
   cluster: Cluster,
   client: ClusterClient,
   fix: string,
 ): readonly Check[] {
-  if ((cluster.facts?.source !== 'snapshot' && !connectionOf(name, cluster).sender) || !isAddress(project.store))
-    return [];
+  const { store, image } = fleet.project;
+  const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;
+  if (!hasSender || !(cluster.keys || isAddress(store))) return [];
+  const access = cluster.keys
+    ? `the key that \`postern join ${name}\` makes, and a way to the function`
+    : 'access to the store from the Secret postern-store';
   const check = async (): Promise<string> => {
+    const failures = await reportedFailures(fleet, name, cluster);
+    if (failures) throw failures;
     const [deployment] = await client
       .get([{ apiVersion: 'apps/v1', kind: 'Deployment', ...FACTS_ACCOUNT }])
       .catch((error: Error) => Promise.reject(hasCode(error, 'forbidden') ? new Skipped(error.message) : error));
-    if (!deployment && project.image === undefined)
+    if (!deployment && image === undefined)
       throw new Skipped(
         'none is deployed, since postern.yaml has no `image`: `postern facts watch` must run elsewhere',
       );
     if (!deployment) throw new Error(`${DEPLOYMENT} is missing: ${fix}`);
     if (isReady(deployment)) return `${DEPLOYMENT} is ready`;
     throw new Error(
-      `${DEPLOYMENT} is not ready. It needs an \`image\` of this version that the cluster can pull, and access to the store from the Secret postern-store: \`kubectl -n ${NAMESPACE} logs deployment/${NAME}\` says what is missing`,
+      `${DEPLOYMENT} is not ready. It needs an \`image\` of this version that the cluster can pull, and ${access}: \`kubectl -n ${NAMESPACE} logs deployment/${NAME}\` says what is missing`,
     );
   };
   return [['sender', check]];
+}
+
+/** For a cluster that only its sender reports on. Without a recent `proof`, there is a check only if the sender says why. */
+export async function reportedSenderChecks(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  proof?: Proof,
+): Promise<readonly Check[]> {
+  const failures = await reportedFailures(fleet, name, cluster).catch((error: Error) => error);
+  if (failures) return [['sender', () => Promise.reject(failures)]];
+  return proof ? [['sender', async () => `it reported ${age(proof.time, fleet.now())} ago`]] : [];
+}
+
+/** The jobs that the sender has lately said it cannot do, with their causes. Rejects with `StoreError` when the store does not answer. */
+async function reportedFailures({ store, now }: Fleet, name: string, cluster: Cluster): Promise<Error | undefined> {
+  const status = await readSenderStatus(store, name, cluster).catch((error: unknown) => {
+    // The check of the probe names a report that cannot be used.
+    if (error instanceof BundleError || (error instanceof StoreError && error.code !== 'unavailable')) return undefined;
+    throw error;
+  });
+  if (!status || now() - Date.parse(status.time) > MAX_STATUS_AGE_MS) return undefined;
+  const causes = (['snapshot', 'probe', 'audit'] as const).flatMap((job) => {
+    const cause = status.failures[job];
+    return cause === undefined ? [] : [`it cannot ${JOBS[job]}: ${oneLine(cause)}`];
+  });
+  return causes.length > 0 ? new Error(causes.join('; ')) : undefined;
 }
 
 /** As for `kubectl rollout status`: an old Pod that still runs does not count for a new one. */

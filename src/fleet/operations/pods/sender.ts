@@ -8,9 +8,9 @@ import { PROJECT_FILE, type Project } from '#fleet/project';
 import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
+import { FACTS_ACCOUNT, SENDER_ACCOUNT, senderRights, snapshotRoles } from '../facts/rights.ts';
 import { probeRights } from '../proof/rights.ts';
 import { type PodSettings, podTemplate } from './pod-template.ts';
-import { FACTS_ACCOUNT, SENDER_ACCOUNT, senderRights, snapshotRoles } from './rights.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 /** Another name than that of the service account: a Secret cannot change its type. */
