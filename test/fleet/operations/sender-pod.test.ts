@@ -1,6 +1,6 @@
 /** The sender as its Deployment runs it: with the cluster's own key, through the function, and without kubectl. */
 import { existsSync } from 'node:fs';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
@@ -168,4 +168,16 @@ it('with a derived key, other trusted keys replace the Pod', () => {
   const trusting = (publicKeys) =>
     templateOf({ project: { ...PROJECT, publicKeys }, credentials: { kind: 'derived', publicKey: 'key' } });
   expect(trusting(['a'])).not.toEqual(trusting(['a', 'b']));
+});
+
+it('it and the server pass the shipped policies, but for the number of its replicas', async () => {
+  const image = `registry.example.com/postern@sha256:${'a'.repeat(64)}`;
+  const server = (await readFile('deploy/server.yaml', 'utf8')).replace('<registry>/postern:<version>', image);
+  const sender = manifestsOf({ project: { ...PROJECT, image } }).map((one) => JSON.stringify(one));
+  const io = testIo([server, ...sender].join('\n---\n'));
+  await postern(['check', '--policies=policies', '--exclude=test', '--output=json', '-'], io);
+  const findings = JSON.parse(io.output()).flatMap(({ object, findings }) =>
+    findings.map(({ policy }) => [object, policy]),
+  );
+  expect(findings).toEqual([['Deployment postern/postern-facts', 'replicas']]);
 });

@@ -20,6 +20,15 @@ export const SENDER_KEY_FILE = CLUSTER_KEY_FILES.newest;
 /** Exists while all jobs of the sender work. A variable names it: an older image ignores that, and would stop at a flag. */
 const READY_FILE = '/tmp/postern-ready';
 const CERTIFICATE_FILE = 'function.crt';
+const LABELS = { 'app.kubernetes.io/name': NAME };
+
+/** The sender has no port. One with a derived key goes without, because the roles of its sync can be those of store format 4. */
+const NO_INGRESS = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: NAME, namespace: NAMESPACE },
+  spec: { podSelector: { matchLabels: LABELS }, policyTypes: ['Ingress'] },
+};
 
 export type SenderCredentials =
   /** The cluster has `keys`, and the function is its store. `certificate` is the project's, in PEM. */
@@ -51,6 +60,7 @@ export function senderManifests(sender: Sender): readonly JsonObject[] {
     ...(scope ? snapshotRoles(scope, subjects) : []),
     ...(probes ? probeRights(subjects) : []),
     ...(audited ? auditRights(AUDIT_ROLE, audited, subjects) : []),
+    ...(sender.credentials.kind === 'own' ? [NO_INGRESS] : []),
     ...workloadOf(sender),
   ];
 }
@@ -143,7 +153,6 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
       : throughBucket(project, credentials.publicKey);
   const { files, annotations = {}, env, envFrom, volumeMounts = [], volumes = [] } = access;
   const place = { name: NAME, namespace: NAMESPACE };
-  const labels = { 'app.kubernetes.io/name': NAME };
   const container = {
     name: 'watch',
     image: project.image ?? 'postern:latest',
@@ -178,11 +187,12 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { ...place, labels },
+      metadata: { ...place, labels: LABELS },
       spec: {
+        // A rolling update keeps the old Pod while a new one cannot start. And server-side apply cannot change it to `Recreate`.
         replicas: 1,
-        selector: { matchLabels: labels },
-        template: podTemplate({ labels, annotations, spec, container }, pod),
+        selector: { matchLabels: LABELS },
+        template: podTemplate({ labels: LABELS, annotations, spec, container }, pod),
       },
     },
   ];

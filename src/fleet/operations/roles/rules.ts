@@ -27,6 +27,7 @@ export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['configmaps', 'serviceaccounts'], ['get'], [FACTS_ACCOUNT.name]),
   rule('', ['serviceaccounts'], ['get'], [SENDER_ACCOUNT.name]),
   rule('apps', ['deployments'], ['get'], [FACTS_ACCOUNT.name]),
+  rule('networking.k8s.io', ['networkpolicies'], ['get'], [FACTS_ACCOUNT.name]),
   rule(RBAC_GROUP, RBAC_RESOURCES, ['get'], [FACTS_ACCOUNT.name, PROBE_ROLE, AUDIT_ROLE]),
   rule(FLOW_CONTROL_GROUP, ['flowschemas', 'prioritylevelconfigurations'], ['get'], [FACTS_ACCOUNT.name]),
   // The probe. RBAC has no verb for a dry run.
@@ -48,5 +49,8 @@ export const TOKEN_GRANT: Grant = {
 
 /** To apply and prune one of the objects for facts. All their kinds have a regular plural. */
 export function writeGrant({ apiVersion, kind, namespace, name }: ObjectReference): Grant {
-  return { namespace, rule: rule(groupOf(apiVersion), [`${kind.toLowerCase()}s`], ['get', ...WRITE], [name]) };
+  return {
+    namespace,
+    rule: rule(groupOf(apiVersion), [`${kind.toLowerCase().replace(/y$/, 'ie')}s`], ['get', ...WRITE], [name]),
+  };
 }
