@@ -67,6 +67,7 @@ export {
   fromEntityTag,
   MAX_RETIRED_KEYS,
   MAX_ROUTED_BYTES,
+  MAX_ROUTED_DOCUMENT_BYTES,
   RETIRED_HEADER,
   STORE_PATH,
   signatureHeaders,

@@ -11,7 +11,7 @@
 import { encodeBase64 } from '#engine/values';
 import { toBytes } from './document.ts';
 import { fromBase64 } from './encoding.ts';
-import { isSignedBy, type Signer } from './signing.ts';
+import { isSignedBy, MAX_SIGNATURES_BYTES, type Signer } from './signing.ts';
 
 /** The path of a store route is this, then `/<cluster>/<key>`. */
 export const STORE_PATH = '/v1/store';
@@ -21,8 +21,10 @@ export const ANSWER_HEADER = 'postern-store';
 export const RETIRED_HEADER = 'postern-retired';
 /** The most keys in that header. */
 export const MAX_RETIRED_KEYS = 8;
-/** The largest object that the routes carry. Lambda takes 6 MB for a request and for an answer, in base64. */
-export const MAX_ROUTED_BYTES = 4 * 1024 * 1024 + 4_096;
+/** The largest document that the routes carry. Lambda takes 6 MB for a request and for an answer, in base64. */
+export const MAX_ROUTED_DOCUMENT_BYTES = 4 * 1024 * 1024;
+/** The same with its line of signatures. */
+export const MAX_ROUTED_BYTES = MAX_ROUTED_DOCUMENT_BYTES + MAX_SIGNATURES_BYTES;
 
 /** Each of these that a request has must be signed. */
 const SIGNED_HEADERS = ['content-digest', 'if-match', 'if-none-match', RETIRED_HEADER];

@@ -33,7 +33,7 @@ const ED25519 = { name: 'Ed25519' };
 const SIGNATURE_BYTES = 64;
 const PUBLIC_KEY = /^ed25519:[A-Za-z0-9_-]{43}$/;
 /** Room for the line of signatures in addition to the limit of the caller. */
-const MAX_SIGNATURES_BYTES = 4_096;
+export const MAX_SIGNATURES_BYTES = 4_096;
 
 /** Whether a text is a public key. */
 export function isPublicKey(text: string): boolean {

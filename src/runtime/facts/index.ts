@@ -16,7 +16,14 @@ export {
   type ParamScope,
   scopeOf,
 } from './scope.ts';
-export { answerFrom, atHandIn, readSnapshot, type Snapshot } from './snapshot.ts';
+export {
+  answerFrom,
+  atHandIn,
+  readSnapshot,
+  type Snapshot,
+  TOO_LARGE_MESSAGE,
+  TOO_LARGE_SNAPSHOT,
+} from './snapshot.ts';
 export { OVERSIZED, oversizedEntry } from './snapshot-objects.ts';
 export { orAfter } from './time-limit.ts';
 export { isTlsFailure } from './tls-failure.ts';

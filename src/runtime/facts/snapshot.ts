@@ -35,6 +35,11 @@ export interface Snapshot {
   readonly created?: ReadonlyMap<string, number>;
 }
 
+/** Store format 5: with a `time`, it takes the place of a snapshot that the store routes cannot carry. */
+export const TOO_LARGE_SNAPSHOT = { facts: 5, isTooLarge: true } as const;
+export const TOO_LARGE_MESSAGE =
+  'the snapshot has more than the 4 MiB of gzip that a cluster may store: bind fewer params, or look up fewer fields';
+
 /** Reads a snapshot. Throws `FactError`. */
 export function readSnapshot(document: Json): Snapshot {
   if (!isObject(document)) throw malformed('it is not an object');

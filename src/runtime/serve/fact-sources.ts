@@ -1,8 +1,8 @@
 /** Where a decider gets the facts of a cluster: from a snapshot that it holds, or from the cluster's API. */
 
 import { type Facts, type Needs, NO_FACTS } from '#engine/policy';
-import { isObject, objectAt, parseJson, stringAt } from '#engine/values';
-import { gunzipText, type LiveFacts, unseal } from '#runtime/bundle';
+import { isObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
+import { BundleError, gunzipText, type LiveFacts, unseal } from '#runtime/bundle';
 import {
   answerFrom,
   atHandIn,
@@ -15,6 +15,7 @@ import {
   liveSource,
   readSnapshot,
   type Snapshot,
+  TOO_LARGE_MESSAGE,
 } from '#runtime/facts';
 
 export interface FactsReference {
@@ -45,6 +46,7 @@ export type Miss = 'expected' | 'possible' | 'evicted' | 'behind';
 /** Decodes a stored snapshot. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or `BundleError`. */
 export async function decodeSnapshot(bytes: Uint8Array<ArrayBuffer>, unsealingKey = ''): Promise<Snapshot> {
   const document = parseJson(await gunzipText(bytes, MAX_FACTS_BYTES));
+  if (valueAt(document, 'isTooLarge') === true) throw new BundleError('too-large', TOO_LARGE_MESSAGE);
   const sealed = stringAt(document, 'secrets');
   const secrets = sealed === '' ? undefined : await unseal(unsealingKey, sealed).then(parseJson, () => undefined);
   const snapshot = readSnapshot(

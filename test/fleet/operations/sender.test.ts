@@ -1,11 +1,15 @@
 /** The sender of snapshots: its rights, its retries, and clusters of an older postern. */
 
+import { randomBytes } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
 import { changeCluster, diagnose, putFacts, readCluster, sendFacts, watchFacts } from '#fleet/operations';
-import { factsKey, moveChannel, readChannel, toBytes } from '#runtime/bundle';
+import { sendStatus } from '#fleet/operations/proof/send-probe.ts';
+import { factsKey, moveChannel, readChannel, signedStore, toBytes } from '#runtime/bundle';
+import { functionStore } from '#runtime/store/function.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
+import { newSigner } from '../../runtime/serve/joined.ts';
 import { object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 
@@ -72,6 +76,29 @@ it('sends the first format for a cluster of b642035, whose function may be old o
   });
 });
 
+it('a snapshot that is too large for the store routes denies, also under fail-open', async () => {
+  await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))]);
+  const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
+  await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
+  const fetch = async (url, init) => world.app.fetch(new Request(url, init));
+  const routes = functionStore({
+    url: world.project.url,
+    cluster: 'prod',
+    signers: async () => [signer],
+    fetch,
+    now: world.now,
+  });
+  const sender = world.fleet({ signer, store: signedStore(routes, { trusted: world.project.publicKeys, signer }) });
+  const verdictWith = async (bytes) => {
+    prod.put(object('ConfigMap', 'p', 'default', { data: { noise: randomBytes(bytes).toString('base64') } }));
+    world.tick(301);
+    const sent = await sendFacts(sender, 'prod').catch(({ message }) => message);
+    return [sent.failures ?? sent, await world.verdict('prod', 'ConfigMap', 'good')];
+  };
+  expect(await verdictWith(4_300_000)).toEqual([expect.stringContaining('4 MiB'), 'denied']);
+  expect(await verdictWith(10)).toEqual([[], 'admitted']);
+});
+
 describe('doctor', () => {
   const KEY = 'Deployment postern/postern-facts';
   const READY = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
@@ -98,6 +125,16 @@ describe('doctor', () => {
     const deployment = prod.objects.get(KEY);
     prod.put({ ...deployment, metadata: { ...deployment.metadata, generation: 2 }, status });
     expect(await finding()).toMatch(expected);
+  });
+
+  it('names a job that fails although the Pod is ready, for five minutes', async () => {
+    Object.assign(world.project, { store: 's3://bundles', image: 'postern:1' });
+    await world.sync([policy('frozen', 'namespaceObject != null')]);
+    prod.put({ ...prod.objects.get(KEY), status: READY });
+    await sendStatus(world.fleet(), 'prod', { audit: 'AccessDenied' });
+    expect(await finding()).toBe('failed: it cannot audit: AccessDenied');
+    world.tick(301);
+    expect(await finding()).toMatch(/^ok/);
   });
 
   it('fails for a missing sender only if postern.yaml asks for one', async () => {

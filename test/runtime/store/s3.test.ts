@@ -129,11 +129,14 @@ describe('S3 with faults', () => {
     expect((await store.putIfAbsent('channels/a', bytes)).kind).toBe('stored');
   });
 
-  it.each(['facts/prod.json.gz', 'violations/prod/1'])('the writer of %s writes nothing else', async (key) => {
-    const store = requireConditionalWrites(open());
-    await store.putIfAbsent(key, bytes);
-    expect(await store.list('')).toEqual([key]);
-  });
+  it.each(['facts/prod.json.gz', 'probes/prod.json.gz', 'audits/prod.json.gz', 'violations/prod/1'])(
+    'the writer of %s writes nothing else',
+    async (key) => {
+      const store = requireConditionalWrites(open());
+      await store.putIfAbsent(key, bytes);
+      expect(await store.list('')).toEqual([key]);
+    },
+  );
 
   it('a missing bucket is a failure, not a missing key', async () => {
     await expect(open({ bucket: 'other' }).get('a')).rejects.toMatchObject({ code: 'unavailable' });

@@ -4,8 +4,25 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
-import { type BundleStore, type Cluster, canonicalJson, factsKey, seal, snapshotSigners } from '#runtime/bundle';
-import { type FactsScope, holdsScope, isSecret, joinScopes } from '#runtime/facts';
+import {
+  type BundleStore,
+  type Cluster,
+  canonicalJson,
+  factsKey,
+  MAX_BUNDLE_BYTES,
+  MAX_ROUTED_DOCUMENT_BYTES,
+  seal,
+  snapshotSigners,
+  unpackedSize,
+} from '#runtime/bundle';
+import {
+  type FactsScope,
+  holdsScope,
+  isSecret,
+  joinScopes,
+  TOO_LARGE_MESSAGE,
+  TOO_LARGE_SNAPSHOT,
+} from '#runtime/facts';
 import type { Fleet } from '../fleet.ts';
 import { iso } from '../stored/channels.ts';
 import { existingCluster } from '../stored/clusters.ts';
@@ -27,7 +44,7 @@ export interface Sent {
 
 const MOST_ATTEMPTS = 3;
 
-/** Reads what the routings of a cluster need, and stores it. Throws `InputError` when the cluster does not answer. */
+/** Reads what the routings of a cluster need, and stores it. Throws `InputError` when the cluster does not answer, or has too many facts. */
 export async function sendFacts(fleet: Fleet, name: string, givenContext?: string): Promise<Sent> {
   const { store, project } = fleet;
   for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
@@ -46,8 +63,14 @@ export async function sendFacts(fleet: Fleet, name: string, givenContext?: strin
     // During an outage, the last snapshot is better than one with gaps.
     if (!errors.every(isLasting)) throw new InputError(failures.join('; '));
     const stored = cluster.routings ? await withSealedSecrets(document, project.sealingKey) : inFirstFormat(document);
+    const bytes = pack({ time, ...stored });
+    // Users of the cluster can make a snapshot large on purpose. If none were stored, that would count as an outage, and fail open.
+    if (cluster.keys && (bytes.byteLength > MAX_ROUTED_DOCUMENT_BYTES || unpackedSize(bytes) > MAX_BUNDLE_BYTES)) {
+      await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, etag);
+      throw new InputError(TOO_LARGE_MESSAGE);
+    }
     const isSent =
-      (await putFacts(store, name, { time, ...stored }, etag)) ||
+      (await putPacked(store, name, bytes, etag)) ||
       // R2 takes one write a second, so a busy sender is always first. By now it has begun a snapshot after this call did.
       (attempt === MOST_ATTEMPTS - 1 && (await hasScopeOf(store, name, cluster, stored)));
     if (!isSent) continue;
@@ -61,13 +84,21 @@ export async function sendFacts(fleet: Fleet, name: string, givenContext?: strin
 }
 
 /** Stores a snapshot in place of the one with this etag, or as the first one. False when somebody else was first. */
-export async function putFacts(
+export function putFacts(store: BundleStore, name: string, document: JsonObject, etag?: string): Promise<boolean> {
+  return putPacked(store, name, pack(document), etag);
+}
+
+function pack(document: JsonObject): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(gzipSync(stringifyJson(document)));
+}
+
+async function putPacked(
   store: BundleStore,
   name: string,
-  document: JsonObject,
-  etag?: string,
+  bytes: Uint8Array<ArrayBuffer>,
+  etag: string | undefined,
 ): Promise<boolean> {
-  const [key, bytes] = [factsKey(name), new Uint8Array(gzipSync(stringifyJson(document)))];
+  const key = factsKey(name);
   const put = etag === undefined ? await store.putIfAbsent(key, bytes) : await store.putIfMatch(key, bytes, etag);
   return put.kind === 'stored';
 }
