@@ -7,15 +7,12 @@ custom:
   bucket: ${env:POSTERN_BUCKET, 'postern-bundles'}
   # The bucket with POSTERN_PREFIX.
   root: ${self:custom.bucket}
-  # "true" keeps what policies denied or warned of in the bucket, for `postern report`. Only then the role may write, and only there.
+  # "true" keeps what policies denied or warned of in the bucket, for `postern report`.
   violations: ${env:POSTERN_VIOLATIONS, 'false'}
-  writing:
-    "true": Allow
-    "false": Deny
 
 provider:
   name: aws
-  region: ${opt:region, env:AWS_REGION, env:AWS_DEFAULT_REGION, 'eu-central-1'}
+  region: ${opt:region, env:AWS_REGION, env:AWS_DEFAULT_REGION}
   runtime: nodejs24.x
   architecture: arm64
   memorySize: 512
@@ -37,8 +34,8 @@ provider:
     POSTERN_LOG_LEVEL: warn
     POSTERN_REFRESH_SECONDS: "15"
     POSTERN_VIOLATIONS: ${self:custom.violations}
-    # The name of the secret in Secrets Manager that holds .postern/unsealing-key.pem. Create it before you deploy (docs/deploy/aws.md).
-    POSTERN_UNSEALING_KEY_SECRET: postern/${self:custom.root}/unsealing-key
+    # For live facts and for Secrets as params: the secret in Secrets Manager that holds the unsealing key (docs/deploy/aws.md#the-unsealing-key).
+    # POSTERN_UNSEALING_KEY_SECRET: postern/${self:custom.root}/unsealing-key
     # For attestors of images in a private registry: the name of a secret that holds Docker's config.json.
     # POSTERN_REGISTRY_AUTH_SECRET: postern/${self:custom.root}/registry-auth
     # For a registry with a private certificate authority: put its certificate into registry-ca.pem, beside this file.
@@ -54,9 +51,14 @@ provider:
         - Effect: Allow
           Action: s3:ListBucket
           Resource: arn:aws:s3:::${self:custom.bucket}
-        - Effect: ${self:custom.writing.${self:custom.violations}}
+        # What clusters send. The function checks each document, and cannot write policies or clusters.
+        - Effect: Allow
           Action: s3:PutObject
-          Resource: arn:aws:s3:::${self:custom.root}/violations/*
+          Resource:
+            - arn:aws:s3:::${self:custom.root}/facts/*
+            - arn:aws:s3:::${self:custom.root}/probes/*
+            - arn:aws:s3:::${self:custom.root}/audits/*
+            - arn:aws:s3:::${self:custom.root}/violations/*
         # For a bucket that is encrypted with a KMS key: only through S3, and only for this bucket.
         - Effect: Allow
           Action: [kms:Decrypt, kms:GenerateDataKey]
@@ -70,7 +72,7 @@ provider:
         - Effect: Allow
           Action: secretsmanager:GetSecretValue
           Resource:
-            - Fn::Sub: arn:aws:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${self:provider.environment.POSTERN_UNSEALING_KEY_SECRET}-??????
+            - Fn::Sub: arn:aws:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:postern/${self:custom.root}/unsealing-key-??????
             - Fn::Sub: arn:aws:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:postern/${self:custom.root}/registry-auth-??????
         # For attestors of images in ECR, which needs no secret. Narrow the last `*` to your repositories.
         # - {Effect: Allow, Action: "ecr:GetAuthorizationToken", Resource: "*"}

@@ -50,6 +50,11 @@ Resources:
           Status: Enabled
           Prefix: {"Fn::Sub": "${Prefix}facts/"}
           NoncurrentVersionExpiration: {NoncurrentDays: 1}
+        # Its report each minute.
+        - Id: old-probes
+          Status: Enabled
+          Prefix: {"Fn::Sub": "${Prefix}probes/"}
+          NoncurrentVersionExpiration: {NoncurrentDays: 1}
         # And its audit each hour.
         - Id: old-audits
           Status: Enabled

@@ -140,7 +140,7 @@ describe('the ApplicationSet', async () => {
     expect([metadata.name, spec.destination.server, spec.source.path]).toEqual([
       'postern-hub',
       local.server,
-      'clusters/hub',
+      'postern-clusters/hub',
     ]);
     expect(spec.source.helm.parameters).toEqual([{ name: 'token', value, forceString: true }]);
   });

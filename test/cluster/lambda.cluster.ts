@@ -4,7 +4,7 @@
  * Each test goes on from the one before.
  *
  * moto makes no function URL, alarm, bucket policy or stack output, and drops the function's architecture and log settings. It runs functions only in
- * Docker, so the archive runs in a process of this Node. osls is that of this repository: the steps with npm and Docker are left out.
+ * Docker, so the archive runs in a process of this Node. osls is that of this repository: the steps with npm are left out.
  */
 import { createHash } from 'node:crypto';
 import { appendFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -20,6 +20,7 @@ import { runIn, TEMPLATE } from '../fleet/scaffold/packaged.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { startCluster } from './cluster.ts';
 import { startFunctionUrl } from './function-url.ts';
+import { interpolate, runs } from './production/expressions.ts';
 
 const python = await awsPrograms();
 const it = test.skipIf(!python);
@@ -61,11 +62,11 @@ async function runJob(name) {
     GITHUB_STEP_SUMMARY: at('summary.md'),
   };
   let out = '';
-  for (const { run, env = {} } of steps) {
-    const given = Object.entries(env).map(([key, value]) => [key, secrets[/secrets\.(\w+)/.exec(value)[1]]]);
+  const context = { secrets, inputs: {}, vars: {} };
+  for (const { run, env, if: condition } of steps) {
+    if (!run || run.startsWith('npm ') || !runs(condition, context)) continue;
     const exported = (await read('env')).split('\n').map((line) => line.split('='));
-    const variables = { ...runner, ...Object.fromEntries([...exported, ...given]) };
-    if (run && !run.startsWith('npm ')) out = await shell('clone', run, variables);
+    out = await shell('clone', run, { ...runner, ...Object.fromEntries(exported), ...interpolate(env, context) });
   }
   return out;
 }
@@ -132,7 +133,7 @@ afterAll(async () => {
   if (parent) await rm(parent, { recursive: true, force: true });
 });
 
-it('the printed steps make the bucket, the function and the credentials of a facts sender', {
+it('the printed steps make the bucket and the function', {
   timeout: 480_000,
 }, async () => {
   const printed = await shell(
@@ -141,16 +142,7 @@ it('the printed steps make the bucket, the function and the credentials of a fac
   );
   await withOsls('fleet');
   const steps = printed.match(/(?<=^ {2})(?!#|cd |npm |docker |postern ).+/gm);
-  const given = { CLUSTER: 'prod', IMAGE: 'registry.test/postern:1', KUBECONFIG: cluster.kubeconfig };
-  expect(await shell('fleet', steps.join('\n'), given)).toContain('Service deployed');
-  const sender = await shell(
-    '.',
-    'aws iam list-attached-user-policies --user-name postern-facts-prod && aws iam list-access-keys --user-name postern-facts-prod',
-  );
-  const { data } = JSON.parse(await cluster.kubectl(['get', '-n=postern', 'secret/postern-store', '-o=json']));
-  expect(sender).toMatch(
-    new RegExp(`policy/postern-facts-prod-Sender.*"${atob(data.POSTERN_STORE_ACCESS_KEY_ID)}"`, 's'),
-  );
+  expect(await shell('fleet', steps.join('\n'))).toContain('Service deployed');
   const template = JSON.parse(await read(`fleet/${TEMPLATE}`));
   resources = template.Resources;
   account.roles.set('function', roleIn(template, 'IamRoleLambdaExecution', { 'AWS::Region': REGION }).rights);

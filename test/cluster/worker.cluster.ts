@@ -87,7 +87,16 @@ it('a cluster gets its policies from the Worker', async () => {
   await postern('publish');
   await copy();
   const secure = ['--local-protocol=https', '--https-key-path=tls.key', '--https-cert-path=tls.crt'];
-  const args = [WRANGLER, 'dev', `--port=${port}`, '--ip=127.0.0.1', '--inspector-port=0', ...secure];
+  const args = [
+    WRANGLER,
+    'dev',
+    '-c=wrangler.toml',
+    '-c=wrangler.store.toml',
+    `--port=${port}`,
+    '--ip=127.0.0.1',
+    '--inspector-port=0',
+    ...secure,
+  ];
   const worker = spawn(process.execPath, args, { ...options, stdio: 'ignore', detached: true });
   stop = () => worker.pid && process.kill(-worker.pid);
 

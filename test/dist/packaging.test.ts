@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { prefixesFor } from '#runtime/bundle';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = promisify(execFile);
@@ -51,16 +52,13 @@ describe('packaging, offline', () => {
     60_000,
   );
 
-  it.each([
-    ['may only read', 'false', ['s3:GetObject', 's3:ListBucket']],
-    ['may also write violations, if they are kept', 'true', ['s3:GetObject', 's3:ListBucket', 's3:PutObject']],
-  ])(
-    'osls package accepts serverless.yml, and the role %s',
-    async (_, POSTERN_VIOLATIONS, allowed) => {
+  it.each(['false', 'true'])(
+    'osls package accepts serverless.yml with POSTERN_VIOLATIONS=%s, and the role writes only what clusters send',
+    async (POSTERN_VIOLATIONS) => {
       const osls = join(root, 'node_modules/osls/bin/serverless.js');
       await run(process.execPath, [osls, 'package', '--package', join(folder, 'lambda')], {
         cwd: root,
-        env: { ...env(), ...(POSTERN_VIOLATIONS === 'true' ? { POSTERN_VIOLATIONS } : {}) },
+        env: { ...env(), AWS_REGION: 'eu-west-1', ...(POSTERN_VIOLATIONS === 'true' ? { POSTERN_VIOLATIONS } : {}) },
       });
       const template = JSON.parse(
         await readFile(join(folder, 'lambda/cloudformation-template-update-stack.json'), 'utf8'),
@@ -79,9 +77,15 @@ describe('packaging, offline', () => {
       });
       const [role] = ofType('AWS::IAM::Role');
       const statements = statementsOf(role?.Properties).filter(({ Action }) => JSON.stringify(Action).includes('s3:'));
-      expect(statements.filter(({ Effect }) => Effect === 'Allow').flatMap(({ Action }) => Action)).toEqual(allowed);
+      expect(statements.filter(({ Effect }) => Effect === 'Allow').flatMap(({ Action }) => Action)).toEqual([
+        's3:GetObject',
+        's3:ListBucket',
+        's3:PutObject',
+      ]);
       const writing = statements.filter(({ Action }) => [Action].flat().includes('s3:PutObject'));
-      expect(writing.map(({ Resource }) => Resource)).toEqual(['arn:aws:s3:::postern-bundles/violations/*']);
+      expect(writing.flatMap(({ Resource }) => Resource)).toEqual(
+        prefixesFor('create').map((prefix) => `arn:aws:s3:::postern-bundles/${prefix}*`),
+      );
     },
     120_000,
   );

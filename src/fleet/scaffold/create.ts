@@ -10,9 +10,10 @@ import { PROJECT_FILE, repositoryOf, SECRETS } from '#fleet/project';
 import { createSealingKey, createSigningKey, readSigningKey } from '#runtime/bundle';
 import { BUCKET_FORMS } from '#runtime/settings/schemes.ts';
 import { copyBuilt, HOOK, renderTemplates } from './files.ts';
-import { platformOf, type Step } from './platforms.ts';
+import { BRANCH, CLUSTERS_README, clusterFolderBeside, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
+import { platformOf } from './platforms.ts';
 import { projectText } from './project-file.ts';
-import { DEFAULT_REGION, type Target, targetOf } from './values.ts';
+import { type Step, subfolderOf, type Target, targetOf } from './values.ts';
 
 export interface CreateOptions {
   /** The folder of the package. */
@@ -25,6 +26,8 @@ export interface CreateOptions {
   readonly prefilter?: boolean;
   /** The folder for the manifests of `sync`, from that of the project. */
   readonly out?: string | undefined;
+  /** The recommended settings for Flux or Argo CD. Clusters then join, so `contexts` only fill in the printed steps. */
+  readonly isGitOps?: boolean;
   /** Makes a certificate and its key, in PEM. */
   certify(hosts: readonly string[]): { readonly cert: string; readonly key: string };
 }
@@ -34,7 +37,7 @@ export interface Created {
   readonly steps: readonly Step[];
   /** Files that were there already, with other content than the template. */
   readonly kept: readonly string[];
-  /** The root of a Git repository above the folder. */
+  /** The root of a Git repository above the folder, if the workflow must be moved there. */
   readonly repository: string | undefined;
 }
 
@@ -42,17 +45,25 @@ const FIRST_POLICY = 'policies/latest-tag';
 
 /** Throws `InputError`. */
 export async function createProject(folder: string, options: CreateOptions): Promise<Created> {
-  const { source, store, contexts, prefilter, out, region = DEFAULT_REGION } = options;
+  const { source, store, contexts, region, isGitOps = false, out = isGitOps ? OUT : undefined } = options;
   const target = targetOf(store ?? 'store', options.url);
   if (store !== undefined) checkBucket(target);
   if (out !== undefined && !/^\w[\w.-]*(?:\/\w[\w.-]*)*$/.test(out))
-    throw new InputError(`--out must be a folder inside the project, like \`clusters\`, not \`${out}\``);
+    throw new InputError(`--out must be a folder inside the project, like \`${OUT}\`, not \`${out}\``);
   if (existsSync(join(folder, PROJECT_FILE)))
     throw new InputError(
       `\`${folder}\` has a ${PROJECT_FILE} already; \`postern init --upgrade ${folder}\` brings it this version of postern`,
     );
   const platform = platformOf(target);
-  const { hasCertificate, unseals, defaultUrl } = platform;
+  if (isGitOps && !platform.setup)
+    throw new InputError(
+      `--gitops is for a function on Lambda or Workers: give --store ${BUCKET_FORMS}, and no --url of a Service`,
+    );
+  const branch = store !== undefined && out !== undefined ? BRANCH : undefined;
+  const setup = branch === undefined ? undefined : platform.setup;
+  const { hasCertificate, defaultUrl } = platform;
+  // Clusters that join send snapshots, which need no such key.
+  const unseals = platform.unseals && !setup;
   const url = options.url ?? defaultUrl;
   const secret = (name: string, text: string): Promise<string> => writeNew(folder, `${SECRETS}/${name}`, text);
   const signingKey = await secret('signing-key.pem', await createSigningKey());
@@ -70,19 +81,36 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     await Promise.all([secret('tls.crt', cert), secret('tls.key', key)]);
   }
 
-  const values = { ...target, publicKeys, statusDigests, region, out };
+  const values = {
+    ...target,
+    publicKeys,
+    statusDigests,
+    region,
+    out,
+    branch,
+    subfolder: subfolderOf(folder, branch),
+    unseals,
+  };
   const kept: string[] = [];
   for (const [name, text] of Object.entries(await renderTemplates(source, platform, values)))
     if ((await writeNew(folder, name, text)) !== text) kept.push(name);
   await cp(join(source, FIRST_POLICY), join(folder, FIRST_POLICY), { recursive: true, force: false });
   await copyBuilt(source, folder, platform, false);
-  await writeNew(
-    folder,
-    PROJECT_FILE,
-    projectText({ ...values, url, hasCertificate, sealingKey, contexts, prefilter }),
-  );
+  const clusterFolder = setup && out && clusterFolderBeside(out);
+  if (clusterFolder) {
+    await writeNew(folder, `${clusterFolder}/README.md`, CLUSTERS_README);
+    await writeNew(folder, `${FIRST_POLICY}/enforced.yaml`, FIRST_BINDING);
+  }
+  const joining = setup && gitOpsSteps(values, repositoryOf(folder) !== undefined, contexts[0]);
+  const settings = { url, hasCertificate, sealingKey, clusterFolder, prefilter: options.prefilter || isGitOps };
+  await writeNew(folder, PROJECT_FILE, projectText({ ...values, ...settings, contexts: isGitOps ? [] : contexts }));
+  if (joining) return { steps: [...setup, ...joining], kept, repository: undefined };
   const sync = `${contexts.length === 0 ? `after you list your clusters in ${PROJECT_FILE}: ` : ''}publishes the policies and ${out ? `writes the manifests into ${out}/` : 'connects the clusters'}`;
-  return { steps: [...platform.steps(values), ['postern sync', sync]], kept, repository: repositoryAbove(folder) };
+  return {
+    steps: [...platform.steps(values), ['postern sync', sync]],
+    kept,
+    repository: branch ? undefined : repositoryAbove(folder),
+  };
 }
 
 /** Its parts go into IAM patterns, the name of a secret, and shell commands. */

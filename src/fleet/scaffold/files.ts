@@ -5,8 +5,8 @@ import { basename, join } from 'node:path';
 import { parseJson, stringAt } from '#engine/values';
 import { SECRETS } from '#fleet/project';
 import type { Platform } from './platforms.ts';
-import type { ProjectValues } from './values.ts';
-import { HOOK_TEXT, workflowText } from './workflow.ts';
+import { type ProjectValues, workflowPath } from './values.ts';
+import { HOOK_TEXT, workflowText } from './workflow/workflow.ts';
 
 export const HOOK = '.githooks/pre-commit';
 
@@ -26,7 +26,7 @@ node_modules/
 /** The filled templates, by their paths in the project. `source` is the folder of the package. */
 export async function renderTemplates(
   source: string,
-  { files, tool }: Platform,
+  { files, tool, deploy = [] }: Platform,
   values: ProjectValues,
 ): Promise<Readonly<Record<string, string>>> {
   const read = (name: string): Promise<string> => readFile(join(source, name), 'utf8');
@@ -37,7 +37,7 @@ export async function renderTemplates(
     // A hook with Windows line ends does not run.
     '.gitattributes': '* text=auto eol=lf\n',
     [HOOK]: HOOK_TEXT,
-    '.github/workflows/policies.yml': workflowText(values.address, tool, values.out),
+    [workflowPath(values)]: workflowText(values, deploy),
   };
   for (const [name, [template, fill]] of Object.entries(files)) texts[name] = fill(await read(template), values);
   if (tool === undefined) return texts;

@@ -1,29 +1,36 @@
 /** Where the function can run. A new platform is an entry point in `functions`, a product of the build, and a row here. */
-import { BUILD_IMAGE, R2_SENDER_STEPS, s3SenderSteps } from './sender-steps.ts';
-import { filled, type ProjectValues, type Target } from './values.ts';
-
-/** A command to type, and what it is for. */
-export type Step = readonly [command: string, why: string];
+import { filled, type ProjectValues, type Step, type Target } from './values.ts';
 
 export interface Platform {
   suits(target: Target): boolean;
   /** Paths of the package that a project has in `postern/`. The first one tells which platform a project is for. */
   readonly copies: readonly [string, ...string[]];
-  /** The npm package that deploys it with `npx <tool> deploy`. Projects pin the version that postern is tested with. */
+  /** The npm package that deploys it, and its commands. Projects pin the version that postern is tested with. */
   readonly tool?: string;
+  readonly deploy?: readonly string[];
   readonly defaultUrl?: string;
   /** The function ends TLS itself, with a certificate of the project. */
   readonly hasCertificate: boolean;
-  /** The function gets the unsealing key. */
+  /** The function can use an unsealing key. */
   readonly unseals: boolean;
   /** The files that configure it, by name: the template in the package, and how to fill it. */
   readonly files: Readonly<Record<string, readonly [string, (template: string, values: ProjectValues) => string]>>;
   /** From a new project to a function that answers. */
   steps(values: ProjectValues): readonly Step[];
+  /** The same for Flux or Argo CD, with the image and the access of the workflow. */
+  readonly setup?: readonly Step[];
 }
 
 const INSTALL: Step = ['npm install', 'the pinned deployment tool; commit package-lock.json'];
 const SET_URL = 'write the address that it prints into postern.yaml, as `url`';
+
+const BUILD_IMAGE = 'docker build --file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
+const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx wrangler deploy'] as const;
+
+const setupStep = (script: string): Step => [
+  `bash postern/setup/${script} "$IMAGE"`,
+  'makes the bucket, the function, the image and the access of the workflow; IMAGE is <registry>/postern:<tag>, which clusters pull',
+];
 
 const SERVER: Platform = {
   suits: () => true,
@@ -39,11 +46,14 @@ const SERVER: Platform = {
 export const PLATFORMS: readonly Platform[] = [
   {
     suits: ({ service, address }) => service !== undefined && address.scheme !== '',
-    copies: ['deploy/chart', 'deploy/Dockerfile', 'deploy/aws', 'dist/node'],
+    copies: ['deploy/chart', 'deploy/Dockerfile', 'deploy/aws', 'deploy/ci', 'dist/node'],
     hasCertificate: true,
     unseals: true,
     files: { 'values.yaml': ['deploy/chart/values.yaml', chartValuesText] },
-    steps: ({ service: { name, namespace } = { name: 'postern', namespace: 'postern' } }) => [
+    steps: ({ address, region, service: { name, namespace } = { name: 'postern', namespace: 'postern' } }) => [
+      ...(address.scheme === 's3' && region === undefined
+        ? [[undefined, 'set env.AWS_REGION in values.yaml to the region of the bucket'] as const]
+        : []),
       [BUILD_IMAGE, 'with IMAGE=<registry>/postern:<tag>'],
       [`kubectl create namespace ${namespace}`, 'this and the next three in each cluster'],
       [
@@ -62,8 +72,16 @@ export const PLATFORMS: readonly Platform[] = [
   },
   {
     suits: ({ address }) => address.scheme === 'r2',
-    copies: ['dist/worker', 'dist/worker-store', 'deploy/Dockerfile'],
+    copies: ['dist/worker', 'dist/worker-store', 'deploy/Dockerfile', 'deploy/ci', 'deploy/setup'],
     tool: 'wrangler',
+    deploy: DEPLOY_WORKERS,
+    setup: [
+      [
+        undefined,
+        'in the dashboard, under My Profile > API Tokens, create a token from the template "Create additional tokens"',
+      ],
+      setupStep('cloudflare.sh'),
+    ],
     hasCertificate: false,
     unseals: false,
     files: {
@@ -74,30 +92,36 @@ export const PLATFORMS: readonly Platform[] = [
       const where = jurisdiction && ` --jurisdiction ${jurisdiction}`;
       return [
         INSTALL,
-        ['npx wrangler login', 'the account needs Workers Paid, with R2 and Analytics Engine enabled in the dashboard'],
-        [`npx wrangler r2 bucket create ${bucket}${where}`, 'a private bucket'],
+        [
+          `npx wrangler r2 bucket create ${bucket}${where}`,
+          'a private bucket; the account needs Workers Paid, with R2 and Analytics Engine enabled in the dashboard',
+        ],
         [
           `npx wrangler r2 bucket lifecycle add ${bucket} old-violations violations/ --expire-days 30 --force${where}`,
           'old violations expire',
         ],
-        ['npx wrangler deploy', SET_URL],
+        [DEPLOY_WORKERS[0], 'the Worker that limits what the function may write'],
+        [DEPLOY_WORKERS[1], SET_URL],
         [
           'export POSTERN_STORE_ACCESS_KEY_ID=… POSTERN_STORE_SECRET_ACCESS_KEY=…',
           'of an R2 API token from the dashboard, with "Object Read & Write" for this bucket',
         ],
-        ...R2_SENDER_STEPS,
       ];
     },
   },
   {
     suits: ({ address }) => address.scheme === 's3',
-    copies: ['dist/lambda', 'deploy/aws', 'deploy/Dockerfile'],
+    copies: ['dist/lambda', 'deploy/aws', 'deploy/Dockerfile', 'deploy/ci', 'deploy/setup'],
     tool: 'osls',
+    deploy: ['npx osls deploy'],
+    setup: [setupStep('aws.sh')],
     hasCertificate: false,
     unseals: true,
     files: { 'serverless.yml': ['serverless.yml', serverlessText] },
     steps: ({ address: { bucket, prefix }, region }) => [
-      [`export AWS_REGION=${region}`, 'the region of your clusters'],
+      region === undefined
+        ? [undefined, 'set AWS_REGION to the region of your clusters']
+        : [`export AWS_REGION=${region}`, 'the region of your clusters'],
       INSTALL,
       [
         `aws cloudformation deploy --stack-name postern-bucket-${bucket.replace(/[._]/g, '-')} --template-file postern/aws/bucket.yaml --parameter-overrides Bucket=${bucket}${prefix && ` Prefix=${prefix}/`}`,
@@ -105,10 +129,9 @@ export const PLATFORMS: readonly Platform[] = [
       ],
       [
         `aws secretsmanager create-secret --name postern/${bucket}/${prefix && `${prefix}/`}unsealing-key --secret-string file://.postern/unsealing-key.pem`,
-        'the private key of the function',
+        'the private key of the function, for live facts',
       ],
       ['npx osls deploy', `first set the address for alarms in serverless.yml; then ${SET_URL}`],
-      ...s3SenderSteps(bucket, prefix, region),
     ],
   },
   SERVER,
@@ -122,12 +145,13 @@ function chartValuesText(template: string, { store, publicKeys, statusDigests, r
   return filled(template, [
     [/^store: .*$/m, `store: ${store}`],
     [/^publicKeys: .*$/m, `publicKeys: ${JSON.stringify(publicKeys.split(','))}`],
-    [/^env:$/m, `env:\n  AWS_REGION: '${region}'\n  POSTERN_STATUS_TOKENS: "${statusDigests}"`],
+    [/^env:$/m, `env:${region ? `\n  AWS_REGION: '${region}'` : ''}\n  POSTERN_STATUS_TOKENS: "${statusDigests}"`],
   ]);
 }
 
 function wranglerText(template: string, values: ProjectValues): string {
-  return filled(wranglerStoreText(template, values), [
+  return filled(template, [
+    inProject(values),
     [/^# Cloudflare Workers\..*$/m, '# The function as a Cloudflare Worker: `npx wrangler deploy`.'],
     [/^# The playground .*\n(?:#.*\n)+\n/m, ''],
     [
@@ -137,21 +161,28 @@ function wranglerText(template: string, values: ProjectValues): string {
   ]);
 }
 
-function wranglerStoreText(template: string, { address: { account, bucket, jurisdiction } }: ProjectValues): string {
+function inProject({ address }: ProjectValues): readonly [RegExp, string] {
+  return [/^main = "dist/m, `account_id = "${address.account}"\nmain = "postern`];
+}
+
+function wranglerStoreText(template: string, values: ProjectValues): string {
+  const { bucket, jurisdiction } = values.address;
   return filled(template, [
-    [/^main = "dist/m, `account_id = "${account}"\nmain = "postern`],
+    inProject(values),
     [/^bucket_name = .*$/m, `bucket_name = "${bucket}"${jurisdiction && `\njurisdiction = "${jurisdiction}"`}`],
   ]);
 }
 
-function serverlessText(template: string, { address, publicKeys, statusDigests, region }: ProjectValues): string {
+function serverlessText(template: string, values: ProjectValues): string {
+  const { address, publicKeys, statusDigests, region, unseals } = values;
   const { bucket, prefix } = address;
   return filled(template, [
     [/^# AWS Lambda behind.*$/m, '# The function on AWS Lambda behind a function URL: `npx osls deploy`.'],
     [/dist\/lambda/g, 'postern/lambda'],
     [/^ {2}bucket: .*$/m, `  bucket: "${bucket}"`],
     [/^ {2}root: .*$/m, `  root: \${self:custom.bucket}${prefix && `/${prefix}`}`],
-    [/eu-central-1/, region],
+    [/env:AWS_DEFAULT_REGION/, `env:AWS_DEFAULT_REGION${region ? `, '${region}'` : ''}`],
+    [/# POSTERN_UNSEALING_KEY_SECRET/, `${unseals ? '' : '# '}POSTERN_UNSEALING_KEY_SECRET`],
     [
       /^ {2}environment:$/m,
       `  environment:

@@ -1,16 +1,16 @@
 /** The first `postern.yaml` of a project. */
 import { stringify } from 'yaml';
 import { InputError } from '#engine/diagnostics';
-import { isAddress } from '#fleet/project';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import type { ProjectValues } from './values.ts';
 
-interface Fields extends Pick<ProjectValues, 'store' | 'service' | 'publicKeys' | 'out'> {
+interface Fields extends Pick<ProjectValues, 'store' | 'service' | 'publicKeys' | 'out' | 'branch'> {
   readonly url: string | undefined;
   readonly hasCertificate: boolean;
   readonly sealingKey: string | undefined;
   /** Contexts of the kubeconfig. */
   readonly contexts: readonly string[];
+  readonly clusterFolder: string | undefined;
   readonly prefilter?: boolean | undefined;
 }
 
@@ -43,11 +43,18 @@ prefilter: true`,
     fields.out &&
       `# \`postern sync\` writes each cluster's manifests into this folder, for Flux or Argo CD.
 out: ${fields.out}`,
-    fields.out &&
-      isAddress(store) &&
-      `# A sender in each cluster reports what it enforces, so CI needs no kubeconfig. It runs from \`image\`.
+    fields.branch &&
+      `# The workflow pushes that folder to this branch, which has nothing else.
+branch: ${fields.branch}`,
+    fields.branch &&
+      `# The image of the sender: the one Pod in each cluster, which reports what that cluster enforces.
+# image: <registry>/postern:<tag>
 clusterDefaults: {sender: true}`,
-    `# The clusters of \`postern sync\`, each with its context in the kubeconfig.
+    fields.clusterFolder &&
+      `# Each file in this folder is a cluster. \`postern join\` writes them.
+clusterFolder: ${fields.clusterFolder}`,
+    (fields.contexts.length > 0 || !fields.clusterFolder) &&
+      `# The clusters of \`postern sync\`, each with its context in the kubeconfig.
 ${clustersText(fields)}`,
   ];
   return `${sections.filter(Boolean).join('\n\n')}\n`;
@@ -79,7 +86,8 @@ const CONTEXT_FORMS = [
 /** A name has at most 63 characters. This leaves room for a number. */
 const LONGEST_NAME = 58;
 
-function clusterName(context: string): string {
+/** A valid name for the cluster of a context. Throws `InputError` for an empty context. */
+export function clusterName(context: string): string {
   if (context.trim() === '') throw new InputError('--context is empty; `kubectl config get-contexts` lists yours');
   const [own = context] = CONTEXT_FORMS.flatMap((form) => form.exec(context)?.[1] ?? []);
   const name = own

@@ -1,19 +1,19 @@
 /** Brings this version of postern into a project. It replaces the files in `postern/`, and changes no others. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { join, posix, relative } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { loadProject } from '#fleet/project';
 import { copyBuilt, copyOf, renderTemplates } from './files.ts';
 import { PLATFORMS, platformOf } from './platforms.ts';
-import { DEFAULT_REGION, targetOf } from './values.ts';
+import { subfolderOf, targetOf } from './values.ts';
 
 /**
- * Returns a unified diff from the project's files to the templates of this version; empty when they are equal. `source` is the folder of
- * the package. Throws `InputError`.
+ * Returns a unified diff from the project's files to the templates of this version; empty when they are equal. Its paths are from the
+ * folder that has the workflow's `.github`. `source` is the folder of the package. Throws `InputError`.
  */
 export async function upgradeProject(folder: string, source: string): Promise<string> {
-  const { store, url, publicKeys, out } = await loadProject(folder);
+  const { store, url, publicKeys, out, branch, sealingKey } = await loadProject(folder);
   const target = targetOf(store, url);
   const present = PLATFORMS.filter(({ copies }) => existsSync(copyOf(folder, copies[0])));
   const platform = present.find((one) => one.suits(target)) ?? platformOf(target);
@@ -31,20 +31,24 @@ export async function upgradeProject(folder: string, source: string): Promise<st
       .exec(settings)?.[0]
       .match(/sha256-\w+/g)
       ?.join(',') ?? '';
-  const region = /^ *(?:AWS_REGION|region):.*?([a-z]+(?:-[a-z]+)+-\d+)/m.exec(settings)?.[1] ?? DEFAULT_REGION;
+  const region = /^ *(?:AWS_REGION|region):.*?([a-z]+(?:-[a-z]+)+-\d+)/m.exec(settings)?.[1];
   const values = {
     ...target,
     publicKeys: publicKeys.join(','),
     statusDigests,
     region,
+    branch,
+    subfolder: subfolderOf(folder, branch),
+    unseals: sealingKey !== undefined,
     out: out && (relative(folder, out) || '.'),
   };
   let patch = '';
   for (const [name, text] of Object.entries(await renderTemplates(source, platform, values))) {
     const before = await read(name);
     if (before === text) continue;
-    const from = before === undefined ? '/dev/null' : `a/${name}`;
-    patch += createTwoFilesPatch(from, `b/${name}`, before ?? '', text, undefined, undefined, {
+    const path = posix.join(values.subfolder ?? '', name);
+    const from = before === undefined ? '/dev/null' : `a/${path}`;
+    patch += createTwoFilesPatch(from, `b/${path}`, before ?? '', text, undefined, undefined, {
       headerOptions: FILE_HEADERS_ONLY,
     });
   }

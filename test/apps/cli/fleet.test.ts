@@ -63,7 +63,7 @@ describe('init', () => {
   });
 
   it.each([
-    ['r2://0123456789abcdef/bundles', 'wrangler.toml', /^bucket_name = "bundles"$/m, 'worker'],
+    ['r2://0123456789abcdef/bundles', 'wrangler.toml', /^service = "postern-store"$/m, 'worker'],
     ['s3://bundles/prod', 'serverless.yml', /^ {4}POSTERN_PREFIX: "prod"$/m, 'lambda'],
   ])('with %s there is a %s', async (store, file, expected, built) => {
     await init('cloud', '--store', store);

@@ -15,11 +15,21 @@ function resolved(value, parameters) {
   return Object.fromEntries(fields);
 }
 
-/** The statements of a role in a template: whom it trusts, and its rights. */
-export function roleIn({ Parameters = {}, Resources }, name, given) {
+function propertiesIn({ Parameters = {}, Resources }, name, given) {
   const defaults = Object.fromEntries(Object.entries(Parameters).map(([key, { Default }]) => [key, Default]));
   const parameters = { 'AWS::AccountId': ACCOUNT, 'AWS::Partition': 'aws', ...defaults, ...given };
-  const propertiesOf = (resource) => resolved(Resources[resource].Properties, parameters);
+  return resolved(Resources[name].Properties, parameters);
+}
+
+/** The statements of a managed policy in a template. */
+export function rightsOf(template, name, given) {
+  return propertiesIn(template, name, given).PolicyDocument.Statement;
+}
+
+/** The statements of a role in a template: whom it trusts, and its rights. */
+export function roleIn(template, name, given) {
+  const { Resources } = template;
+  const propertiesOf = (resource) => propertiesIn(template, resource, given);
   const { AssumeRolePolicyDocument, ManagedPolicyArns = [], Policies = [] } = propertiesOf(name);
   const policies = [...Policies, ...ManagedPolicyArns.filter((one) => one in Resources).map(propertiesOf)];
   return {

@@ -1,8 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { isAddable, loadProject } from '#fleet/project';
 import { seal, unseal } from '#runtime/bundle';
@@ -98,6 +99,51 @@ it('Git takes the certificate and no key', async () => {
 it.each(PLATFORMS)('%j: the steps lead to sync, and an upgrade finds no difference', async (flags) => {
   expect((await init(flags, { AWS_REGION: 'us-west-2' })).out).toMatch(/\n {2}postern sync\n$/);
   expect((await init(['--upgrade'])).out).toMatch(/^\S+ is of this version now.*\n$/);
+});
+
+it.each([
+  [{}, undefined],
+  [{ AWS_DEFAULT_REGION: 'us-west-2' }, 'us-west-2'],
+])('with %j the chart has the region %s, or a step names it', async (env, region) => {
+  const { out } = await init(['--store', 's3://bundles', '--url', 'https://gate.infra.svc'], env);
+  expect(parse(await read('values.yaml')).env.AWS_REGION).toBe(region);
+  expect(out.includes('set env.AWS_REGION')).toBe(region === undefined);
+});
+
+describe.each(['s3://bundles/fleet', 'r2://abc/bundles'])('--gitops with %s', (store) => {
+  const flags = ['--gitops', '--store', store, '--context', 'me@Shop'];
+
+  it.each([
+    ['an empty folder', 'true'],
+    ['a repository', 'git init -q'],
+  ])('takes at most ten steps from %s, and makes no unsealing key', async (_, line) => {
+    inProject(line);
+    const io = testIo();
+    await postern(['init', join(folder, 'teams/admission'), ...flags], io);
+    // A step is a command, or a comment that no command follows. `init` is one too.
+    const steps = io.output().match(/^ {2}(?:[^#\n].*|#.*(?=\n {2}#))$/gm);
+    expect(1 + steps.length).toBeLessThanOrEqual(10);
+    expect(steps).toContain('  postern join shop --context me@Shop');
+    expect(await readdir(join(folder, 'teams/admission/.postern'))).not.toContain('unsealing-key.pem');
+    const project = await loadProject(join(folder, 'teams/admission'));
+    expect(project).toMatchObject({ branch: 'postern-manifests', prefilter: true, clusters: {} });
+    expect(project.sealingKey).toBeUndefined();
+  });
+
+  it('writes the workflow into the root of the repository, where an upgrade finds it', async () => {
+    inProject('git init -q');
+    const project = join(folder, 'teams/admission');
+    await postern(['init', project, ...flags], testIo());
+    const { on, defaults } = parse(await read('.github/workflows/policies.yml'));
+    expect([on.push.paths, defaults.run['working-directory']]).toEqual([['teams/admission/**'], 'teams/admission']);
+    const io = testIo();
+    await postern(['init', '--upgrade', project], io);
+    expect(io.output()).toMatch(/^\S+ is of this version now.*\n$/);
+  });
+});
+
+it('--gitops needs a bucket', async () => {
+  expect(await init(['--gitops'])).toMatchObject({ code: 2, err: expect.stringContaining('give --store') });
 });
 
 it('an upgrade changes no template, and prints a patch that Git applies', async () => {

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { workflowText } from '#fleet/scaffold/workflow.ts';
+import { workflowText } from '#fleet/scaffold/workflow/workflow.ts';
 
-const { run } = parse(workflowText({ scheme: 's3' }, undefined)).jobs.plan.steps.at(-1);
+const { run } = parse(workflowText({ address: { scheme: 's3' } }, [])).jobs.plan.steps.at(-1);
 
 it.each([
   [

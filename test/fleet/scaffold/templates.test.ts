@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { createAuditor, sendFacts, sendProbe } from '#fleet/operations';
+import { prefixesFor } from '#runtime/bundle';
 import { FOLDERS, retiredKey } from '#runtime/bundle/keys.ts';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { condaPrograms } from '../../conda.ts';
@@ -16,7 +17,7 @@ import { createWorld } from '../operations/world.ts';
 import { ACCOUNT, allows, roleIn } from './iam.ts';
 import { packageLambda, runIn, TEMPLATE } from './packaged.ts';
 
-const linters = await condaPrograms('actionlint=1.7.12');
+const linters = await condaPrograms('actionlint=1.7.12', 'shellcheck=0.11.0');
 // From the PATH: the builds of conda-forge (1.46.0, 1.47.1) do not start.
 const hasCfnLint = !spawnSync('cfn-lint', ['--version']).error;
 const parent = await mkdtemp(join(tmpdir(), 'postern-templates-'));
@@ -26,7 +27,8 @@ const FLAGS = {
   folder: [],
   aws: ['--store', 's3://bundles/fleet/'],
   cloudflare: ['--store', 'r2://0123456789abcdef.eu/bundles'],
-  gitops: ['--store', 's3://bundles', '--out', 'clusters'],
+  gitops: ['--store', 's3://bundles', '--gitops'],
+  'gitops-cloudflare': ['--store', 'r2://0123456789abcdef/bundles', '--gitops'],
   chart: ['--store', 's3://bundles', '--url', 'https://postern.postern.svc'],
 };
 const WORKFLOW = '.github/workflows/policies.yml';
@@ -42,24 +44,24 @@ beforeAll(async () => {
 afterAll(() => rm(parent, { recursive: true, force: true }));
 
 it.skipIf(!linters).each(Object.keys(FLAGS))('actionlint accepts the workflow for %s', async (name) => {
-  expect(await runIn(at(name), [join(linters, 'actionlint'), WORKFLOW])).toBe('');
+  // This version is older than `queue`, which GitHub has had since May 2026.
+  const flags = ['-ignore=unexpected key "queue"', `-shellcheck=${join(linters, 'shellcheck')}`];
+  expect(await runIn(at(name), [join(linters, 'actionlint'), ...flags, WORKFLOW])).toBe('');
 });
 
-it('the workflow for GitOps needs no kubeconfig, and commits the manifests on top of a newer main', async () => {
-  const text = await read(`gitops/${WORKFLOW}`);
-  expect(text).not.toContain('KUBECONFIG');
-  const { run } = parse(text).jobs.sync.steps.at(-1);
-  const script = `git init -q --bare -b main origin; git clone -q origin human; cd human
-    mkdir -p clusters/old; echo 1 > clusters/old/a; git add .; git commit -qm first; git push -q origin HEAD:main
-    git clone -q --depth 1 "file://$PWD/../origin" ../ci
-    echo 1 > newer; git add .; git commit -qm newer; git push -q origin HEAD:main
-    cd ../ci; rm -r clusters/old; mkdir clusters/new; echo 1 > clusters/new/a; echo 1 > secret
-    for _ in 1 2; do (${run}) > /dev/null 2>&1; done
-    git -C ../origin ls-tree -r --name-only main`;
-  const author = { GIT_AUTHOR_NAME: 'a', GIT_COMMITTER_NAME: 'a', EMAIL: 'a@example.com' };
-  const env = { PATH: process.env['PATH'], HOME: parent, ...author };
-  const { stdout, stderr } = spawnSync('bash', ['-ec', script], { cwd: parent, env, encoding: 'utf8' });
-  expect(stdout, stderr).toBe('clusters/new/a\nnewer\n');
+it.skipIf(!linters)('shellcheck accepts the scripts', async () => {
+  const line = `${join(linters, 'shellcheck')} --external-sources postern/*/*.sh`;
+  expect(await runIn(at('gitops'), ['sh', '-c', line])).toBe('');
+});
+
+it.each(Object.keys(FLAGS))('the workflow for %s pins each action, and no script has an expression', async (name) => {
+  const steps = Object.values(parse(await read(`${name}/${WORKFLOW}`)).jobs).flatMap((job) => job.steps);
+  expect(steps.filter(({ uses }) => uses && !/@[\da-f]{40}$/.test(uses))).toEqual([]);
+  expect(steps.filter(({ run }) => run?.includes('${{'))).toEqual([]);
+});
+
+it('without a region, the function is not packaged for a guessed one', { timeout: 120_000 }, async () => {
+  await expect(packageLambda(at('gitops'))).rejects.toThrow('provider.region');
 });
 
 describe('AWS, with every optional setting', () => {
@@ -107,7 +109,7 @@ describe('AWS, with every optional setting', () => {
   it('the role reaches the prefix, and the secret that the printed step creates', () => {
     const role = JSON.stringify(resources.IamRoleLambdaExecution);
     expect(new Set(role.match(/(?<=s3:::)[^"]+/g))).toEqual(
-      new Set(['bundles', 'bundles/fleet/*', 'bundles/fleet/violations/*']),
+      new Set(['bundles', 'bundles/fleet/*', ...prefixesFor('create').map((prefix) => `bundles/fleet/${prefix}*`)]),
     );
     expect(role).toContain(`:secret:${/--name (\S+)/.exec(printed.aws)[1]}-??????"`);
   });
@@ -126,6 +128,12 @@ describe('AWS, with every optional setting', () => {
       ['ecr:PutImage', repository, false],
     ];
     expect(calls.map(([action, resource]) => [action, resource, allows(rights, action, resource)])).toEqual(calls);
+  });
+
+  it.each(Object.values(FOLDERS))('the role writes %s only if clusters may', (folder) => {
+    const { rights } = roleIn({ Resources: resources }, 'IamRoleLambdaExecution', { 'AWS::Region': 'us-west-2' });
+    const may = (action) => allows(rights, action, `arn:aws:s3:::bundles/fleet/${folder}a`);
+    expect([may('s3:GetObject'), may('s3:PutObject')]).toEqual([true, prefixesFor('create').includes(folder)]);
   });
 
   it('no private key is in the template, the state or the archive', async () => {
@@ -220,15 +228,14 @@ describe('Cloudflare', () => {
     );
   });
 
-  it.each(['wrangler.toml', 'wrangler.store.toml'])(
-    '%s binds the bucket in its jurisdiction',
-    { timeout: 120_000 },
-    async (config) => {
-      const out = await runIn(at('cloudflare'), ['wrangler', 'deploy', '--dry-run', '--config', config]);
-      expect(out).toContain('env.BUNDLES (bundles (eu))');
-      expect(out).not.toContain('Unexpected fields');
-    },
-  );
+  it.each([
+    ['wrangler.toml', 'postern-store'],
+    ['wrangler.store.toml', 'bundles (eu)'],
+  ])('%s binds %s', { timeout: 120_000 }, async (config, bound) => {
+    const out = await runIn(at('cloudflare'), ['wrangler', 'deploy', '--dry-run', '--config', config]);
+    expect(out).toContain(`env.BUNDLES (${bound})`);
+    expect(out).not.toContain('Unexpected fields');
+  });
 
   it.each([
     ['no rows', 'true', 'passes'],

@@ -26,14 +26,17 @@ export const init: Verb = defineVerb({
     prefilter: { help: 'let clusters call the function only for requests that a policy objects to or patches' },
     out: {
       value: 'folder',
-      help: 'for Flux or Argo CD: sync writes manifests into this folder of the project, and CI commits them',
+      help: 'for Flux or Argo CD: sync writes manifests into this folder of the project, and CI pushes them to a branch',
+    },
+    gitops: {
+      help: 'for production with Flux or Argo CD: --prefilter, and --out with a folder and a branch of its own',
     },
     upgrade: { help: 'bring this version of postern into a project, and show how its templates differ' },
   },
   examples: [
     ['postern init fleet --context prod --prefilter', 'on this machine'],
-    ['postern init fleet --store r2://<account>/postern-bundles', 'for Cloudflare Workers'],
-    ['postern init fleet --store s3://postern-bundles', 'for AWS Lambda'],
+    ['postern init admission --gitops --store s3://postern-bundles', 'for production on AWS Lambda'],
+    ['postern init admission --gitops --store r2://<account>/postern-bundles', 'on Cloudflare Workers'],
     ['postern init --upgrade fleet', 'after an update of postern'],
   ],
   async run(args, io): Promise<ExitCode> {
@@ -44,6 +47,8 @@ export const init: Verb = defineVerb({
       if (args.given('context')) throw new InputError(`--upgrade adds no clusters: write them into ${PROJECT_FILE}`);
       if (args.given('prefilter'))
         throw new InputError(`--upgrade changes no setting: write \`prefilter: true\` into ${PROJECT_FILE}`);
+      if (args.given('gitops'))
+        throw new InputError(`--upgrade changes no setting: write \`out\` and \`branch\` into ${PROJECT_FILE}`);
       if (args.given('out')) throw new InputError(`--upgrade changes no setting: write \`out\` into ${PROJECT_FILE}`);
       io.out(upgradedText(folder, await upgradeProject(folder, source)));
       return 0;
@@ -55,6 +60,7 @@ export const init: Verb = defineVerb({
       region: io.env['AWS_REGION'] || io.env['AWS_DEFAULT_REGION'] || undefined,
       prefilter: args.given('prefilter'),
       out: args.text('out'),
+      isGitOps: args.given('gitops'),
       contexts: args.texts('context'),
       certify: (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS),
     });
@@ -76,7 +82,7 @@ function createdText(folder: string, { steps, kept, repository }: Created): stri
     '',
     'next:',
     ...(folder === '.' ? [] : [`  ${shellCommand(['cd', folder])}`]),
-    ...steps.flatMap(([command, why]) => [`  # ${why}`, `  ${command}`]),
+    ...steps.flatMap(([command, why]) => [...(why ? [`  # ${why}`] : []), ...(command ? [`  ${command}`] : [])]),
   ];
   if (repository !== undefined) {
     const inner = relative(repository, folder);

@@ -1,0 +1,55 @@
+/** What a new project for Flux or Argo CD has, and the steps from there to a first denial. */
+import { shellCommand } from '#authoring/output';
+import { clusterName } from './project-file.ts';
+import { type ProjectValues, type Step, workflowPath } from './values.ts';
+
+/** Not `clusters`: that is where `flux bootstrap` usually keeps a team's own manifests. */
+export const OUT = 'postern-clusters';
+export const BRANCH = 'postern-manifests';
+
+/** The folder with one file for each cluster. */
+export function clusterFolderBeside(out: string): string {
+  return out.split('/')[0] === 'fleet' ? 'clusters' : 'fleet';
+}
+
+/** Git keeps no empty folder. */
+export const CLUSTERS_README = 'One file for each cluster. `postern join <name> --context <context>` writes it.\n';
+
+const LABEL = 'postern/enforce';
+
+/** A first denial that harms no workload. */
+export const FIRST_BINDING = `# Denies only for objects with this label, so that you can see a denial. binding.yaml warns for all others.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: latest-tag-enforced
+spec:
+  policyName: latest-tag
+  validationActions: ["Deny"]
+  matchResources:
+    objectSelector:
+      matchLabels: {${LABEL}: "true"}
+`;
+
+/** The steps after those of the platform. `isInRepository` is false for a folder that the setup makes a repository of. */
+export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, context = 'prod'): readonly Step[] {
+  const published: readonly Step[] = isInRepository
+    ? [
+        ['git push origin HEAD:refs/heads/add-postern', ''],
+        [undefined, 'open a pull request for that branch, and merge it: the workflow deploys and syncs'],
+      ]
+    : [['git push origin HEAD:main', 'the workflow deploys and syncs']];
+  return [
+    [
+      shellCommand(['postern', 'join', clusterName(context), '--context', context]),
+      'for each cluster, with its name and its context in your kubeconfig',
+    ],
+    [shellCommand(['git', 'add', '.', ...(values.subfolder ? [workflowPath(values)] : [])]), 'Git gets no private key'],
+    ["git commit --message 'Add postern'", ''],
+    ...published,
+    [
+      `${shellCommand(['kubectl', '--context', context])} run web --image=nginx:latest --labels=${LABEL}=true --dry-run=server`,
+      'once Flux has applied the manifests, this is denied',
+    ],
+  ];
+}

@@ -1,0 +1,75 @@
+/** What the job `sync` does: after a merge a sync, and otherwise the action that somebody chose. Inputs reach scripts only as variables. */
+import { shellCommand } from '#authoring/output';
+import { COMMAND, expression, GH_TOKEN } from './steps.ts';
+
+const NAMES = `"\${words[@]}"`;
+const SYNC = 'postern sync -o markdown';
+
+/** The script of each action. `finish` has none: the step for second stages follows every action. */
+const SCRIPTS: Readonly<Record<string, string>> = {
+  sync: `${SYNC} "$allow"`,
+  canary: `${SYNC} "$allow" --selector="\${TARGET:?give the labels of the clusters as the target, like env=dev}"`,
+  shadow: `${SYNC} "$allow" --shadow`,
+  // A move of the channel changes no webhook, and an outage is judged by the webhooks.
+  promote: `postern promote "\${removal[@]}" -- "\${words[@]:-stable}"; ${SYNC} --no-publish`,
+  rollback: `postern rollback -- ${NAMES}; ${SYNC} --no-publish`,
+  suspend: `if [ "$TARGET" = '*' ]; then postern suspend --all; else postern suspend -- ${NAMES}; fi`,
+  rotate: `${SYNC} --no-publish --rotate \${TARGET:+--selector="$TARGET"}`,
+  disconnect: `postern disconnect --force -- ${NAMES}`,
+  finish: ':',
+};
+
+export const BY_HAND: object = {
+  inputs: {
+    action: { type: 'choice', options: Object.keys(SCRIPTS), default: 'sync' },
+    target: {
+      description:
+        'canary, rotate: labels, like env=dev. suspend: clusters, or *. disconnect: a cluster. promote, rollback: a channel',
+      type: 'string',
+    },
+    'pull-request': {
+      description: 'canary, shadow: the number of an approved pull request, to try its policies',
+      type: 'string',
+    },
+    // A merge alone refuses this, because it is usually a typo.
+    'allow-removal': { description: 'Let a label or selector take a Deny binding from a cluster', type: 'boolean' },
+  },
+};
+
+/** Takes only the policies of the pull request, so no script of an unmerged branch runs beside the signing key. */
+export const TRY_PULL_REQUEST: object = {
+  name: 'Take the policies of the pull request',
+  if: 'inputs.pull-request',
+  env: { ...GH_TOKEN, ACTION: expression('inputs.action'), NUMBER: expression('inputs.pull-request') },
+  run: `[[ $ACTION =~ ^(canary|shadow)$ && $NUMBER =~ ^[0-9]+$ ]] || { echo '::error::Give the number of a pull request, and only for a canary or a shadow.'; exit 2; }
+# shellcheck disable=SC2016
+commit=$(gh pr view "$NUMBER" --json headRefOid,reviews --jq '.headRefOid as $head | select(any(.reviews[]; .state == "APPROVED" and .commit.oid == $head and (.authorAssociation | IN("OWNER", "MEMBER", "COLLABORATOR")))) | $head')
+[ -n "$commit" ] || { echo '::error::Nobody has approved the last commit of this pull request.'; exit 1; }
+git fetch --quiet origin "$commit"
+git -c core.symlinks=false restore --source "$commit" -- policies
+`,
+};
+
+/** `out` is the folder of the manifests, if there is one. */
+export function actionStep(env: object, out: string | undefined): object {
+  const scripts = { ...SCRIPTS };
+  // The sync that finishes a second stage would end the suspension.
+  if (out !== undefined) scripts['suspend'] = `rm -f ${shellCommand([out])}/*/WAITING; ${SCRIPTS['suspend']}`;
+  const cases = Object.entries(scripts).map(([name, script]) => `  ${name}) ${script} ;;\n`);
+  return {
+    name: 'Run postern',
+    env: {
+      ...env,
+      ACTION: expression("inputs.action || 'sync'"),
+      TARGET: expression('inputs.target'),
+      ALLOW_REMOVAL: expression('inputs.allow-removal'),
+    },
+    run: `postern() { ${COMMAND} "$@" | tee -a "$GITHUB_STEP_SUMMARY"; }
+read -ra words <<< "$TARGET"
+allow=--allow-deletion removal=()
+if [ "$ALLOW_REMOVAL" = true ]; then allow=--allow-removal removal=(--allow-removal); fi
+case $ACTION in
+${cases.join('')}esac
+`,
+  };
+}
