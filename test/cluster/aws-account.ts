@@ -42,10 +42,11 @@ function queryCall(_, __, body) {
   return [Action, stack?.startsWith('arn:') ? stack : stack ? arn('cloudformation', `stack/${stack}/id`) : '*'];
 }
 
-export async function startAccount(programs) {
-  const port = await freePort();
-  const env = { AWS_EC2_METADATA_DISABLED: 'true', AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` };
-  const moto = spawn(join(programs, 'moto_server'), ['-H', '127.0.0.1', '-p', String(port)], { env, stdio: 'ignore' });
+/**
+ * Passes on to the server at `port` what the role in the call's access key may do. With `serverKey`, that replaces the role: the key's
+ * ID is not part of what a client signs, so the server still checks the signature, by the secret that all roles share.
+ */
+export async function startGateway(port, serverKey) {
   const roles = new Map();
   const refused = [];
   const gateway = createServer(async (request, response) => {
@@ -64,6 +65,8 @@ export async function startAccount(programs) {
     }
     const { expect: _, 'transfer-encoding': __, ...kept } = headers;
     const sent = { ...kept, 'content-length': body.length };
+    if (serverKey)
+      sent.authorization = headers.authorization.replace(`Credential=${role}/`, `Credential=${serverKey}/`);
     forward({ host: '127.0.0.1', port, method, path: url, headers: sent, agent: false }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
     )
@@ -71,15 +74,27 @@ export async function startAccount(programs) {
       .end(body);
   });
   await once(gateway.listen(0, '127.0.0.1'), 'listening');
-  await vi.waitFor(() => fetch(`${env.AWS_ENDPOINT_URL}/moto-api/`), { timeout: 120_000, interval: 200 });
   return {
+    url: `http://127.0.0.1:${gateway.address().port}`,
     /** The statements of each role, by its name. `admin` may do everything. */
     roles,
     /** `<role> <action> <resource>` of the calls that were denied. */
     refused,
+    stop: () => gateway.close().closeAllConnections(),
+  };
+}
+
+export async function startAccount(programs) {
+  const port = await freePort();
+  const env = { AWS_EC2_METADATA_DISABLED: 'true', AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` };
+  const moto = spawn(join(programs, 'moto_server'), ['-H', '127.0.0.1', '-p', String(port)], { env, stdio: 'ignore' });
+  const gateway = await startGateway(port);
+  await vi.waitFor(() => fetch(`${env.AWS_ENDPOINT_URL}/moto-api/`), { timeout: 120_000, interval: 200 });
+  return {
+    ...gateway,
     /** The environment of a client with a role. */
     as: (role) => ({
-      AWS_ENDPOINT_URL: `http://127.0.0.1:${gateway.address().port}`,
+      AWS_ENDPOINT_URL: gateway.url,
       AWS_EC2_METADATA_DISABLED: 'true',
       AWS_REGION: REGION,
       AWS_DEFAULT_REGION: REGION,
@@ -88,7 +103,7 @@ export async function startAccount(programs) {
     }),
     stop() {
       moto.kill('SIGKILL');
-      gateway.close().closeAllConnections();
+      gateway.stop();
     },
   };
 }

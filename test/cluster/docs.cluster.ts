@@ -13,6 +13,7 @@ const PAGES = [
   'guides/fleet',
   'operate/rollouts',
   'guides/ci',
+  'operate/upgrade',
   'guides/exceptions',
   'deploy/clusters',
   'operate/recovery',

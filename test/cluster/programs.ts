@@ -23,6 +23,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   kubectl: 'k8s.io/kubernetes/cmd/kubectl',
   'type-checker': './type-checker',
   gitops: './gitops',
+  flux: './production/flux',
   'oracle-1.36': './oracle',
   'oracle-1.37': './oracle',
 };

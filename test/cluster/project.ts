@@ -100,7 +100,7 @@ exec ${command} "$@"
 }
 
 /** With a `job`, the user has only the roles for that. */
-function kubeconfigOf(named, job) {
+export function kubeconfigOf(named, job) {
   const as = job && { as: 'ci', 'as-groups': [`postern-${job}`] };
   return {
     apiVersion: 'v1',

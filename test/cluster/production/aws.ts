@@ -1,0 +1,107 @@
+/** An AWS account: a real S3 server behind the gateway that enforces IAM policies, stacks of roles, and the packaged function. */
+import { createHash } from 'node:crypto';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { unzipSync } from 'fflate';
+import { parse } from 'yaml';
+import { allows, rightsOf, roleIn } from '../../fleet/scaffold/iam.ts';
+import { packageLambda } from '../../fleet/scaffold/packaged.ts';
+import { startGateway } from '../aws-account.ts';
+import { startFunctionUrl } from '../function-url.ts';
+import { startS3Server } from '../s3-server.ts';
+import { byCommand } from './stand-ins.ts';
+
+export async function startAws(folder, programs, tls) {
+  const [s3, lambda] = await Promise.all([startS3Server(programs), startFunctionUrl(tls)]);
+  const gateway = await startGateway(Number(new URL(s3.endpoint).port), s3.credentials.accessKeyId);
+  const trusts = new Map();
+  const packages = new Map();
+  const state = { deployed: undefined, hasProvider: false };
+  const network = { AWS_ENDPOINT_URL: gateway.url, AWS_EC2_METADATA_DISABLED: 'true' };
+  const as = (role) => ({ AWS_ACCESS_KEY_ID: role, AWS_SECRET_ACCESS_KEY: s3.credentials.secretAccessKey });
+
+  /** osls takes seconds, so it runs once for each content. */
+  async function packaged(cwd) {
+    const sources = await Promise.all(
+      ['serverless.yml', 'postern/lambda/index.mjs'].map((one) => readFile(join(cwd, one))),
+    );
+    const task = join(folder, `task-${createHash('sha256').update(Buffer.concat(sources)).digest('hex')}`);
+    if (packages.has(task)) return packages.get(task);
+    const Resources = await packageLambda(cwd, { AWS_REGION: s3.region });
+    for (const [name, bytes] of Object.entries(unzipSync(await readFile(join(cwd, '.serverless/admission.zip'))))) {
+      await mkdir(dirname(join(task, name)), { recursive: true });
+      await writeFile(join(task, name), bytes);
+    }
+    const { rights } = roleIn({ Resources }, 'IamRoleLambdaExecution', { 'AWS::Region': s3.region });
+    return packages.set(task, { task, rights, ...Resources.AdmissionLambdaFunction.Properties }).get(task);
+  }
+
+  async function deployFunction({ cwd, env }) {
+    if (lambda.isDown) throw new Error('Lambda is down');
+    const wanted = await packaged(cwd);
+    if (wanted === state.deployed) return 'No changes to deploy\n';
+    if (env.AWS_ACCESS_KEY_ID !== 'admin' && JSON.stringify(wanted.rights) !== JSON.stringify(state.deployed?.rights))
+      throw new Error('the role of the workflow may not change the role of the function');
+    state.deployed = wanted;
+    gateway.roles.set('function', wanted.rights);
+    await lambda.coldStart(wanted.task, wanted.Handler, {
+      ...wanted.Environment.Variables,
+      ...network,
+      ...as('function'),
+      AWS_REGION: s3.region,
+      AWS_LAMBDA_FUNCTION_NAME: wanted.FunctionName,
+      AWS_LAMBDA_LOG_FORMAT: wanted.LoggingConfig.LogFormat,
+    });
+    return 'Service deployed\n';
+  }
+
+  /** Each role and each policy of the stack becomes a principal of its logical name. */
+  async function deployStack({ args, cwd, flag }) {
+    const template = parse(await readFile(join(cwd, flag('--template-file')), 'utf8'));
+    const given = Object.fromEntries(args.filter((one) => one.includes('=')).map((one) => one.split('=')));
+    const parameters = { ...given, 'AWS::Region': s3.region };
+    for (const name of Object.keys(given)) if (!template.Parameters[name]) throw new Error(`no parameter ${name}`);
+    for (const [name, { Type }] of Object.entries(template.Resources)) {
+      if (Type === 'AWS::IAM::ManagedPolicy') gateway.roles.set(name, rightsOf(template, name, parameters));
+      if (Type !== 'AWS::IAM::Role') continue;
+      const { trust, rights } = roleIn(template, name, parameters);
+      trusts.set(name, trust);
+      gateway.roles.set(name, rights);
+    }
+  }
+
+  return {
+    bucket: s3.bucket,
+    region: s3.region,
+    lambda,
+    refused: gateway.refused,
+    /** How every machine finds the bucket. */
+    network,
+    as,
+    assume(role, claims) {
+      const keys = Object.entries(claims).map(([key, value]) => [`token.actions.githubusercontent.com:${key}`, value]);
+      if (
+        !(
+          state.hasProvider &&
+          allows(trusts.get(role) ?? [], 'sts:AssumeRoleWithWebIdentity', '*', Object.fromEntries(keys))
+        )
+      )
+        throw new Error(`${claims.sub} may not assume the role \`${role}\``);
+      return as(role);
+    },
+    npx: byCommand({ 'osls deploy': deployFunction }),
+    cli: byCommand({
+      'cloudformation deploy': deployStack,
+      'cloudformation describe-stacks': ({ flag }) => /OutputKey=='(\w+)'/.exec(flag('--query'))[1],
+      's3api head-bucket': () => '',
+      'lambda list-functions': () => state.deployed?.Environment.Variables.POSTERN_BUCKET,
+      'lambda get-function-url-config': () => `${lambda.url}/\n`,
+      'iam list-open-id-connect-providers': () => (state.hasProvider ? '/token.actions.githubusercontent.com' : ''),
+      'iam create-open-id-connect-provider': () => {
+        if (state.hasProvider) throw new Error('EntityAlreadyExists');
+        state.hasProvider = true;
+      },
+    }),
+    stop: () => Promise.all([lambda.stop(), gateway.stop(), s3.stop()]),
+  };
+}

@@ -1,0 +1,147 @@
+/**
+ * Runs one Pod of each Deployment in the namespace `postern`, in bubblewrap: its command, environment, volumes, user, read-only root and
+ * service account. As with a kubelet, volumes follow their objects, and a Pod restarts only when its template changes or it exits.
+ * Pods share this machine's network, so one with a port gets a free one.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { freePort } from '../cluster.ts';
+import { callApi, startLoop } from './api.ts';
+
+const CORE = '/api/v1/namespaces/postern';
+const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** What the base image has: the libraries of Node. */
+const SYSTEM = ['/usr/lib', '/usr/lib64', '/lib', '/lib64', '/etc/ssl'];
+
+/** The fields of a Secret or ConfigMap, as strings. Rejects for a missing one, unless it is optional. */
+async function dataOf(cluster, resource, { name, secretName = name, optional }) {
+  const found = await callApi(cluster, `${CORE}/${resource}/${secretName}`);
+  if (!found && !optional) throw new Error(`${resource}/${secretName} is missing`);
+  const entries = Object.entries(found?.data ?? {});
+  return Object.fromEntries(entries.map(([key, value]) => [key, resource === 'secrets' ? atob(value) : value]));
+}
+
+async function environmentOf(cluster, { env = [], envFrom = [] }) {
+  const variables = {};
+  for (const { secretRef } of envFrom) Object.assign(variables, await dataOf(cluster, 'secrets', secretRef));
+  for (const { name, value, valueFrom } of env) {
+    const reference = valueFrom?.secretKeyRef;
+    variables[name] = reference ? (await dataOf(cluster, 'secrets', reference))[reference.key] : value;
+  }
+  return variables;
+}
+
+async function fillVolumes(cluster, home, volumes = []) {
+  for (const { name, secret, configMap, emptyDir } of volumes) {
+    await mkdir(join(home, name), { recursive: true });
+    if (emptyDir) continue;
+    const files = await dataOf(cluster, secret ? 'secrets' : 'configmaps', secret ?? configMap);
+    for (const [file, text] of Object.entries(files)) {
+      await writeFile(join(home, '.next'), text);
+      await rename(join(home, '.next'), join(home, name, file));
+    }
+    for (const file of await readdir(join(home, name))) if (!(file in files)) await rm(join(home, name, file));
+  }
+}
+
+async function startPod({ folder, images, bubblewrap, internet, authority }, cluster, template) {
+  const { spec, metadata } = template;
+  const [container] = spec.containers;
+  const image = images.get(container.image);
+  if (!image) throw new Error(`the image ${container.image} cannot be pulled`);
+  await callApi(cluster, `${CORE}/pods?dryRun=All`, { metadata: { ...metadata, name: 'admitted' }, spec });
+  const home = await mkdtemp(join(folder, 'pod-'));
+  await fillVolumes(cluster, home, spec.volumes);
+  const account = { token: '', 'ca.crt': cluster.certificate, namespace: 'postern' };
+  if (spec.automountServiceAccountToken !== false)
+    account.token = (
+      await callApi(cluster, `${CORE}/serviceaccounts/${spec.serviceAccountName}/token`, {})
+    ).status.token;
+  await mkdir(join(home, '.account'));
+  for (const [name, text] of Object.entries(account)) await writeFile(join(home, '.account', name), text);
+
+  const port = container.ports && (await freePort());
+  const env = {
+    PATH: '/usr/local/bin',
+    HOME: '/',
+    KUBERNETES_SERVICE_HOST: '127.0.0.1',
+    KUBERNETES_SERVICE_PORT: new URL(cluster.url).port,
+    ...internet,
+    ...(await environmentOf(cluster, container)),
+    ...(port && { POSTERN_HOST: '127.0.0.1', POSTERN_PORT: String(port) }),
+  };
+  const args = [
+    ...['--unshare-user', '--unshare-pid', '--die-with-parent', '--proc', '/proc', '--dev', '/dev'],
+    ...['--uid', String(container.securityContext?.runAsUser ?? spec.securityContext?.runAsUser ?? image.user)],
+    ...SYSTEM.flatMap((path) => ['--ro-bind-try', path, path]),
+    ...image.programs.flatMap((path) => ['--ro-bind', path, `/usr/local/bin/${basename(path)}`]),
+    ...['--ro-bind', image.folder, '/postern', '--ro-bind', authority, authority],
+    ...['--ro-bind', join(home, '.account'), ACCOUNT_FOLDER],
+  ];
+  const mounts = (container.volumeMounts ?? []).flatMap(({ name, mountPath, readOnly }) => [
+    readOnly ? '--ro-bind' : '--bind',
+    join(home, name),
+    mountPath,
+  ]);
+  const root = container.securityContext?.readOnlyRootFilesystem ? ['--remount-ro', '/'] : [];
+  const command = [...(container.command ?? image.command), ...(container.args ?? [])];
+  // The volumes come first, because one of them is /tmp, and the certificate is below that.
+  const child = spawn(join(bubblewrap, 'bwrap'), [...mounts, ...args, ...root, ...command], { env });
+  const pod = { template: JSON.stringify(template), container, home, child, port, log: '', ended: once(child, 'exit') };
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (part) => {
+      pod.log += part;
+    });
+  return pod;
+}
+
+/** A probe of the form `test -f <file>`; a server counts as ready while it runs. */
+function isReady({ container: { readinessProbe, volumeMounts }, home, child }) {
+  const file = readinessProbe.exec?.command.at(-1);
+  const mount = file && volumeMounts.find(({ mountPath }) => file.startsWith(`${mountPath}/`));
+  return child.exitCode === null && (!file || existsSync(join(home, mount.name, file.slice(mount.mountPath.length))));
+}
+
+export function startPods(world, cluster) {
+  const pods = new Map();
+  /** `<Deployment>: <log>` of each Pod that exited by itself. */
+  const crashes = [];
+  const deployments = async () => (await callApi(cluster, '/apis/apps/v1/namespaces/postern/deployments')).items;
+  async function end(name) {
+    const pod = pods.get(name);
+    pods.delete(name);
+    pod.child.kill('SIGKILL');
+    await pod.ended;
+  }
+  const loop = startLoop(async () => {
+    const templates = new Map((await deployments()).map(({ metadata, spec }) => [metadata.name, spec.template]));
+    for (const [name, pod] of pods) {
+      if (pod.child.exitCode !== null) crashes.push(`${name}: ${pod.log}`);
+      if (pod.child.exitCode !== null || pod.template !== JSON.stringify(templates.get(name))) await end(name);
+      else await fillVolumes(cluster, pod.home, templates.get(name).spec.volumes);
+    }
+    for (const [name, template] of templates)
+      if (!pods.has(name)) pods.set(name, await startPod(world, cluster, template));
+  });
+  return {
+    pods,
+    crashes,
+    /** Rejects while a Deployment has no ready Pod of its present template. */
+    async check() {
+      for (const { metadata, spec } of await deployments()) {
+        const pod = pods.get(metadata.name);
+        if (pod?.template !== JSON.stringify(spec.template) || !isReady(pod))
+          throw new Error(
+            `${metadata.name} is not ready: ${loop.problem ?? ''}\n${pod?.log.slice(-2_000) ?? crashes.at(-1)}`,
+          );
+      }
+    },
+    async stop() {
+      await loop.stop();
+      for (const name of [...pods.keys()]) await end(name);
+    },
+  };
+}

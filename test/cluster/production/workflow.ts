@@ -1,0 +1,92 @@
+/** Runs the jobs of the generated workflow: its own conditions and scripts. Only the three actions are imitated. */
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { interpolate, runs } from './expressions.ts';
+import { REPOSITORY } from './github.ts';
+import { bash, mustBash } from './shell.ts';
+
+/** Each gets its `with` and the job, and resolves to variables for the later steps. */
+const ACTIONS = {
+  'actions/setup-node': () => ({}),
+  async 'actions/checkout'(given, { github, commit, workspace, env, permissions }) {
+    const fetch = `git fetch -q --depth 1 origin ${given.ref ?? commit} && git checkout -qB main FETCH_HEAD`;
+    await mustBash(`git init -q -b main && git remote add origin ${github.url} && ${fetch}`, workspace, env);
+    if (given['persist-credentials'] === 'false') await mustBash('git remote set-url origin /refused', workspace, env);
+    return { GIT_ACTOR: given['ssh-key'] ? 'deploy-key' : permissions.contents === 'write' ? 'token' : '' };
+  },
+  'aws-actions/configure-aws-credentials'(given, { aws, permissions, subject }) {
+    if (permissions['id-token'] !== 'write') throw new Error('the job may not ask for an OIDC token');
+    const claims = { aud: 'sts.amazonaws.com', sub: `repo:${REPOSITORY}:${subject}`, repository: REPOSITORY };
+    return { ...aws.assume(given['role-to-assume'], claims), AWS_REGION: given['aws-region'] };
+  },
+};
+
+async function runJob(world, workflow, job, context) {
+  const { event_name: event, ref, sha: commit } = context.github;
+  const { environment, permissions = workflow.permissions } = job;
+  const temporary = await mkdtemp(join(world.folder, 'runner-'));
+  const workspace = join(temporary, 'workspace');
+  await mkdir(workspace);
+  const env = {
+    ...world.machine,
+    HOME: temporary,
+    RUNNER_TEMP: temporary,
+    GITHUB_REF_NAME: ref.replace(/^refs\/\w+\//, ''),
+    GITHUB_STEP_SUMMARY: join(temporary, 'summary.md'),
+    GITHUB_PERMISSIONS: JSON.stringify(permissions),
+  };
+  const known = { ...context, secrets: world.github.secretsFor(environment, ref), steps: {} };
+  const subject = environment ? `environment:${environment}` : event === 'pull_request' ? event : `ref:${ref}`;
+  const done = { result: 'success', log: '' };
+  for (const step of job.steps) {
+    if (!runs(step.if, known, done.result === 'success')) continue;
+    if (step.uses) {
+      const state = { ...world, commit, workspace, env, permissions, subject };
+      Object.assign(env, await ACTIONS[step.uses.split('@')[0]](interpolate(step.with, known), state));
+      continue;
+    }
+    const cwd = join(workspace, step['working-directory'] ?? workflow.defaults.run['working-directory'] ?? '');
+    const { code, out } = await bash(step.run, cwd, { ...env, ...interpolate(step.env, known) });
+    known.steps[step.id] = { outcome: code === 0 ? 'success' : 'failure' };
+    done.log += `--- ${step.name ?? step.run} (exit code ${code})\n${out}`;
+    if (code !== 0) done.result = 'failure';
+  }
+  await rm(temporary, { recursive: true });
+  return done;
+}
+
+/** Runs the workflow of a commit for an event. Resolves to the result of each job that ran, and their log. */
+export async function runWorkflow(world, event, commit, given = {}) {
+  const workflow = parse(await world.github.git(`show ${commit}:.github/workflows/policies.yml`));
+  const declared = workflow.on[event].inputs ?? {};
+  for (const [name, value] of Object.entries(given))
+    if (!(declared[name] && (declared[name].options ?? [value]).includes(value)))
+      throw new Error(`the workflow does not take ${name}=${value}`);
+  const isProposal = event === 'pull_request';
+  const context = {
+    github: {
+      event_name: event,
+      sha: commit,
+      ref: isProposal ? 'refs/pull/1/merge' : 'refs/heads/main',
+      repository: REPOSITORY,
+      token: 'of-the-job',
+      event: isProposal ? { pull_request: { head: { repo: { full_name: REPOSITORY } } } } : {},
+    },
+    inputs: { ...Object.fromEntries(Object.entries(declared).map(([name, one]) => [name, one.default])), ...given },
+    vars: world.github.variables,
+    needs: {},
+  };
+  const run = { jobs: {}, log: '' };
+  // Each job comes after those that it needs.
+  for (const [name, job] of Object.entries(workflow.jobs)) {
+    const hasSucceeded = [job.needs ?? []].flat().every((one) => run.jobs[one] === 'success');
+    context.needs[name] = { result: 'skipped' };
+    if (!runs(job.if, context, hasSucceeded)) continue;
+    const { result, log } = await runJob(world, workflow, job, context);
+    context.needs[name].result = result;
+    run.jobs[name] = result;
+    run.log += `=== ${name}\n${log}`;
+  }
+  return run;
+}

@@ -1,0 +1,139 @@
+/** All that a team has: an AWS account, a repository with its Flux files and workloads, clusters that apply them, and a laptop. */
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { vi } from 'vitest';
+import { stringify } from 'yaml';
+import { selfSigned } from '#apps/cli/certificate.ts';
+import { condaPrograms } from '../../conda.ts';
+import { startCluster } from '../cluster.ts';
+import { clusterPrograms, SERVER_PROGRAMS } from '../programs.ts';
+import { kubeconfigOf } from '../project.ts';
+import { callApi } from './api.ts';
+import { startAws } from './aws.ts';
+import { bootstrapped, kustomization, startFlux } from './flux.ts';
+import { createGitHub } from './github.ts';
+import { dockerBuild } from './images.ts';
+import { startIsolation } from './isolation.ts';
+import { startPods } from './pods.ts';
+import { mustBash } from './shell.ts';
+import { startStandIns } from './stand-ins.ts';
+
+/** Absent without micromamba. */
+export const tools = await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2');
+
+const labels = { app: 'shop' };
+const WORKLOADS = [
+  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+  {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'shop', namespace: 'shop' },
+    spec: {
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ name: 'shop', image: 'shop:latest' }] } },
+    },
+  },
+  {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'shop', namespace: 'shop' },
+    spec: { rules: [{ host: 'shop.example.com' }] },
+  },
+];
+
+const yamlOf = (objects) => objects.map((one) => stringify(one)).join('---\n');
+
+/** `clusters` has the team's files for Flux under these names; `addCluster` starts each. */
+export async function startWorld(names) {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-production-'));
+  const programs = await clusterPrograms(console.log, [...SERVER_PROGRAMS, 'versitygw', 'flux']);
+  const at = (...path) => join(folder, ...path);
+  const write = async (path, text) => {
+    await mkdir(dirname(at(path)), { recursive: true });
+    await writeFile(at(path), text);
+  };
+  // The function's certificate stands for one of a public authority: every machine trusts it.
+  const tls = selfSigned(['127.0.0.1'], Date.now());
+  const authority = at('authority.crt');
+  await writeFile(authority, tls.cert);
+  vi.stubEnv('SSL_CERT_FILE', authority);
+  const [aws, github] = await Promise.all([startAws(folder, programs, tls), createGitHub(folder)]);
+  const internet = { ...aws.network, NODE_EXTRA_CA_CERTS: authority };
+  const machine = { ...internet, PATH: `${at('bin')}:${programs}:${process.env.PATH}`, NO_COLOR: '1' };
+  const world = { folder, programs, aws, github, authority, internet, machine, bubblewrap: tools, images: new Map() };
+  const stopStandIns = await startStandIns(at('bin'), tools, {
+    gh: github.gh,
+    aws: aws.cli,
+    npx: aws.npx,
+    npm: () => '',
+    docker: dockerBuild(world),
+    // Flux and the sender need seconds here, not minutes.
+    sleep: () => sleep(2_000),
+  });
+
+  const laptop = {
+    ...machine,
+    ...aws.as('admin'),
+    AWS_REGION: aws.region,
+    HOME: at('laptop'),
+    PATH: `${at('laptop/bin')}:${machine.PATH}`,
+    KUBECONFIG: at('laptop/kubeconfig'),
+    GIT_ACTOR: 'person',
+    IMAGE: 'registry.test/postern:1',
+  };
+  await write('laptop/.gitconfig', '[user]\nname = Jane\nemail = jane@example.com\n');
+  await write('laptop/gitops/apps/shop.yaml', yamlOf(WORKLOADS));
+  for (const name of names) {
+    await write(`laptop/gitops/clusters/${name}/flux-system/gotk-sync.yaml`, yamlOf(bootstrapped(name, github.url)));
+    await write(`laptop/gitops/clusters/${name}/apps.yaml`, yamlOf([kustomization('apps', './apps')]));
+  }
+  const first = `git init -q -b main; git remote add origin ${github.url}; git add .; git commit -qm 'Add the shop'`;
+  await mustBash(`${first}; git push -q origin HEAD:refs/heads/first`, at('laptop/gitops'), laptop);
+  await github.merge('first');
+
+  const clusters = {};
+  async function destroyCluster(name) {
+    const { flux, pods, server, isolation } = clusters[name];
+    delete clusters[name];
+    await Promise.all([flux.stop(), pods.stop()]);
+    await Promise.all([server.stop(), isolation?.stop()]);
+  }
+  return Object.assign(world, {
+    laptop,
+    /** The clone on the laptop. */
+    clone: at('laptop/gitops'),
+    clusters,
+    /** Puts a command on the laptop. */
+    async install(command = resolve('dist/postern.mjs')) {
+      await mkdir(at('laptop/bin'), { recursive: true });
+      await rm(at('laptop/bin/postern'), { force: true });
+      await symlink(command, at('laptop/bin/postern'));
+    },
+    async addCluster(name, { isIsolated = false } = {}) {
+      const portOf = async (address) => {
+        const { items } = await callApi(server, '/api/v1/namespaces/postern/services');
+        const service = items.find(({ spec }) => spec.clusterIP === address);
+        return clusters[name].pods.pods.get(service?.metadata.name)?.port;
+      };
+      const isolation = isIsolated ? await startIsolation(folder, portOf) : undefined;
+      const server = await startCluster(programs, isolation?.flags);
+      clusters[name] = {
+        server,
+        isolation,
+        flux: await startFlux(world, name, server),
+        pods: startPods(world, server),
+      };
+      const contexts = Object.entries(clusters).map(([name, { server }]) => [name, server]);
+      await writeFile(laptop.KUBECONFIG, JSON.stringify(kubeconfigOf(contexts)));
+    },
+    destroyCluster,
+    async stop() {
+      await Promise.all(Object.keys(clusters).map(destroyCluster));
+      await Promise.all([aws.stop(), stopStandIns()]);
+      vi.unstubAllEnvs();
+      await rm(folder, { recursive: true, force: true });
+    },
+  });
+}
