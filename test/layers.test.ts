@@ -6,6 +6,24 @@ import { expect, test } from 'vitest';
 /** A part imports only itself and the parts before it. */
 const PARTS = ['engine', 'compiler', 'runtime', 'authoring', 'fleet', 'apps'];
 
+/** In fleet/operations, a folder or a file of the root imports only those before it. */
+const OPERATIONS = [
+  ...[
+    'without.ts',
+    'retry.ts',
+    'signals.ts',
+    'tokens.ts',
+    'archive',
+    'fleet.ts',
+    'stored',
+    'hints.ts',
+    'older-formats',
+    'revisions',
+  ],
+  ...['facts', 'objects', 'proof', 'audit', 'pods', 'export', 'certificates', 'move'],
+  ...['render', 'diff', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'sender', 'index.ts'],
+];
+
 /** Files, what they must not import, and why. */
 const FORBIDDEN = [
   [/^src\/engine\//, /^(?!#|\.|re2js$|valibot$)/, 'the engine is pure'],
@@ -14,6 +32,11 @@ const FORBIDDEN = [
   [/^src\/engine\/(?!policy|webhook)/, /^#engine\/(policy|webhook)/, 'only the top of the engine knows policies'],
   [/^(src\/(engine|runtime)|functions)\//, /^(#compiler|#engine\/cel$|(js-)?yaml$)/, 'the function has no parser'],
   [/^src\/runtime\/(?!serve\/node\/|settings\/|store\/(fs|s3)\.ts)/, /^(node:|@aws-sdk)/, 'the Worker has no Node'],
+  [
+    /^src\/fleet\/operations\/(render|diff)\//,
+    /^node:(?!path$)|\/stored\/(clusters|lease)\.ts$/,
+    'render and diff are pure',
+  ],
   [/^src\/apps\/cli\//, /^(?!#|\.|node:)/, 'commands are thin'],
 ];
 
@@ -27,6 +50,11 @@ function objection(file, specifier) {
   const isPath = specifier.startsWith('.') && !specifier.endsWith('/package.json');
   if (isPath && folderOf(posix.join(posix.dirname(file), specifier)) !== folderOf(file))
     return 'folders meet through # imports';
+  const [from, to] = [file, posix.join(posix.dirname(file), specifier)].map(
+    (path) => /^src\/fleet\/operations\/([^/]+)/.exec(path)?.[1],
+  );
+  if (isPath && from && !(OPERATIONS.includes(to) && OPERATIONS.indexOf(to) <= OPERATIONS.indexOf(from)))
+    return 'it comes later in fleet/operations';
   return FORBIDDEN.find(([files, imports]) => files.test(file) && imports.test(specifier))?.[2];
 }
 
@@ -59,6 +87,10 @@ test.each([
   ['src/runtime/serve/app.ts', 'node:fs', false],
   ['src/runtime/serve/app.ts', '#compiler/webhook', false],
   ['src/authoring/check/index.ts', '#fleet/project', false],
+  ['src/fleet/operations/plan/plan.ts', '../render/render.ts', true],
+  ['src/fleet/operations/render/render.ts', '../plan/plan.ts', false],
+  ['src/fleet/operations/render/render.ts', 'node:fs', false],
+  ['src/fleet/operations/sync/sync.ts', '../unlisted/file.ts', false],
   ['src/apps/cli/main.ts', 'yaml', false],
   ['functions/node.ts', '#authoring/files', false],
 ])('%s may import %s: %s', (file, specifier, allowed) => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { manifestText } from '#fleet/operations';
-import { senderObjects } from '#fleet/operations/pods/sender.ts';
+import { senderManifests } from '#fleet/operations/pods/sender.ts';
 import { condaPrograms } from '../conda.ts';
 import { mutation, NATIVE, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { startCluster } from './cluster.ts';
@@ -110,7 +110,14 @@ describe.skipIf(!helm)('exported files', () => {
       access: false,
       params: [{ apiVersion: 'v1', resource: 'configmaps', namespace: 'default' }],
     };
-    const sender = senderObjects({ store: 's3://bundles' }, 'prod', scope, 'key');
+    const sender = senderManifests({
+      project: { store: 's3://bundles' },
+      cluster: 'prod',
+      credentials: { kind: 'derived', publicKey: 'key' },
+      account: 'postern-facts',
+      scope,
+      probes: false,
+    });
     await expectUnchanged(manifestText(sender.map((one) => ({ object: one, comments: [] }))));
   });
 });

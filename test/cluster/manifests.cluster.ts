@@ -1,7 +1,7 @@
 /** What postern installs in a cluster is accepted as it is. */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
-import { senderKey, senderObjects } from '#fleet/operations/pods/sender.ts';
+import { senderKey, senderManifests } from '#fleet/operations/pods/sender.ts';
 import { createSigningKey } from '#runtime/bundle';
 import { type Cluster, startCluster } from './cluster.ts';
 
@@ -33,7 +33,17 @@ it.each<readonly [string, () => Promise<string>, number]>([
       JSON.stringify({
         apiVersion: 'v1',
         kind: 'List',
-        items: [senderKey(await createSigningKey()), ...senderObjects(project, 'prod', needed)],
+        items: [
+          senderKey(await createSigningKey()),
+          ...senderManifests({
+            project,
+            cluster: 'prod',
+            credentials: { kind: 'derived', publicKey: 'key' },
+            account: 'postern-facts',
+            scope: needed,
+            probes: false,
+          }),
+        ],
       }),
     6,
   ],

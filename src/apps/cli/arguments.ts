@@ -22,9 +22,13 @@ export interface Arguments<Name extends string> {
   readonly given: (name: Name) => boolean;
 }
 
-/** Reads a command line. Throws `InputError`. */
-export function readArguments(args: readonly string[], flags: Readonly<Record<string, Flag>>): Arguments<string> {
-  const { values, positionals } = parse(args, flags);
+/** Reads a command line. Of a flag that is given twice, the last value counts, and `warn` gets a sentence. Throws `InputError`. */
+export function readArguments(
+  args: readonly string[],
+  flags: Readonly<Record<string, Flag>>,
+  warn: (text: string) => void,
+): Arguments<string> {
+  const { values, positionals } = parse(args, flags, warn);
   for (const [name, { choices }] of Object.entries(flags)) {
     const value = values[name];
     if (choices && typeof value === 'string' && !choices.includes(value)) {
@@ -56,7 +60,7 @@ function unknownFlag(written: string, name: string, flags: Readonly<Record<strin
   return new InputError(`unknown flag \`${written}\`; ${hint}`);
 }
 
-function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>) {
+function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>, warn: (text: string) => void) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { short, value, many }]) => [
       name,
@@ -77,9 +81,8 @@ function parse(args: readonly string[], flags: Readonly<Record<string, Flag>>) {
     if (word !== undefined && (!isKnown || Object.hasOwn(flags, word))) throw unknownFlag(`-${word}`, word, flags);
     if (!isKnown) throw unknownFlag(rawName, name, flags);
     const earlier = given.get(name) ?? value;
-    // `parseArgs` would keep the last value.
     if (value !== undefined && earlier !== value && !flags[name]?.many)
-      throw new InputError(`--${name} takes one value, but has \`${earlier}\` and \`${value}\`: leave one out`);
+      warn(`--${name} is given twice: \`${value}\` counts, and \`${earlier}\` is ignored`);
     given.set(name, value);
   }
   try {

@@ -15,6 +15,7 @@ import { disconnect } from './connect/disconnect.ts';
 import { doctor } from './connect/doctor.ts';
 import { webhooks } from './connect/explain.ts';
 import { facts } from './connect/facts.ts';
+import { joinFleet } from './connect/join.ts';
 import { rotate } from './connect/rotate.ts';
 import { lsp } from './editor/lsp.ts';
 import { evaluate } from './eval.ts';
@@ -46,7 +47,7 @@ import type { Verb } from './verb.ts';
 
 /** In the order of the overview. */
 const GROUPS: Readonly<Record<string, readonly Verb[]>> = {
-  'daily use': [init, add, test, lint, check, sync, status, doctor, report, rollback, suspend],
+  'daily use': [init, joinFleet, add, test, lint, check, sync, status, doctor, report, rollback, suspend],
   'now and then': [
     catalog,
     importPolicies,
@@ -105,7 +106,8 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
     const hint = didYouMean(asked ?? name, names) ?? 'see `postern --help`';
     throw new InputError(`unknown command \`${asked ?? name}\`; ${hint}`);
   }
-  const parsed = asked === undefined ? readArguments(rest, flagsOf(verb)) : undefined;
+  const parsed =
+    asked === undefined ? readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`)) : undefined;
   if (!parsed || parsed.given('help')) {
     io.out(helpOf(verb));
     return 0;

@@ -10,6 +10,8 @@ export interface ClusterClient extends ClusterLister {
   get(references: readonly ObjectReference[]): Promise<readonly JsonObject[]>;
   /** Server-side apply, in order. Fields that others have added to an object are removed in the same step. A `resourceVersion` is a precondition. */
   apply(objects: readonly JsonObject[]): Promise<void>;
+  /** Tries `apply` as a server-side dry run. Rejects with the code `forbidden` if RBAC refuses it, and for no other reason. */
+  checkRights(objects: readonly JsonObject[]): Promise<void>;
   /** Objects that do not exist are passed over. */
   delete(references: readonly ObjectReference[]): Promise<void>;
   /** Creates an object as a server-side dry run. `text` has the warnings and the error, each on a line. Never rejects. */

@@ -29,6 +29,11 @@ const WORDINGS: readonly (readonly [ClusterErrorCode, RegExp])[] = [
   ['not-served', /doesn't have a resource type/],
 ];
 
+/** The wordings of the RBAC authorizer, and of its check that nobody grants a right that they lack. */
+export function isRefusedByRbac({ message }: Error): boolean {
+  return /cannot \w+ resource|attempting to grant RBAC permissions/.test(message);
+}
+
 /** Lines that say nothing about the cause: warnings of the API server, and advice on field managers after a conflict. */
 const NOISE = /^Warning: .*|^Please review the fields above[\s\S]*/gm;
 /** What client-go logs for each retry, such as `E0101 12:00:00.000000 1 memcache.go:265] …`. */

@@ -4,7 +4,7 @@ import type { Io } from '#authoring/output';
 import { isObject, type JsonObject, objectAt, objectsAt, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { collectionPath } from '#runtime/facts';
 import { type ClusterClient, type ObjectReference, type Query, referenceOf, referenceText } from './client.ts';
-import { isUnknownPath } from './cluster-error.ts';
+import { ClusterError, isRefusedByRbac, isUnknownPath } from './cluster-error.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { credentialsOf, endpointOf } from './credentials.ts';
 import { toolEnvironment } from './environment.ts';
@@ -44,6 +44,22 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
         ['apply', '--server-side', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`],
         objects.map((one) => atVersion(withLastApplied(atVersion(one, '')), versions.get(keyOf(one)))),
       );
+    },
+    async checkRights(objects) {
+      const args = [
+        'apply',
+        '--server-side',
+        '--force-conflicts',
+        '--dry-run=server',
+        `--field-manager=${FIELD_MANAGER}`,
+      ];
+      // Other errors are expected: in a dry run, an object does not find the namespace or the policy that comes before it.
+      await run(
+        args,
+        objects.map((one) => atVersion(one, '')),
+      ).catch((error: Error) => {
+        if (isRefusedByRbac(error)) throw new ClusterError('forbidden', error.message);
+      });
     },
     async dryRun(object) {
       const args = [

@@ -35,6 +35,7 @@ export function podClient(api: PodApi): ClusterClient {
     watch: (query, onChange, signal) => watch(api, query, onChange, signal).catch(() => undefined),
     get: unsupported,
     apply: unsupported,
+    checkRights: unsupported,
     delete: unsupported,
     endpoint: unsupported,
     credentials: unsupported,

@@ -101,22 +101,25 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
   if (!exact) return { stillRefused: [], notYetRefused: [], newExceptions: [], endedExceptions: [] };
   // With `failurePolicy: Ignore` a binding has the same filter, but that is also true where the policy has an error.
   const closing = enforcing.filter((one) => isClosed(entry, one) && one.policy.failurePolicy !== 'Ignore');
-  const policies = new Set(entry.phase === 'validate' ? closing.map(({ policy }) => policy.name) : []);
+  // The digest of an exception names those of its policies that closed at the last sync, also if they have changed since.
+  const closedBindings = Object.values(exact.names);
+  const closed = compiled.validating.filter(({ bindings }) =>
+    bindings.some(({ name }) => closedBindings.includes(name)),
+  );
+  const policies = new Set(entry.phase === 'validate' ? closed.map(({ name }) => name) : []);
   const present = exceptionDigests(compiled.activeExceptions ?? [], policies);
   const known = new Set(exact.exceptions);
   const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>
     closing.some((one) => one.digest === digest) ? [] : name,
   );
-  // The digest of an exception depends on which bindings close, so it says nothing once those differ.
-  const isComparable = stillRefused.length === 0;
   return {
     stillRefused,
     notYetRefused: enforcing
       .filter((one) => shouldClose(entry, one) && !isClosed(entry, one))
       .map(({ binding }) => binding.name),
-    newExceptions: isComparable ? [...present.keys()].filter((digest) => !known.has(digest)).map(nameOf) : [],
-    endedExceptions: isComparable ? exact.exceptions.filter((digest) => !present.has(digest)).map(nameOf) : [],
+    newExceptions: [...present.keys()].filter((digest) => !known.has(digest)).map(nameOf),
+    endedExceptions: exact.exceptions.filter((digest) => !present.has(digest)).map(nameOf),
   };
 }
 

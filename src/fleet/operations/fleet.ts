@@ -1,9 +1,9 @@
 /** What operations on a fleet work with: a store, clusters, the function and a clock. Tests give their own. */
-import { mkdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, kubectlClient, toolEnvironment } from '#authoring/cluster';
-import { writeWhole } from '#authoring/files';
+import { reasonOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
@@ -48,6 +48,8 @@ export interface Fleet {
   requireLease(): Promise<unknown>;
   /** For the files of an export. `undefined` for one that cannot be read. */
   readFile(path: string): Promise<string | undefined>;
+  /** Empty for a folder that does not exist. Throws `InputError` for one that cannot be read. */
+  listFolder(path: string): Promise<readonly { readonly name: string; readonly isFolder: boolean }[]>;
   writeFile(path: string, text: string, options: { readonly mode?: number }): Promise<void>;
   /** Also removes its folder, if that is then empty. */
   removeFile(path: string): Promise<void>;
@@ -76,7 +78,7 @@ export const IN_PARALLEL = { concurrency: 8 };
 
 const CALL_TIMEOUT_MS = 10_000;
 
-export type Disk = Pick<Fleet, 'readFile' | 'writeFile' | 'removeFile'>;
+export type Disk = Pick<Fleet, 'readFile' | 'listFolder' | 'writeFile' | 'removeFile'>;
 
 export const DISK: Disk = {
   readFile: (path) =>
@@ -84,6 +86,13 @@ export const DISK: Disk = {
       (text) => text.replaceAll('\r\n', '\n'),
       () => undefined,
     ),
+  async listFolder(path) {
+    const entries = await readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return [];
+      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`);
+    });
+    return entries.map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }));
+  },
   async writeFile(path, text, options) {
     await mkdir(dirname(path), { recursive: true });
     await writeWhole(path, text, options);

@@ -48,3 +48,8 @@ export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRol
 export function leavingFix(name: string): string {
   return `end its token with \`postern disconnect ${name} --force\` once Flux or Argo CD has deleted its webhooks`;
 }
+
+/** What `status` and `doctor` say of such a cluster. */
+export function removedText(name: string): string {
+  return `it was removed from the project; ${leavingFix(name)}`;
+}

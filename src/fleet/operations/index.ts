@@ -8,9 +8,8 @@ export { type ClusterImpact, fleetImpact } from './audit/impact.ts';
 export { createAuditor } from './audit/send-audit.ts';
 export { type AuditState, type ClusterAudit, readAudits } from './audit/standing.ts';
 export { beginRenewal, continueRenewal } from './certificates/renewal.ts';
-export type { Connected } from './connect/apply.ts';
-export { disconnectCluster, uninstallCluster } from './connect/disconnect.ts';
-export { connectCluster, rotateToken } from './connect/operations.ts';
+export type { Prepared } from './deliver/prepare.ts';
+export { suspendExports } from './export/suspend.ts';
 export { queriesOf, readFacts } from './facts/read.ts';
 export { FACTS_MAX_AGE_SECONDS, putFacts, type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
@@ -20,6 +19,7 @@ export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from 
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
 export { leavingFix, syncCommand } from './hints.ts';
+export { type Joined, joinCluster } from './join/join.ts';
 export type { Intent } from './move/intent.ts';
 export { makeMove } from './move/make-move.ts';
 export { applyMove, type MovePlan, NEVER, planMove } from './move/move.ts';
@@ -41,6 +41,7 @@ export { candidateText, existingChannel, iso, policiesOf, revisionOf } from './s
 export { changeCluster, clusterNames, readCluster } from './stored/clusters.ts';
 export { connectionOf, contextOf, declaredIn, labelsOf } from './stored/connection.ts';
 export { withLease } from './stored/lease.ts';
-export { suspendExports } from './sync/export-files.ts';
+export { connectCluster, rotateToken } from './sync/by-hand.ts';
+export { disconnectCluster, uninstallCluster } from './sync/disconnect.ts';
 export { type SyncResult, syncFleet, undeclaredClusters } from './sync/sync.ts';
 export { newToken, tokenDigest } from './tokens.ts';

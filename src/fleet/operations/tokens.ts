@@ -24,6 +24,11 @@ export async function derivedProbeToken(signer: Signer | undefined, cluster: str
   return (await derive(signer, `probe ${cluster} ${salt}`)).toString('hex');
 }
 
+/** The token with which the command probes the function for a cluster that has made its own. */
+export async function derivedCallerToken(signer: Signer | undefined, cluster: string, salt: string): Promise<string> {
+  return (await derive(signer, `caller ${cluster} ${salt}`)).subarray(0, 24).toString('hex');
+}
+
 /** What comes before the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 

@@ -6,6 +6,7 @@ import { InputError } from '#engine/diagnostics';
 import { readBy } from '#engine/schema';
 import { isObject } from '#engine/values';
 import { isName } from '#runtime/bundle';
+import { publicKeyOf } from './credentials.ts';
 import { DECLARED_CLUSTER, type DeclaredCluster } from './schema.ts';
 
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
@@ -72,7 +73,18 @@ export function withDefaults(clusters: Clusters, defaults: DeclaredCluster = {})
   return Object.fromEntries(
     Object.entries(clusters).map(([name, own]) => [
       name,
-      { ...defaults, ...own, ...(defaults.labels && { labels: { ...defaults.labels, ...own.labels } }) },
+      withCredentials({
+        ...defaults,
+        ...own,
+        ...(defaults.labels && { labels: { ...defaults.labels, ...own.labels } }),
+      }),
     ]),
   );
+}
+
+/** A joined cluster has a sender, unless it says otherwise. Its keys get the form that the store has. */
+function withCredentials(cluster: DeclaredCluster): DeclaredCluster {
+  if (!cluster.credentials?.length) return cluster;
+  const credentials = cluster.credentials.map((one) => ({ ...one, key: publicKeyOf(one.key) }));
+  return { sender: true, ...cluster, credentials };
 }

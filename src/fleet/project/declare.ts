@@ -1,8 +1,11 @@
-/** Changes `postern.yaml`, and keeps its comments. */
-import { dirname, join, resolve, sep } from 'node:path';
+/** Changes `postern.yaml` and the files of clusters, and keeps their comments. */
+import { readdir } from 'node:fs/promises';
+import { dirname, join, parse, resolve, sep } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, parseDocument } from 'yaml';
 import { decodeText, readBytes, writeWhole } from '#authoring/files';
 import { findProject, PROJECT_FILE, type Project } from './project.ts';
+import type { DeclaredCluster } from './schema.ts';
 
 /** Throws `InputError` when the file cannot be written. */
 export async function declareClusters({ folder }: Project, clusters: Project['clusters']): Promise<void> {
@@ -13,6 +16,44 @@ export async function declareClusters({ folder }: Project, clusters: Project['cl
   for (const [name, cluster] of Object.entries(clusters))
     document.addIn(['clusters'], document.createPair(name, cluster, { flow: true }));
   await save();
+}
+
+/**
+ * Sets fields of a cluster where it is declared. A new cluster gets a file in `clusterFolder`, or without one an entry in `postern.yaml`.
+ * Throws `InputError` when the file cannot be written.
+ */
+export async function declareFields(
+  project: Project,
+  name: string,
+  fields: DeclaredCluster,
+): Promise<{ readonly path: string; readonly isChanged: boolean }> {
+  const declared: Readonly<Record<string, unknown>> = Object.hasOwn(project.clusters, name)
+    ? (project.clusters[name] ?? {})
+    : {};
+  const changes = Object.entries(fields).filter(([field, value]) => !isDeepStrictEqual(declared[field], value));
+  const { path, place, exists } = await placeOf(project, name);
+  if (changes.length === 0) return { path, isChanged: false };
+  const { document, save } = await openProjectFile(path, exists);
+  for (let depth = 0; depth <= place.length; depth++) {
+    const [at, node] = [place.slice(0, depth), document.getIn(place.slice(0, depth))];
+    if (isMap(node)) node.flow = false;
+    else document.setIn(at, document.createNode({}));
+  }
+  for (const [field, value] of changes) document.setIn([...place, field], document.createNode(value));
+  await save();
+  return { path, isChanged: true };
+}
+
+/** The file that declares a cluster, and the keys that lead to its fields there. */
+async function placeOf(
+  { folder, clusterFolder, clusters }: Project,
+  name: string,
+): Promise<{ readonly path: string; readonly place: readonly string[]; readonly exists: boolean }> {
+  const inProject = { path: join(folder, PROJECT_FILE), place: ['clusters', name], exists: true };
+  if (clusterFolder === undefined) return inProject;
+  const file = (await readdir(clusterFolder)).find((one) => parse(one).name === name && /\.(ya?ml|json)$/i.test(one));
+  if (file === undefined && Object.hasOwn(clusters, name)) return inProject;
+  return { path: join(clusterFolder, file ?? `${name}.yaml`), place: [], exists: file !== undefined };
 }
 
 /**
@@ -31,11 +72,16 @@ export async function declareTimeout(policies: string, seconds: number, comment:
   return seconds;
 }
 
-async function openProjectFile(path: string): Promise<{ readonly document: Document; save(): Promise<void> }> {
-  const before = decodeText(await readBytes(path), path);
+async function openProjectFile(
+  path: string,
+  exists = true,
+): Promise<{ readonly document: Document; save(): Promise<void> }> {
+  const before = exists ? decodeText(await readBytes(path), path) : '';
   const document = parseDocument(before, { compat: 'yaml-1.1' });
   const save = async (): Promise<void> => {
-    const text = document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
+    const text = /\.json$/i.test(path)
+      ? `${JSON.stringify(document, null, 2)}\n`
+      : document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
     await writeWhole(path, before.includes('\r\n') ? text.replace(/\r?\n/g, '\r\n') : text);
   };
   return { document, save };

@@ -1,8 +1,10 @@
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaults } from './cluster-files.ts';
-export { declareClusters, declareTimeout } from './declare.ts';
+export { type ClusterCredential, publicKeyOf, tokenVariable } from './credentials.ts';
+export { declareClusters, declareFields, declareTimeout } from './declare.ts';
 export { repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
+export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
 export { type Origin, originOf } from './origin.ts';
 export {
   findProject,

@@ -4,6 +4,7 @@ import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
+import { CLUSTER_CREDENTIAL } from './credentials.ts';
 
 export const PROVIDERS = ['eks', 'gke', 'aks', 'self-managed'] as const;
 /** `<namespace>/<name>[:<port>]`. */
@@ -108,6 +109,21 @@ export const DECLARED_CLUSTER = v.strictObject({
   celCosts: v.exactOptional(
     described('Count CEL costs as this version, for a vendor with another cel-go.', v.picklist(EXACT_VERSIONS)),
   ),
+  credentials: v.exactOptional(
+    described(
+      'The public halves of what `postern join` has made in the cluster, the newest last.',
+      v.array(CLUSTER_CREDENTIAL),
+    ),
+  ),
+  localCopy: v.exactOptional(
+    described('Run a copy of the function in the cluster, because its API server cannot call out.', v.boolean()),
+  ),
+  localCertificate: v.exactOptional(
+    described(
+      'The certificate of that copy, in PEM.',
+      v.pipe(v.string(), v.includes('-----BEGIN CERTIFICATE-----', 'a certificate in PEM')),
+    ),
+  ),
   pod: v.exactOptional(described('Fields for the Pods that postern runs in the cluster.', POD)),
 });
 export type DeclaredCluster = Read<typeof DECLARED_CLUSTER>;
@@ -161,7 +177,7 @@ export const PROJECT_SCHEMA = v.strictObject({
   clusterDefaults: v.exactOptional(
     described(
       'Fields for each cluster that does not have them. Labels are merged.',
-      v.omit(DECLARED_CLUSTER, ['context']),
+      v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'localCertificate']),
     ),
   ),
   clusters: v.nullish(

@@ -138,9 +138,13 @@ describe.each(['live', 'snapshot'])('the files of an export, with %s facts,', (f
       writeFile: async (...file) => files.set(...file),
     });
     const request = { ...(await build(manifests)), allowRemoval: true, out: 'out', ...more };
-    const [{ failure }] = (await syncFleet(fleet, request)).clusters;
+    const [{ failure, waiting }] = (await syncFleet(fleet, request)).clusters;
     const objects = parseAllDocuments(files.get('out/prod/facts.yaml')).flatMap((one) => one.toJS() ?? []);
-    return { failure, names: objects.flatMap(({ rules = [] }) => rules).flatMap((rule) => rule.resourceNames) };
+    return {
+      failure,
+      waiting,
+      names: objects.flatMap(({ rules = [] }) => rules).flatMap((rule) => rule.resourceNames),
+    };
   };
   beforeEach(async () => {
     files.clear();
@@ -157,7 +161,7 @@ describe.each(['live', 'snapshot'])('the files of an export, with %s facts,', (f
 
   it('keep the rights of webhooks that stay until new facts are there', async () => {
     expect(await exported([reading('three')], { forgets: true })).toEqual({
-      failure: expect.stringContaining('apply facts.yaml'),
+      waiting: expect.stringContaining('facts.yaml'),
       names: ['one', 'three', 'two'],
     });
   });

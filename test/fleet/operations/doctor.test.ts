@@ -39,8 +39,8 @@ it('finds an upgraded cluster, and goes on after one that is not connected', asy
   world.cluster('prod').kubernetes = '1.37';
   expect(await doctor()).toMatchObject({
     store: expect.stringMatching(/^failed: .*`dev` does not exist/),
-    cluster: expect.stringMatching(/^failed: .*decide as in 1.36/),
-    probe: 'ok: enforcing revision 1 of stable, failing open',
+    cluster: expect.stringMatching(/^ok: .*v1.37/),
+    probe: expect.stringMatching(/^failed: pending .*still decide as in Kubernetes 1.36: run `postern sync`/),
   });
 });
 

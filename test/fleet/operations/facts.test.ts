@@ -5,7 +5,6 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
 import { sendFacts, watchFacts } from '#fleet/operations';
-import { priorityFor } from '#fleet/operations/facts/priority.ts';
 import { lookupChecks } from '#fleet/operations/health/lookup-checks.ts';
 import { factsKey } from '#runtime/bundle';
 import { mutation, namespace, object, policy, withParam } from './manifests.ts';
@@ -182,12 +181,19 @@ describe('API Priority and Fairness', () => {
   });
 
   it('roles that lack the right get a warning, and other failures stop the sync', async () => {
-    const failing = (message) => priorityFor('1.36', { get: () => Promise.reject(errorOfKubectl(message, 'prod')) });
-    expect(await failing('flowschemas "postern-facts" is forbidden')).toMatchObject({
-      objects: [],
-      warnings: [{ code: 'flow-schema' }],
-    });
-    await expect(failing('connection refused')).rejects.toThrow('refused');
+    await world.publish([FROZEN]);
+    const { get } = prod.client;
+    const connectWith = (message) => {
+      const isRefused = (references) => references.some(({ kind }) => kind === 'FlowSchema');
+      prod.client.get = (references) =>
+        isRefused(references) ? Promise.reject(errorOfKubectl(message, 'prod')) : get(references);
+      return world.connect('prod', { facts: 'live' });
+    };
+    await expect(connectWith('connection refused')).rejects.toThrow('refused');
+    expect((await connectWith('flowschemas "postern-facts" is forbidden')).plan.diagnostics).toMatchObject([
+      { code: 'flow-schema' },
+    ]);
+    expect(installed()).toEqual([]);
   });
 });
 

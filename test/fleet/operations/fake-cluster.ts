@@ -124,6 +124,7 @@ export function fakeCluster(name, fetch, kubernetes = '1.36') {
         put(object);
       }
     },
+    checkRights: reachable(() => undefined),
     async delete(references) {
       for (const key of references.map(referenceText))
         await reachable(cluster.beforeWrite)(`delete ${key}`).then(() => objects.delete(key));

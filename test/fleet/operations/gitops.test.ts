@@ -37,6 +37,8 @@ beforeEach(async () => {
     folder: await mkdtemp(join(tmpdir(), 'postern-gitops-')),
     store: 's3://bundles',
     image: 'postern:1',
+    // `doctor` resolves this name and calls it.
+    url: 'http://127.0.0.1',
   });
   out = join(world.project.folder, 'clusters');
   return () => rm(world.project.folder, { recursive: true });
@@ -106,7 +108,7 @@ describe('the prefilter', () => {
     if (isLost) Object.assign(world.bucket, (await createWorld()).bucket);
     world.app = world.startFunction();
     declare({ failClosed: true });
-    expect((await sync([MAPS])).failure).toContain('fails open until a probe');
+    expect((await sync([MAPS])).waiting).toContain('fails open until a probe');
     expect((await readCluster(world.store, 'prod')).connection.prefilter).toBe(true);
   });
 });
@@ -130,8 +132,7 @@ describe('a sender', () => {
     world.tick();
     await report();
     expect(await status()).toMatchObject({ state: 'enforcing', revision: 1, sender: { isSilent: false } });
-    const { findings } = (await diagnose({ ...ci(), project: { ...world.project, url: 'http://127.0.0.1' } }))
-      .clusters[0];
+    const { findings } = (await diagnose(ci())).clusters[0];
     expect(findings.map(({ check, result }) => `${check} ${result}`)).toEqual(['cluster ok', 'probe ok', 'sender ok']);
     expect(
       String(
@@ -158,7 +159,7 @@ describe('a sender', () => {
       clusters: [{ state: 'not verified', reason: expect.stringContaining(reason) }],
     });
     declare({ failClosed: true });
-    expect((await sync([MAPS])).failure).toContain('fails open until a probe');
+    expect((await sync([MAPS])).waiting).toContain('fails open until a probe');
   });
 
   it.each([
@@ -202,10 +203,10 @@ describe('a sender', () => {
     await sync([MAPS]);
     prod.isCutOff = true;
     await deliver();
-    expect((await sync([MAPS])).failure).toContain('fails open until a probe');
+    expect((await sync([MAPS])).waiting).toContain('fails open until a probe');
     prod.isCutOff = false;
     await report();
-    expect((await sync([MAPS])).failure).toBeUndefined();
+    expect((await sync([MAPS])).waiting).toBeUndefined();
     await deliver();
     expect(await status()).toMatchObject({ state: 'enforcing', failClosed: true, kubernetes: '1.36' });
   });

@@ -116,7 +116,11 @@ async function run(world, steps, failClosed, count, readsProbe) {
 
   async function written(cluster, connected) {
     if (connected.failure) throw new Error(connected.failure.reason);
-    cluster.files.push({ objects: fileOf(connected), since: cluster.wanted.length - 1, token: connected.plan.token });
+    cluster.files.push({
+      objects: fileOf(connected),
+      since: cluster.wanted.length - 1,
+      token: connected.plan.secrets.token,
+    });
     world.tick();
     if (cluster.enforced) await check(cluster, [cluster.enforced, cluster.wanted.at(-1)]);
   }

@@ -110,7 +110,7 @@ describe.each([
       expect(await status()).toMatchObject({ state: 'enforcing', failClosed: true });
       world.app = undefined;
       world.project.clusters.prod.failClosed = false;
-      expect((await sync()).failure).toContain('only what needs no probe');
+      expect((await sync()).failure).toContain('delivered without a probe');
       expect([await verdicts(), await status()]).toMatchObject(['admitted admitted', { failClosed: false }]);
     },
     async 'A policy refuses too much'() {

@@ -31,17 +31,17 @@ it('connect probes from outside the ranges, where the token alone gets nothing',
   await world.publish([policy('a')]);
   const { plan } = await world.connect('prod', { sourceRanges: RIGHT });
   expect(await world.verdict('prod', 'ConfigMap', 'bad')).toBe('denied');
-  expect(JSON.stringify(plan.configurations)).not.toContain(plan.probeToken);
+  expect(JSON.stringify(plan.configurations)).not.toContain(plan.secrets.probeToken);
 
   const logs = [];
   world.onLog = (record) => logs.push(record);
   const status = async (entry, bearer) => {
-    const path = `/v1/clusters/prod/${plan.token}/validate/${callerText({ routing: plan.served.routing, entry })}`;
+    const path = `/v1/clusters/prod/${plan.secrets.token}/validate/${callerText({ routing: plan.served.routing, entry })}`;
     return (await world.fleet().call(path, { body: review(), headers: { authorization: `Bearer ${bearer}` } })).status;
   };
-  expect(await status('probe', plan.probeToken)).toBe(200);
-  expect(await status('probe', plan.token)).toBe(404);
-  expect(await status('', plan.probeToken)).toBe(404);
+  expect(await status('probe', plan.secrets.probeToken)).toBe(200);
+  expect(await status('probe', plan.secrets.token)).toBe(404);
+  expect(await status('', plan.secrets.probeToken)).toBe(404);
   expect(logs).toEqual([{ event: 'rejected-source', cluster: 'prod', count: 1, address: '198.51.100.1' }]);
 });
 

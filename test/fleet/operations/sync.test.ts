@@ -284,7 +284,7 @@ describe('--out', () => {
   it('keeps the old webhooks until the facts of the new ones are there', async () => {
     await world.sync([MAPS], { out });
     const before = await textOf(out, 'dev/webhooks.yaml');
-    expect(outcomes(await world.sync(EVERYTHING, { out }))[0]).toContain('lacks facts');
+    expect((await world.sync(EVERYTHING, { out })).clusters[0].waiting).toContain('lacks facts');
     expect(await textOf(out, 'dev/webhooks.yaml')).toBe(before);
     await sendFacts(world.fleet(), 'dev');
     await world.sync(EVERYTHING, { out });

@@ -10,6 +10,7 @@ import { StoreError } from '#runtime/bundle';
 import { random as seeded } from '../../fuzz/random.ts';
 import { createAuditCheck } from './audits.ts';
 import { firstCommit, NAMES, nextCommit, weighted } from './commits.ts';
+import { hasNewestToken, joined, withOwnKey } from './joins.ts';
 import { createJudge } from './judge.ts';
 import { checkOutage } from './outage.ts';
 import { createScheduler } from './scheduler.ts';
@@ -76,9 +77,13 @@ async function run(seed, broken, count, trace) {
     const end = (outcome, result) => {
       log(`#${actor.id} ends: ${outcome}`);
       Object.assign(actor, { outcome, result });
+      if (result?.clusters?.some(({ actions }) => actions.includes('end the old token'))) count('rotation ends');
       count(`${actor.kind} ${outcome === 'ok' ? 'ok' : 'failed'}`);
     };
-    const failureOf = ({ withheld, clusters = [] }) => withheld ?? clusters.find(({ failure }) => failure)?.failure;
+    // Only the end of a rotation changes nothing in what a cluster enforces.
+    const obstacleOf = ({ failure, waiting }) =>
+      failure ?? (/lacks facts|fails open/.test(waiting) ? waiting : undefined);
+    const failureOf = ({ withheld, clusters = [] }) => withheld ?? clusters.map(obstacleOf).find(Boolean);
     (flags.kind === 'sync'
       ? syncFleet(fleet, { compiled, bundle, out, ...flags })
       : makeMove(fleet, { channel: 'stable', bundle, ...flags })
@@ -96,7 +101,7 @@ async function run(seed, broken, count, trace) {
     for (const name of out ? NAMES : []) {
       if (!(await site.read(`clusters/${name}.json`))) continue;
       await sendFacts(alone(), name);
-      await sendProbe(alone(), name);
+      await sendProbe(await withOwnKey(site, name, alone()), name);
     }
   }
 
@@ -210,7 +215,7 @@ async function run(seed, broken, count, trace) {
     }
   }
 
-  /** One undisturbed sync converges, or names a flag. An export can also ask for its files to be applied. */
+  /** One undisturbed sync converges, or names a flag. An export can also wait once for its files to be applied. */
   async function converge() {
     const flags = { kind: 'sync' };
     for (let isApplied = false; ; ) {
@@ -221,7 +226,10 @@ async function run(seed, broken, count, trace) {
       if (actor.outcome === 'ok') return actor;
       if (flag && !flags[flag]) flags[flag] = true;
       else {
-        ok(!isApplied && actor.outcome.includes('apply these files'), `a sync does not converge: ${actor.outcome}`);
+        ok(
+          !isApplied && /waits for|nothing probes it/.test(actor.outcome),
+          `a sync does not converge: ${actor.outcome}`,
+        );
         isApplied = true;
       }
     }
@@ -237,6 +245,7 @@ async function run(seed, broken, count, trace) {
       3,
       () => {
         const [name, objects] = backups[Math.min(int(backups.length), int(backups.length))];
+        if (!hasNewestToken(site, name, objects)) return;
         log(`${name} is restored from a backup`);
         site.restore(name, objects);
         restored.add(name);
@@ -276,6 +285,11 @@ async function run(seed, broken, count, trace) {
   state.isConnected = true;
   for (let round = 0; round < ROUNDS; round++) {
     for (const name of NAMES) backups.push([name, site.backUp(name).map(([, one]) => one)]);
+    if (hasSenders && round % 4 === 1) {
+      log('two joins, or rotates its credentials');
+      commits.push(await joined(site, commits.at(-1), 'two'));
+      count('join');
+    }
     const commands = [];
     for (let left = int(3); left >= 0; left--) {
       const operator = pick(operators);

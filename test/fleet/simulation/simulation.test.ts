@@ -24,6 +24,8 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'outage admits another request',
     'audit current',
     'audit old',
+    'join',
+    'rotation ends',
     'kill',
     'stall',
   ])

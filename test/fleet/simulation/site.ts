@@ -74,6 +74,7 @@ export function createSite(scheduler, random, skewMs, broken) {
       },
       call: (path, options) => outside(`function ${path.split('/', 4)}`, () => fetch(`${URL}${path}`, options)),
       readFile: async (path) => files.get(path),
+      listFolder: async () => [],
       ...through('disk', {
         writeFile: (path, text) => void files.set(path, text),
         removeFile: (path) => void files.delete(path),
@@ -129,11 +130,13 @@ export function createSite(scheduler, random, skewMs, broken) {
     },
     /** As Flux does. */
     applyFiles(name) {
-      const [, token] = /POSTERN_TOKEN: "?(\w+)/.exec(files.get(`.postern/clusters/${name}.yaml`));
+      const [, derived] = /POSTERN_TOKEN: "?(\w+)/.exec(files.get(`.postern/clusters/${name}.yaml`));
+      const secret = clusters[name].objects.get('Secret postern/postern-token');
+      const tokenOf = (_, variable) => (secret ? atob(secret.data[variable]) : derived);
       const text = ['webhooks', 'native'].map((file) => files.get(`out/${name}/${file}.yaml`)).join('---\n');
       site.restore(
         name,
-        parseAllDocuments(text.replace(/\$\{POSTERN_TOKEN\}/g, token)).flatMap((one) => one.toJS() ?? []),
+        parseAllDocuments(text.replace(/\$\{(POSTERN_TOKEN\w*)\}/g, tokenOf)).flatMap((one) => one.toJS() ?? []),
       );
     },
   };

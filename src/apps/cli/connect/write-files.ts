@@ -1,20 +1,20 @@
 /** Writes the files that the user applies after `connect` or `rotate`. They hold secrets, so only the user may read them. */
 import { writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, printDiagnostics, shellCommand } from '#authoring/output';
-import { type Connected, FACTS_MAX_AGE_SECONDS, manifestText, namespacesOf } from '#fleet/operations';
+import { FACTS_MAX_AGE_SECONDS, manifestText, namespacesOf, type Prepared } from '#fleet/operations';
 import { isAddable } from '#fleet/project';
 
 const HEADER = `# Made by postern. The addresses hold the secret token of the cluster: whoever has it can ask in the cluster's name.\n`;
 
 /** Writes nothing, and returns 3, when the function is not ready for the webhooks. */
 export async function writeFiles(
-  { plan, cluster, failure }: Connected,
+  { plan, cluster, failure }: Prepared,
   out: string | undefined,
   io: Io,
 ): Promise<ExitCode> {
   const { request, observed, connection, facts, served } = plan;
   const { name } = request;
-  io.err(`${connection.context}: ${observed?.server}, Kubernetes ${observed?.version}, ${connection.provider}\n`);
+  io.err(`${connection.context}: ${observed.server}, Kubernetes ${observed.version}, ${connection.provider}\n`);
   printDiagnostics(plan.diagnostics, io);
   if (failure) {
     io.err(`postern: cannot serve ${name} yet: ${failure.reason}\nFix this, and run the command again.\n`);

@@ -12,7 +12,7 @@ export interface Row {
   /** Those that the title counts. Empty when it is a name, or stands for all. */
   readonly names: readonly string[];
   /** Absent in a row of lines that the clusters share. */
-  readonly state?: { readonly text: string; readonly colour: 'red' | 'green' | 'bold' };
+  readonly state?: { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' | 'bold' };
   readonly lines: readonly string[];
 }
 
@@ -91,8 +91,10 @@ function withoutName(line: string, name: string): string {
 }
 
 function stateOf(result: ClusterResult, isDryRun: boolean): NonNullable<Row['state']> {
-  const { failure, enforcing } = result;
+  const { failure, enforcing, waiting } = result;
   if (failure !== undefined) return { text: `failed: ${failure}`, colour: 'red' };
+  if (waiting !== undefined)
+    return { text: `${isDryRun ? 'takes two syncs: the second' : 'the next sync'} ${waiting}`, colour: 'yellow' };
   if (enforcing !== undefined) return { text: `enforcing revision ${enforcing}`, colour: 'green' };
   const planned = changesOf(result).length > 0 ? 'to change' : 'follows its channel without a change';
   return { text: isDryRun ? planned : 'exported, not verified', colour: 'bold' };

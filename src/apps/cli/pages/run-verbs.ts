@@ -40,7 +40,7 @@ export async function runVerb([name = '', ...args]: readonly string[], folder: s
   const code = await exitCodeOf(async () => {
     const verb = VERBS.find((one) => one.name === name);
     if (!verb) throw new InputError(`the console does not run \`${name}\``);
-    return verb.run(readArguments([...args, '--project', folder], verb.flags), captured);
+    return verb.run(readArguments([...args, '--project', folder], verb.flags, captured.err), captured);
   }, captured);
   return { code, out, err };
 }

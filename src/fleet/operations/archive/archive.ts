@@ -2,10 +2,11 @@
  * A cache of what never changes: bundles, routings, and what follows from them. Most clusters of a fleet share these, so an operation
  * computes each once. It also holds what a plan has made and nothing has stored yet.
  */
+import { createHash } from 'node:crypto';
 import type { Labels } from '#engine/kubernetes';
 
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import { BundleError, type BundleStore, digestOf, toBytes } from '#runtime/bundle';
+import { BundleError, type BundleStore } from '#runtime/bundle';
 import { RELEASE } from '#runtime/serve/release.ts';
 import { fetchBundle } from './bundles.ts';
 import {
@@ -25,24 +26,34 @@ export interface View {
   readonly labels?: Labels;
 }
 
+export interface LoadedView extends Required<View> {
+  /** The whole bundle, for all clusters. */
+  readonly compiled: CompiledPolicies;
+}
+
 /** A routing, and a digest of all that it was made from, this build of postern included. */
 export interface Recipe {
   readonly routing: string;
   readonly inputs: string;
 }
 
+/**
+ * A routing that covers `main` and `others`. It does no I/O. If the inputs are those of `last`, the entries of that routing are taken:
+ * compiling a prefilter takes seconds.
+ */
+export type MakeRouting = (
+  main: Omit<LoadedView, 'labels'>,
+  others: readonly LoadedView[],
+  request: RoutingRequest,
+  last?: Recipe & Pick<FleetRouting, 'entries'>,
+) => MadeRouting & { readonly recipe: Recipe };
+
 export interface Archive {
   /** Rejects with `StoreError` or `BundleError`, as `routing` does. */
   policies(digest: string): Promise<CompiledPolicies>;
   addPolicies(digest: string, compiled: CompiledPolicies): void;
   routing(id: string): Promise<FleetRouting>;
-  /** If the inputs are those of `last`, its stored entries are taken: compiling a prefilter takes seconds. */
-  makeRouting(
-    main: string,
-    others: readonly View[],
-    request: RoutingRequest,
-    last?: Recipe,
-  ): Promise<MadeRouting & { readonly recipe: Recipe }>;
+  readonly makeRouting: MakeRouting;
   /** Stores those of the routings that were made here. */
   storeRoutings(ids: readonly string[]): Promise<void>;
   /** False too when the routing or the bundle is lost. */
@@ -74,20 +85,24 @@ export function createArchive(store: BundleStore): Archive {
   const changes = memoized(async (id: string, before: View, after: View) =>
     changesSeveralEntries(await routing(id), await whole(before), await whole(after)),
   );
-  const make = memoized(async (main: string, others: readonly View[], request: RoutingRequest, known?: string) => {
-    const stored = known === undefined ? undefined : await unlessLost(routing(known));
-    const views = await Promise.all(others.map(seen));
-    const one = await makeRouting(await policies(main), views, { ...request, knownEntries: stored?.entries });
-    made.set(one.id, one);
-    return one;
-  });
+  const byInputs = new Map<string, MadeRouting>();
   return {
     policies,
     routing,
     addPolicies: (digest, compiled) => void added.set(digest, compiled),
-    async makeRouting(main, others, request, last) {
-      const inputs = await digestOf(toBytes(JSON.stringify([RELEASE, main, others, request])));
-      const one = await make(main, others, request, last?.inputs === inputs ? last.routing : undefined);
+    makeRouting(main, others, request, last) {
+      const text = JSON.stringify([
+        RELEASE,
+        main.digest,
+        others.map(({ digest, labels }) => ({ digest, labels })),
+        request,
+      ]);
+      const inputs = `sha256-${createHash('sha256').update(text).digest('hex')}`;
+      const knownEntries = last?.inputs === inputs ? last.entries : undefined;
+      const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
+      const one = byInputs.get(inputs) ?? makeRouting(main.compiled, views, { ...request, knownEntries });
+      byInputs.set(inputs, one);
+      made.set(one.id, one);
       return { ...one, recipe: { routing: one.id, inputs } };
     },
     async storeRoutings(ids) {

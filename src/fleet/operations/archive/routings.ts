@@ -1,4 +1,5 @@
 /** A routing as the fleet keeps it: its entries, the view of bundles that it is for, and the facts that are provided for it. */
+import { createHash } from 'node:crypto';
 
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -9,7 +10,6 @@ import {
   BundleError,
   type BundleStore,
   canonicalJson,
-  digestOf,
   gunzip,
   gzip,
   MAX_BUNDLE_BYTES,
@@ -45,11 +45,11 @@ export interface MadeRouting {
 const FORMAT = 4;
 
 /** A routing that covers the bundle `main` by the labels of the request, and the views `others`. */
-export async function makeRouting(
+export function makeRouting(
   main: CompiledPolicies,
   others: readonly CompiledPolicies[],
   request: RoutingRequest,
-): Promise<MadeRouting> {
+): MadeRouting {
   const labels = Object.fromEntries(Object.entries(request.labels).sort());
   const names = new Set(request.exceptions);
   const activeExceptions = main.exceptions?.filter(({ name }) => names.has(name)) ?? [];
@@ -57,7 +57,7 @@ export async function makeRouting(
   const { routing: planned, diagnostics } = planRouting(views, request);
   const facts = joinScopes(request.lacksFacts ? [] : views.map((view) => factsNeeded(planned, view)));
   const routing = { ...planned, labels, facts };
-  return { id: await idOf(encode(routing)), routing, diagnostics };
+  return { id: idOf(encode(routing)), routing, diagnostics };
 }
 
 /** Whether every request that the bundle matches would reach the right entry, with the facts that it needs. */
@@ -101,7 +101,7 @@ export async function fetchRouting(store: BundleStore, id: string): Promise<Flee
   const got = await store.get(key, { maxBytes: MAX_BUNDLE_BYTES });
   if (got.kind !== 'object') throw new BundleError('missing', `${what} is missing`);
   const bytes = await gunzip(got.bytes, MAX_BUNDLE_BYTES);
-  if ((await idOf(bytes)) !== id) throw new BundleError('digest-mismatch', `${what} was changed`);
+  if (idOf(bytes) !== id) throw new BundleError('digest-mismatch', `${what} was changed`);
   // INVARIANT: a signed document names this digest, so `encode` wrote the bytes.
   const routing = parseDocument(bytes, 'routing', FORMAT) as unknown as FleetRouting;
   return { ...routing, entries: routing.entries.map(withFormat3Parts) };
@@ -117,6 +117,6 @@ function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
   return toBytes(JSON.stringify({ routing: format, ...routing }));
 }
 
-async function idOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
-  return (await digestOf(bytes)).slice('sha256-'.length).slice(0, 24);
+function idOf(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex').slice(0, 24);
 }

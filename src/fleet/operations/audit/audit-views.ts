@@ -4,9 +4,9 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { type CompiledPolicies, decidingLike, viewOf } from '#engine/policy';
 import type { Project } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
-import { unlessLost, type View } from '../archive/archive.ts';
+import type { View } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { firstLabels, type Side, sideView, wantedView } from '../revisions/views.ts';
+import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
 import { connectionOf, declaredIn, namespacesWithoutPolicies, routingOptionsOf } from '../stored/connection.ts';
 
 /** A bundle as one cluster enforces it. */
@@ -50,18 +50,6 @@ export function auditViews(name: string, cluster: Cluster, channel: Channel): Au
   const { candidate } = channel;
   const shadow = candidate?.shadow && sideView(candidate, name, wanted.labels);
   return { present: { ...wanted, excluded }, shadow: shadow && { ...shadow, excluded } };
-}
-
-/** What a sender needs the rights for: the wanted view, and those of a candidate and of a rollback, which need no new sync. */
-export async function viewsToAudit(
-  { archive }: Fleet,
-  name: string,
-  wanted: Required<View>,
-  others: readonly (Side | undefined)[],
-): Promise<readonly CompiledPolicies[]> {
-  const views = [wanted, ...others.flatMap((side) => (side ? [sideView(side, name, wanted.labels)] : []))];
-  const found = views.map((view) => unlessLost(archive.policies(view.digest).then((all) => viewOf(all, view))));
-  return (await Promise.all(found)).filter((view) => view !== undefined);
 }
 
 function excludedIn(name: string, cluster: Cluster): readonly string[] {

@@ -1,10 +1,12 @@
 /** What a sync would change for the stored objects of each cluster. It asks the cluster, or else its sender's audit of the shadow. */
+
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { timeSince } from '#engine/values';
 import { BundleError, type Cluster, canonicalJson } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
+import { poll } from '../retry.ts';
 import { connectionOf, DEFAULT_OWNER_LABEL, isAudited } from '../stored/connection.ts';
 import { policiesIn, type Transition } from './audit-views.ts';
 import { type Change, differenceOf } from './changes.ts';
@@ -44,13 +46,13 @@ export async function fleetImpact(
     const { name, cluster } = one;
     const isBlind = impact.source === 'none' || impact.gaps.some(({ code }) => code === 'forbidden');
     if (!isBlind || !cluster || !isAudited(connectionOf(name, cluster))) return impact;
-    for (;;) {
-      const found = await fromSender(fleet, one, cluster);
-      if (found.source === 'sender') return found;
-      if (timeSince(started, fleet.now()) >= waitMs) return impact.source === 'none' ? found : impact;
-      fleet.progress(`waiting for the sender of ${name} to audit the shadow`);
-      await fleet.sleep(POLL_MS);
-    }
+    const leftMs = waitMs - timeSince(started, fleet.now());
+    const found = await poll(fleet, () => fromSender(fleet, one, cluster), {
+      patienceMs: ({ source }) => (source === 'sender' ? 0 : leftMs),
+      longestPauseMs: POLL_MS,
+      onWait: () => fleet.progress(`waiting for the sender of ${name} to audit the shadow`),
+    });
+    return found.source === 'sender' || impact.source === 'none' ? found : impact;
   };
   return pMap(direct, withSender, IN_PARALLEL);
 }

@@ -8,6 +8,7 @@
  *
  * The files hold the whole state, so a run that was killed is continued by the next. The old key is never needed.
  */
+
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import pMap from 'p-map';
@@ -17,6 +18,7 @@ import { type Project, SECRETS } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL, urlOf } from '../fleet.ts';
 import { findWitness, isWitness } from '../proof/witness.ts';
+import { poll } from '../retry.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { connectionOf, contextOf } from '../stored/connection.ts';
 import { certificatesIn, hostOf, presentedChain } from './chain.ts';
@@ -28,7 +30,6 @@ export type Certify = (hosts: readonly string[]) => { readonly cert: string; rea
 const SETTLE_MS = 2_000;
 /** The function looks at its files every five seconds. */
 const RELOAD_MS = 8_000;
-const POLL_MS = 1_000;
 const KEY_MODE = { mode: 0o600 };
 
 interface Files {
@@ -133,12 +134,12 @@ async function switchToNext(fleet: Fleet): Promise<void> {
 /** Whether the function comes to present the first certificate of the file. */
 async function awaitPresented(fleet: Fleet): Promise<boolean> {
   const { trusted } = await readFiles(fleet);
-  for (let slept = 0; ; slept += POLL_MS) {
-    if ((await presented(fleet, trusted))?.raw.equals(trusted[0].raw)) return true;
-    if (slept >= RELOAD_MS) return false;
-    fleet.progress('waiting for the function to present the new certificate');
-    await fleet.sleep(POLL_MS);
-  }
+  const isPresented = async (): Promise<boolean> =>
+    (await presented(fleet, trusted))?.raw.equals(trusted[0].raw) === true;
+  return poll(fleet, isPresented, {
+    patienceMs: (isDone) => (isDone ? 0 : RELOAD_MS),
+    onWait: () => fleet.progress('waiting for the function to present the new certificate'),
+  });
 }
 
 /** `undefined` when the function does not answer this machine with one of the certificates. */

@@ -1,12 +1,3 @@
-/**
- * Gives the account for facts its own level in API Priority and Fairness.
- *
- * A request keeps its seat in the API server while the webhook runs. All service accounts share the level `workload-low`, so in a burst
- * the function's reads would queue behind the very requests that wait for them ("Recursive server scenarios" in the Kubernetes manual).
- * No request that needs admission runs on this level, so that cannot happen there.
- */
-import { type ClusterClient, hasCode, referenceOf } from '#authoring/cluster';
-import type { Diagnostic } from '#engine/diagnostics';
 import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { FACTS_ACCOUNT } from './rights.ts';
@@ -51,24 +42,7 @@ export const priorityObjects = (account: string): readonly JsonObject[] => [
   },
 ];
 
-export const PRIORITY_OBJECTS: readonly JsonObject[] = priorityObjects(name);
-
-export interface Priority {
-  readonly objects: readonly JsonObject[];
-  readonly warnings: readonly Diagnostic[];
-}
-
-/** What a cluster of this version can get. An export has no `client`. */
-export async function priorityFor(kubernetes: string, client: ClusterClient | undefined): Promise<Priority> {
-  if (minorOf(kubernetes) < FIRST_MINOR) return { objects: [], warnings: [] };
-  try {
-    await client?.get(PRIORITY_OBJECTS.map(referenceOf));
-    return { objects: PRIORITY_OBJECTS, warnings: [] };
-  } catch (error) {
-    // Roles that an older release has printed lack this right. That must not stop the sync.
-    if (!hasCode(error, 'forbidden')) throw error;
-    const message = `this account may not manage the FlowSchema \`${name}\`, so facts can time out in a burst of requests`;
-    const help = 'apply the output of `postern sync --roles plan` and `--roles sync` again';
-    return { objects: [], warnings: [{ severity: 'warning', code: 'flow-schema', message, help }] };
-  }
+/** Whether a cluster of this minor version can get the objects. */
+export function servesPriority(kubernetes: string): boolean {
+  return minorOf(kubernetes) >= FIRST_MINOR;
 }

@@ -24,11 +24,6 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
   return [ACCOUNT, ...readingRoles(FACTS_ACCOUNT.name, rules, scope, verbsOf, ACCOUNT_SUBJECTS), secret];
 }
 
-/** The account `postern-facts` with the roles for snapshots. */
-export function senderRights(scope: FactsScope): readonly JsonObject[] {
-  return [ACCOUNT, ...snapshotRoles(scope, ACCOUNT_SUBJECTS)];
-}
-
 /** The roles for snapshots, and their bindings. k8s: `resourceNames` allows a list that selects this name. */
 export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];

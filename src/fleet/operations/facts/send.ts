@@ -103,11 +103,6 @@ async function putPacked(
   return put.kind === 'stored';
 }
 
-/** The keys that may sign the facts of a cluster, besides those of the project. */
-export function trustedBy(cluster: Pick<Cluster, 'facts' | 'keys'>): readonly string[] {
-  return snapshotSigners(cluster);
-}
-
 /** What is provided for some routings: all that they need, but Secrets only for a cluster that allows it. */
 export function providedScope(routings: readonly { readonly facts?: FactsScope }[], secretParams = false): FactsScope {
   const scope = joinScopes(routings.flatMap(({ facts }) => facts ?? []));
@@ -132,7 +127,7 @@ async function etagOf(store: BundleStore, name: string): Promise<string | undefi
 
 /** Whether the stored snapshot has a valid signature, and covers the same as `document`. */
 async function hasScopeOf(store: BundleStore, name: string, cluster: Cluster, document: JsonObject): Promise<boolean> {
-  const got = await store.get(factsKey(name), { trusted: trustedBy(cluster) }).catch(() => undefined);
+  const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) }).catch(() => undefined);
   if (got?.kind !== 'object') return false;
   const stored = parseJson(gunzipSync(got.bytes).toString());
   return canonicalJson(objectAt(stored, 'scope') ?? null) === canonicalJson(document['scope'] ?? null);

@@ -1,26 +1,25 @@
 /** Whether a cluster enforces what its channel has. Only a probe through its API server gives `enforcing`. */
 
 import { referenceOf, referenceText } from '#authoring/cluster';
-import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf, PROBE_WEBHOOK, type WebhookAddress } from '#compiler/webhook';
+import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { readRetired } from '#runtime/serve';
-import { clusterConfigurations, timeoutOf } from '../connect/configurations.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
-import { isBackstopDue, nativeChanges, wantedBackstop } from '../objects/backstop.ts';
-import { asObject, failsClosed, type Installed, installedIn, isLate } from '../objects/installed.ts';
-import { isCurrent } from '../objects/objects.ts';
+import { isBackstopDue } from '../objects/backstop.ts';
+import { failsClosed, type Installed, installedIn } from '../objects/installed.ts';
 import { type ClusterOutage, outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
+import { compareCluster } from '../plan/compare.ts';
 import type { Probed } from '../proof/probe.ts';
 import { explainFailure } from '../proof/probe-cause.ts';
-import { storeProblem } from '../proof/store-problem.ts';
+import { storeProblem, withFactsInUse } from '../proof/store-problem.ts';
 import { isWitness, type Silence, type Witness } from '../proof/witness.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { firstLabels, isSameLabels, isSameView, wantedView } from '../revisions/views.ts';
-import { connectionOf, declaredIn, routingOptionsOf } from '../stored/connection.ts';
+import { connectionOf, declaredIn } from '../stored/connection.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 
 export interface Health {
@@ -43,7 +42,7 @@ export interface Health {
   readonly sender?: { readonly isSilent: boolean; readonly time?: string };
 }
 
-export interface Subject {
+export interface ExaminedCluster {
   readonly name: string;
   readonly cluster: Cluster;
   readonly channel: Channel;
@@ -56,12 +55,12 @@ export interface Subject {
 const NO_WITNESS = 'this machine cannot reach it, and it has no sender: set `sender: true` in postern.yaml';
 
 /** Never rejects. */
-export async function healthOf(fleet: Fleet, given: Subject): Promise<Health> {
+export async function healthOf(fleet: Fleet, given: ExaminedCluster): Promise<Health> {
   const { witness } = given;
   const installed = isWitness(witness) ? witness.installed : undefined;
   const lacksFiles = installed !== undefined && lacksNewestFiles(given, installed);
-  const subject = lacksFiles ? { ...given, fix: APPLY_FILES } : given;
-  const { fix } = subject;
+  const examined = lacksFiles ? { ...given, fix: APPLY_FILES } : given;
+  const { fix } = examined;
   const mode = { ...(installed && { failClosed: failsClosed(installed.configurations) }), ...senderState(witness) };
   if (installed && isSuspended(installed))
     return {
@@ -72,8 +71,8 @@ export async function healthOf(fleet: Fleet, given: Subject): Promise<Health> {
     };
   const health = {
     ...mode,
-    ...(await installedOutage(fleet, subject, installed)),
-    ...(await stateOf(fleet, subject, installed)),
+    ...(await installedOutage(fleet, examined, installed)),
+    ...(await stateOf(fleet, examined, installed)),
   };
   if (health.state !== 'enforcing' || !health.outage?.outdated) return health;
   const reason = `its webhooks are of an earlier sync, which matters in an outage: ${fix}`;
@@ -84,15 +83,15 @@ export async function healthOf(fleet: Fleet, given: Subject): Promise<Health> {
 const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';
 
 /** Whether `sync --out` has written other webhooks than the cluster has. Another sync would then change nothing. */
-function lacksNewestFiles({ name, cluster }: Subject, { routings }: Installed): boolean {
+function lacksNewestFiles({ name, cluster }: ExaminedCluster, { routings }: Installed): boolean {
   const { out, unwritten } = connectionOf(name, cluster).record;
   const newest = cluster.routings?.at(-1);
   return out !== undefined && unwritten === undefined && newest !== undefined && !routings.includes(newest.routing);
 }
 
-function senderState(witness: Subject['witness']): Pick<Health, 'sender'> {
+function senderState(witness: ExaminedCluster['witness']): Pick<Health, 'sender'> {
   if (isWitness(witness)) return witness.proof ? { sender: { isSilent: false, time: witness.proof.time } } : {};
-  return witness ? { sender: { isSilent: true, ...(witness.time && { time: witness.time }) } } : {};
+  return witness ? { sender: { isSilent: true, ...(witness.proof && { time: witness.proof.time }) } } : {};
 }
 
 /** For a cluster that was not read: the routing that was last written to a file, or else last seen. */
@@ -103,7 +102,7 @@ export function lastRouting(name: string, cluster: Cluster): string | undefined 
 
 async function installedOutage(
   fleet: Fleet,
-  { name, cluster, channel }: Subject,
+  { name, cluster, channel }: ExaminedCluster,
   installed: Installed | undefined,
 ): Promise<Pick<Health, 'outage'>> {
   const routing = installed ? installed.routings.at(-1) : lastRouting(name, cluster);
@@ -122,67 +121,64 @@ async function installedOutage(
   return { outage: installed ? outage : { ...outage, isAssumed: true } };
 }
 
-async function stateOf(fleet: Fleet, subject: Subject, seen: Installed | undefined): Promise<Health> {
+async function stateOf(fleet: Fleet, examined: ExaminedCluster, seen: Installed | undefined): Promise<Health> {
   try {
-    const problem = await storeProblem(fleet, subject.name, inUseOf(subject, seen), subject.channel);
+    const problem = await storeProblem(
+      fleet,
+      examined.name,
+      withFactsInUse(examined.name, examined.cluster, seen),
+      examined.channel,
+    );
     if (problem !== undefined) return { state: 'failing', reason: problem };
-    const { witness, fix } = subject;
-    if (!isWitness(witness)) return await unverified(fleet, subject, witness?.silence ?? 'no probe was made');
-    if (!seen && connectionOf(subject.name, subject.cluster).record.out !== undefined)
-      return await unverified(fleet, subject, NO_WITNESS);
-    if (seen && isExempting(seen, subject))
+    const { witness, fix } = examined;
+    if (!isWitness(witness)) return await unverified(fleet, examined, witness?.silence ?? 'no probe was made');
+    if (!seen && connectionOf(examined.name, examined.cluster).record.out !== undefined)
+      return await unverified(fleet, examined, NO_WITNESS);
+    if (seen && isExempting(seen, examined))
       return {
         state: 'failing',
         reason: `AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`,
       };
-    if (seen && hasOldWebhooks(seen)) return await withoutProbe(fleet, subject, seen);
-    const probed = await probeSettled(fleet, subject, witness);
+    if (seen && hasOldWebhooks(seen)) return await withoutProbe(fleet, examined, seen);
+    const probed = await probeSettled(fleet, examined, witness);
     if (probed.kind === 'failed')
       return {
         state: 'failing',
-        reason: await explainFailure(fleet, subject.name, subject.cluster, probed, {
+        reason: await explainFailure(fleet, examined.name, examined.cluster, probed, {
           token: seen?.tokens[0],
           routing: seen?.routings.at(-1),
         }),
       };
-    if (probed.kind === 'unknown') return await unverified(fleet, subject, probed.reason);
-    const installed = seen ?? (await installedIn(witness.reader, subject.name));
+    if (probed.kind === 'unknown') return await unverified(fleet, examined, probed.reason);
+    const installed = seen ?? (await installedIn(witness.reader, examined.name));
     if (probed.kind === 'answered')
-      return { ...(await judge(fleet, subject, witness, probed.report, installed)), revision: probed.report.revision };
+      return { ...(await judge(fleet, examined, witness, probed.report, installed)), revision: probed.report.revision };
     return { state: 'failing', reason: `the cluster has no validating webhook of postern: ${fix}` };
   } catch (error) {
     return { state: 'failing', reason: error instanceof Error ? error.message : String(error) };
   }
 }
 
-/** An export keeps old routings, and with them a source of facts. Only the newest routing and those known to be in use count here. */
-function inUseOf({ name, cluster }: Subject, seen: Installed | undefined): Cluster {
-  const { facts: _, ...withoutFacts } = cluster;
-  const used = [cluster.routings?.at(-1)?.routing, ...(seen?.routings ?? [connectionOf(name, cluster).record.applied])];
-  const isNeeded = cluster.routings?.some((one) => one.facts && (one.legacy || used.includes(one.routing))) ?? true;
-  return isNeeded ? cluster : withoutFacts;
-}
-
 /** Without a probe entry, the selector of a policy could look the same. */
-function isExempting({ configurations }: Installed, { name, cluster }: Subject): boolean {
+function isExempting({ configurations }: Installed, { name, cluster }: ExaminedCluster): boolean {
   const isAks = connectionOf(name, cluster).provider === 'aks';
   return configurations.some(
     (one) => hasAksExemptions(one) && (isAks || one.webhooks?.some((entry) => entry.name === PROBE_WEBHOOK)),
   );
 }
 
-async function withoutProbe(fleet: Fleet, subject: Subject, installed: Installed): Promise<Health> {
-  const { cluster, fix } = subject;
+async function withoutProbe(fleet: Fleet, examined: ExaminedCluster, installed: Installed): Promise<Health> {
+  const { cluster, fix } = examined;
   const problem = oldWebhooksProblem(fleet.project, cluster, installed);
   if (problem !== undefined) return { state: 'failing', reason: `${problem}: ${fix}` };
   const reason = `its webhooks are of an older postern, and have no probe: ${fix}`;
-  return { ...(await unverified(fleet, subject, reason)), lacksProbe: true };
+  return { ...(await unverified(fleet, examined, reason)), lacksProbe: true };
 }
 
 /** The function may have read the store, and the API server its webhooks, a moment before they changed. */
 const SETTLE_MS = 1_100;
 
-async function probeSettled(fleet: Fleet, { cluster, channel }: Subject, witness: Witness): Promise<Probed> {
+async function probeSettled(fleet: Fleet, { cluster, channel }: ExaminedCluster, witness: Witness): Promise<Probed> {
   const probed = await witness.probe();
   if (witness.proof || probed.kind === 'failed' || probed.kind === 'unknown') return probed;
   const report = probed.kind === 'answered' ? probed.report : undefined;
@@ -192,24 +188,31 @@ async function probeSettled(fleet: Fleet, { cluster, channel }: Subject, witness
 }
 
 /** The store alone can show that a cluster is behind, and never that it is not. */
-async function unverified(fleet: Fleet, { name, cluster, channel, fix }: Subject, reason: string): Promise<Health> {
+async function unverified(
+  fleet: Fleet,
+  { name, cluster, channel, fix }: ExaminedCluster,
+  reason: string,
+): Promise<Health> {
   const wanted = wantedView(channel, name, firstLabels(name, cluster));
   const newest = (await presentPins(fleet.archive, channel, name, cluster)).at(-1);
   if (newest && !isSameView(newest, wanted))
     return { state: 'pending', reason: `revision ${channel.revision} needs new webhooks: ${fix}` };
   if (await isBackstopDue(fleet, name, cluster, wanted))
     return { state: 'pending', reason: `its native policies are out of date: ${fix}` };
-  return { state: 'not verified', reason };
+  const routing = cluster.routings?.at(-1)?.routing;
+  const changes = routing === undefined ? undefined : await compareCluster(fleet, { name, cluster, channel, routing });
+  const difference = changes?.settings.find(({ pending }) => pending)?.pending;
+  return difference ? { state: 'pending', reason: `${difference}: ${fix}` } : { state: 'not verified', reason };
 }
 
 async function judge(
   fleet: Fleet,
-  subject: Subject,
+  examined: ExaminedCluster,
   witness: Witness,
   report: ProbeReport,
   installed: Installed,
 ): Promise<Health> {
-  const { name, cluster, channel, fix } = subject;
+  const { name, cluster, channel, fix } = examined;
   const failing = (reason: string): Health => ({ state: 'failing', reason });
   const pending = (reason: string): Health => ({ state: 'pending', reason });
   if (report.cluster !== name) return failing(`its context points to the cluster \`${report.cluster}\``);
@@ -224,18 +227,19 @@ async function judge(
   const pin = pinFor(channel, name, cluster, report.routing);
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
   const connection = connectionOf(name, cluster);
-  const routing = await fleet.archive.routing(report.routing);
-  for (const { object } of clusterConfigurations(routing, addressIn(installed, report.routing))) {
-    const actual = installed.configurations.find((one) => one.kind === object.kind && isLate(one) === isLate(object));
-    const isIntact = actual
-      ? isCurrent(
-          asObject({ ...object, metadata: { name: actual.metadata.name } }),
-          asObject(actual),
-          connection.provider,
-        )
-      : object.webhooks?.length === 0;
-    if (!isIntact) return failing(`its ${object.kind} was changed or deleted: ${fix}`);
-  }
+  const seen = {
+    name,
+    cluster,
+    channel,
+    routing: report.routing,
+    installed,
+    reader: witness.reader,
+    kubernetes: await witness.kubernetes(),
+  };
+  const { settings, webhooks, native } = await compareCluster(fleet, seen);
+  const isMoving = settings.some(({ setting }) => setting === 'address' || setting === 'certificate');
+  const [edited] = [...webhooks.apply.map(referenceOf), ...webhooks.prune];
+  if (edited && !isMoving) return failing(`its ${edited.kind} was changed or deleted: ${fix}`);
 
   const wanted = wantedView(channel, name, firstLabels(name, cluster));
   const newest = (await presentPins(fleet.archive, channel, name, cluster)).at(-1);
@@ -251,48 +255,11 @@ async function judge(
         ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`
         : `the function switches to revision ${channel.revision} within seconds`,
     );
+  const difference = settings.find((one) => one.pending)?.pending;
+  if (difference) return pending(`${difference}: ${fix}`);
   const declared = declaredIn(fleet.project, name);
-  const { failClosed = false, excludedNamespaces } = declared ?? connection;
-  if (declared && (declared.channel ?? fleet.project.channel) !== cluster.channel)
-    return pending(`it still follows the channel ${cluster.channel}: ${fix}`);
-  const excluded = excludedNamespacesOf(
-    routingOptionsOf({ ...connection, excludedNamespaces: excludedNamespacesOf({ excludedNamespaces }) }),
-  );
-  if (String(routing.excluded) !== String(excluded))
-    return pending(`it still excludes the namespaces ${routing.excluded.join(', ') || 'none'}: ${fix}`);
-  if (routing.failClosed !== failClosed)
-    return pending(`it still fails ${routing.failClosed ? 'closed' : 'open'}: ${fix}`);
-  if (declared && Boolean(declared.prefilter ?? fleet.project.prefilter) !== Boolean(routing.prefilter))
-    return pending(`its prefilter is still ${routing.prefilter ? 'on' : 'off'}: ${fix}`);
-  const timeout = declared && (declared.timeoutSeconds ?? fleet.project.timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS);
-  if (timeout && (timeoutOf(routing) ?? timeout) !== timeout)
-    return pending(`its timeout is still ${timeoutOf(routing)} s: ${fix}`);
   if (declared && !isSameLabels(declared.labels, wanted.labels))
     return pending(`it has other labels than postern.yaml: ${fix}, or after a rollback revert them in Git`);
-
-  // A machine without the file of the certificate cannot compare it.
-  const trusted = await fleet.certificate().catch(() => undefined);
-  if (trusted !== undefined && withoutSpace(trusted) !== withoutSpace(addressIn(installed, report.routing).caBundle))
-    return pending(`it trusts another certificate than postern.yaml names: ${fix}`);
-
-  const backstop = await wantedBackstop(fleet, name, cluster, wanted);
-  const { apply, prune } = await nativeChanges(witness.reader, backstop, connection);
-  const [stale] = [...apply.map(referenceOf), ...prune];
+  const [stale] = [...native.apply.map(referenceOf), ...native.prune];
   return stale ? pending(`${referenceText(stale)} is out of date in the cluster: ${fix}`) : { state: 'enforcing' };
-}
-
-function withoutSpace(text = ''): string {
-  return text.replace(/\s/g, '');
-}
-
-/** The address that the probe has just proved. All other entries must have the same. */
-function addressIn({ configurations }: Installed, routing: string): WebhookAddress {
-  const probe = configurations.flatMap(({ webhooks = [] }) => webhooks).find(({ name }) => name === PROBE_WEBHOOK);
-  const { url, service, caBundle } = probe?.clientConfig ?? {};
-  const base = (path = ''): string => path.replace(/\/validate\/[^/]+$/, '');
-  return {
-    ...(service ? { service: { ...service, path: base(service.path) } } : { url: base(url) }),
-    ...(caBundle === undefined ? {} : { caBundle: Buffer.from(caBundle, 'base64').toString('utf8') }),
-    routing,
-  };
 }

@@ -5,13 +5,13 @@ import type { ClusterReader } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { fixFor, NO_ACCESS_FIX } from '../hints.ts';
+import { fixFor, NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { findWitness, isWitness } from '../proof/witness.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { existingChannel } from '../stored/channels.ts';
 import { existingCluster, readClusters } from '../stored/clusters.ts';
-import { connectionOf, contextOf, declaredIn } from '../stored/connection.ts';
+import { connectionOf, contextOf, declaredIn, hasLeft } from '../stored/connection.ts';
 import { type Check, type Finding, runChecks, Skipped } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
@@ -34,6 +34,9 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   if (names.length === 0) throw new InputError('neither the store nor postern.yaml has a cluster');
   const callsUrl = names.some((one) => connectionOf(one, stored.clusters.get(one)).service === undefined);
   const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
+    const cluster = stored.clusters.get(one);
+    if (name === undefined && cluster && hasLeft(project, one, cluster))
+      return { name: one, findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }] };
     const checks = await clusterChecks(fleet, one, context).catch((error: unknown): readonly Check[] => [
       ['store', () => Promise.reject(error)],
     ]);
@@ -52,12 +55,10 @@ async function clusterChecks(fleet: Fleet, name: string, context: string | undef
   const [witness, fix] = [await findWitness(fleet, name, cluster, client), await fixFor(fleet, name, cluster)];
   const proof = isWitness(witness) ? witness.proof : undefined;
   const version = async (): Promise<string> => {
-    const { server, version, kubernetes } = proof
+    const { server, version } = proof
       ? { ...proof, server: 'as its sender reports' }
       : await client.info().catch(({ message }: Error) => Promise.reject(new Error(`${message}. ${NO_ACCESS_FIX}`)));
-    if (cluster.kubernetes === undefined || kubernetes === undefined || cluster.kubernetes === kubernetes)
-      return `${server}, Kubernetes ${version}`;
-    throw new Error(`it runs Kubernetes ${version}, but policies decide as in ${cluster.kubernetes}: ${fix}`);
+    return `${server}, Kubernetes ${version}`;
   };
   const probe = async (): Promise<string> => {
     const { state, revision, reason, failClosed, outage, lacksProbe, ...health } = await healthOf(fleet, {

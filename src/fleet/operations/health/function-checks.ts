@@ -102,7 +102,7 @@ async function renewalFix({ project, store }: Fleet, trusted: string | undefined
 const MAX_SKEW_SECONDS = 30;
 
 async function clockState({ call, now }: Fleet): Promise<string> {
-  const { date } = await call('/healthz');
+  const { date } = await call('/formats');
   const seconds = Math.round((Date.parse(date) - now()) / 1000);
   if (Number.isNaN(seconds)) throw new Skipped('the function does not say its time');
   if (Math.abs(seconds) <= MAX_SKEW_SECONDS) return 'right';
@@ -117,7 +117,7 @@ async function latency({ call }: Fleet): Promise<string> {
   const times: number[] = [];
   for (let count = 0; count < CALLS; count++) {
     const started = performance.now();
-    await call('/healthz');
+    await call('/formats');
     times.push(performance.now() - started);
   }
   times.sort((left, right) => left - right);

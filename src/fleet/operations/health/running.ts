@@ -37,7 +37,9 @@ export async function askFunction({
 export async function functionOutage({ project, call }: Fleet): Promise<string | undefined> {
   try {
     const { status } = await call('/healthz');
-    return status === 200 ? undefined : `${project.url}/healthz answers ${status}`;
+    // The front end of Cloud Run answers that path itself, with 404. Functions of store format 1 have only that one.
+    if (status === 200 || (status === 404 && (await call('/formats')).status === 200)) return undefined;
+    return `${project.url}/healthz answers ${status}`;
   } catch (error) {
     if (error instanceof InputError) return undefined;
     return `${project.url} does not answer: ${error instanceof Error ? error.message : ''}`;

@@ -7,13 +7,13 @@ import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, isCanary, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../archive/archive.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { exportFolder, fixFor, NO_ACCESS_FIX, syncFix } from '../hints.ts';
+import { exportFolder, fixFor, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { findWitness } from '../proof/witness.ts';
 import { reserveWarnings } from '../revisions/reserve.ts';
 import { firstLabels, wantedView } from '../revisions/views.ts';
 import { channelNames } from '../stored/channels.ts';
 import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, contextOf, declaredIn } from '../stored/connection.ts';
+import { connectionOf, contextOf, declaredIn, hasLeft } from '../stored/connection.ts';
 import { type Health, healthOf, lastRouting } from './cluster-health.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
 
@@ -50,6 +50,8 @@ export interface ClusterStatus extends Health {
   readonly problem?: string | undefined;
   /** `sync` reaches it directly, but the probe could not be made. The state is `not verified`. */
   readonly unanswered?: true;
+  /** It got its manifests through Git, and is no longer declared. The state is `not verified`. */
+  readonly removed?: true;
 }
 
 export interface EndingException {
@@ -76,8 +78,19 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   ]);
   const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
     fleet.progress(`probing ${name}`);
-    const { isRotating, labels = {}, service } = connectionOf(name, cluster);
+    const { isRotating, labels = {}, service, record } = connectionOf(name, cluster);
     const channel = channels.get(cluster.channel) ?? { problem: `the channel ${cluster.channel} does not exist` };
+    if (hasLeft(project, name, cluster))
+      return {
+        name,
+        channel: cluster.channel,
+        tokens: 1,
+        kubernetes: cluster.kubernetes,
+        labels,
+        state: 'not verified',
+        reason: removedText(name),
+        removed: true,
+      };
     const client = probes ? fleet.cluster(contextOf(project, name, cluster)) : undefined;
     const [witness, fix] = [await findWitness(fleet, name, cluster, client), await fixFor(fleet, name, cluster)];
     const found =
@@ -88,7 +101,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       (found.revision === undefined || found.sender) && found.state !== 'failing'
         ? (running?.failure ?? (service ? undefined : outage))
         : undefined;
-    const tokens = isRotating ? cluster.tokens.length : 1;
+    const tokens = isRotating ? cluster.tokens.filter((one) => one !== record.callerDigest).length : 1;
     return {
       name,
       channel: cluster.channel,
@@ -140,7 +153,10 @@ function unanswered(
   { state, reason, sender, lacksProbe, failClosed }: Health,
 ): Pick<ClusterStatus, 'unanswered' | 'reason'> {
   if (state !== 'not verified' || sender || lacksProbe) return {};
-  const getsFiles = !declaredIn(project, name) || exportFolder(project, [[name, cluster]]) !== undefined;
+  // Before store format 4, an export recorded no folder. It shows in a routing that was written to a file, and was never seen applied.
+  const newest = cluster.routings?.at(-1);
+  const wasExported = newest?.exportedAt !== undefined && connectionOf(name, cluster).record.applied !== newest.routing;
+  const getsFiles = !declaredIn(project, name) || wasExported || exportFolder(project, [[name, cluster]]) !== undefined;
   if (getsFiles) return {};
   // With a fail mode, its webhooks were read: the context works, and something refuses the probe.
   return failClosed === undefined

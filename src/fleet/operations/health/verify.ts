@@ -1,10 +1,11 @@
 /** Reads everything in the store as a function would. */
+
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
 import { fetchBundle } from '../archive/bundles.ts';
 import { readAudit } from '../audit/document.ts';
 import type { Fleet } from '../fleet.ts';
-import { snapshotTime } from '../proof/store-problem.ts';
+import { requiredSnapshot, withFactsInUse } from '../proof/store-problem.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { channelNames, existingChannel, isExpired, iso } from '../stored/channels.ts';
 import { clusterNames, readCluster } from '../stored/clusters.ts';
@@ -40,8 +41,8 @@ export async function verifyStore({ store, archive, now, progress }: Fleet): Pro
     const newest = pins.at(-1);
     const pending =
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
-    const facts =
-      cluster.facts?.source === 'snapshot' ? `, facts from ${iso(await snapshotTime(store, name, cluster))}` : '';
+    const hasSnapshot = withFactsInUse(name, cluster).facts?.source === 'snapshot';
+    const facts = hasSnapshot ? `, facts from ${iso((await requiredSnapshot(store, name, cluster)).time ?? 0)}` : '';
     const audit = isAudited(connectionOf(name, cluster)) ? await readAudit(store, name, cluster) : undefined;
     if (audit instanceof Error)
       throw new Error(`its audit cannot be used until the next one replaces it: ${audit.message}`);

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { InputError } from '#engine/diagnostics';
 import { order } from '#engine/values';
+import type { BundleStore } from '#runtime/bundle';
 import {
   type Candidate,
   type Channel,
@@ -15,6 +16,7 @@ import {
 import type { Fleet } from '../fleet.ts';
 import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate } from '../stored/channels.ts';
 import { declaredIn } from '../stored/connection.ts';
+import { without } from '../without.ts';
 import { labelsAfter, type Member } from './members.ts';
 
 export type Intent = { readonly channel: string; readonly allowRemoval?: boolean; readonly allowDeletion?: boolean } & (
@@ -29,6 +31,8 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
       readonly relabelled?: readonly string[] | undefined;
       /** The caller has dealt with what rollbacks took back (`rolledBackIn`). */
       readonly settlesRollbacks?: boolean;
+      /** The channel's present candidate stays. */
+      readonly keepsCandidate?: boolean;
     }
   /** `from` is another channel, or the same one for its candidate. */
   | { readonly kind: 'promote'; readonly from: string }
@@ -56,7 +60,7 @@ export async function targetOf(
   if (!isName(name)) throw new InputError(`invalid channel name \`${name}\`: use a-z, 0-9, dots and dashes`);
   if (intent.kind === 'rollback') {
     const found = await existingChannel(store, name);
-    const before = found.channel.candidate ? revisionWithoutCandidate : previousRevision;
+    const before = found.channel.candidate ? beforeCandidate : previousRevision;
     const restored = await (intent.to === undefined
       ? before(store, name, found.channel)
       : revisionOf(store, name, intent.to));
@@ -80,7 +84,7 @@ export async function targetOf(
   if (intent.kind === 'relabel') {
     const found = await existingChannel(store, name);
     const { digest, candidate } = found.channel;
-    const kept = candidate && { candidate: { ...candidate, labels: labelsAfter(candidate, members, intent.clusters) } };
+    const kept = candidate && { candidate: withLabels(candidate, members, intent.clusters) };
     return {
       found,
       content: {
@@ -112,7 +116,17 @@ export async function targetOf(
     };
   }
   const { digest } = intent.bundle;
-  if (!intent.candidate) return { found, content: { digest, labels, reason: 'publish' } };
+  const kept = intent.keepsCandidate ? found?.channel.candidate : undefined;
+  if (!intent.candidate)
+    return {
+      found,
+      content: {
+        digest,
+        labels,
+        ...(kept && { candidate: withLabels(kept, members, intent.relabelled) }),
+        reason: 'publish',
+      },
+    };
   if (!found) throw new InputError(`a candidate needs a channel; publish to \`${name}\` first`);
   const { percent, clusters: named = [] } = intent.candidate;
   for (const cluster of named) requireMember(fleet, name, cluster, clusters.get(cluster));
@@ -132,6 +146,23 @@ export async function targetOf(
       reason: 'publish a candidate',
     },
   };
+}
+
+/** The candidate with the declared labels for the clusters in `relabelled`; by default for all. */
+function withLabels(
+  candidate: Candidate,
+  members: readonly Member[],
+  relabelled: readonly string[] = members.map(({ name }) => name),
+): Candidate {
+  return { ...candidate, labels: labelsAfter(candidate, members, relabelled) };
+}
+
+/** The channel without its candidate. What was merged while the candidate ran stays. */
+async function beforeCandidate(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
+  const base = await revisionWithoutCandidate(store, name, channel);
+  return base.digest === channel.digest
+    ? base
+    : { ...without(channel, 'candidate', 'pins'), ...(base.pins && { pins: base.pins }) };
 }
 
 /** Rounded up. The order is that of a hash of the names, so a cluster stays in a share that grows. */

@@ -1,10 +1,15 @@
 /** A publish, promotion or rollback as a whole command, under the lease. */
-import { readChannel } from '#runtime/bundle';
+
+import { InputError } from '#engine/diagnostics';
+import { channelFormatOf, readChannel } from '#runtime/bundle';
 import { type Fleet, requireSigner } from '../fleet.ts';
+import { retry } from '../retry.ts';
 import { recordPromotion, requirePublishedCommit } from '../revisions/published-commit.ts';
+import { formatOfFunction } from '../stored/deployed.ts';
 import { Overtaken, withLease } from '../stored/lease.ts';
 import type { Intent } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
+import { refuseStaleCandidate } from './trial.ts';
 
 export interface MoveOptions {
   readonly isDryRun?: boolean;
@@ -23,6 +28,8 @@ export function makeMove(fleet: Fleet, intent: Intent, { isDryRun, allowStale }:
     // All that a promotion takes from the checkout is labels.
     if (intent.kind === 'promote' && intent.from !== intent.channel && plan.changesLabels)
       await requirePublishedCommit(held, held.project.channel, allowStale);
+    if (intent.kind === 'promote' && intent.from === intent.channel && !allowStale)
+      await refuseStaleCandidate(held.store, intent.channel);
     if (isDryRun) return plan;
     const { candidate, digest } = plan.content;
     if (commit) await (candidate ? commit.tried(candidate.digest) : commit.published());
@@ -53,11 +60,15 @@ async function rollBack(fleet: Fleet, intent: Intent & { readonly kind: 'rollbac
     await held.requireLease();
     return done;
   };
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await withLease(fleet, 'rollback', once);
-    } catch (error) {
-      if (!(error instanceof Overtaken) || attempt === MOST_ATTEMPTS) throw error;
-    }
-  }
+  const plan = await retry(() => withLease(fleet, 'rollback', once), {
+    attempts: MOST_ATTEMPTS,
+    isRetryable: (error) => error instanceof Overtaken,
+  });
+  // After the write, because a rollback never waits for a function that hangs.
+  const [needed, read] = [channelFormatOf(plan.channel), plan.channel.bundleFormat && (await formatOfFunction(fleet))];
+  if (typeof read === 'number' && read < needed)
+    throw new InputError(
+      `${intent.channel} was rolled back, but the function is older than its policies, and cannot read them: deploy the newer function, or roll back further`,
+    );
+  return plan;
 }

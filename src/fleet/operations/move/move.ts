@@ -20,7 +20,7 @@ import { fetchBundle } from '../archive/bundles.ts';
 import type { Fleet } from '../fleet.ts';
 import { exportFolder, syncCommand } from '../hints.ts';
 import { refuseLargeBackstop } from '../objects/backstop.ts';
-import { formatFor, inFormat } from '../older-formats/channel.ts';
+import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, refuseLoss, shortened } from '../revisions/changes.ts';
 import { wantedView } from '../revisions/views.ts';
 import { iso } from '../stored/channels.ts';
@@ -60,9 +60,11 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   const target = await targetOf(fleet, intent, stored.clusters, members);
   const { content } = target;
   const current = target.found?.channel;
-  const compiled = await archive.policies(content.candidate?.digest ?? content.digest);
+  const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
+  const changed = (isTrial && content.candidate) || content;
+  const compiled = await archive.policies(changed.digest);
   const expires = expiryOf(intent, current, fleet.now());
-  const relabelled = current ? labelChanges(current, content.candidate ?? content, members) : [];
+  const relabelled = current ? labelChanges(current, changed, members) : [];
   const relabels = current !== undefined && labelChanges(current, content, members).length > 0;
   const sync = await syncAfter(fleet, intent, target, stored);
   const isSame = (one: Channel): boolean =>
@@ -115,7 +117,8 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   };
   const effects = await effectsOf(fleet, intent, inFormat(format, next), target, stored);
   if (format === 1 && effects.needsPins) await requireDeployed(fleet, 2);
-  const channel = inFormat(effects.needsPins ? Math.max(format, 2) : format, { ...next, pins: effects.pins });
+  const whole = { ...next, pins: effects.pins };
+  const channel = inFormat(await oldestFormat(archive, effects.needsPins ? Math.max(format, 2) : format, whole), whole);
   return { ...target, ...effects, intent, channel, isUnchanged: false, changes, changesLabels, sync };
 }
 

@@ -1,30 +1,42 @@
 /** The native policies that a cluster should have. They change only with a sync, so the fleet must know when one is due. */
 
 import { createHash } from 'node:crypto';
-import { type ClusterReader, hasCode } from '#authoring/cluster';
 import { type Backstop, backstopOf, exceededLimits } from '#compiler/native';
 import { excludedNamespacesOf } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
 import { type BundleStore, type Cluster, canonicalJson } from '#runtime/bundle';
-import type { View } from '../archive/archive.ts';
+import type { LoadedView, View } from '../archive/archive.ts';
 import { createArchive, unlessLost } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { readClusters } from '../stored/clusters.ts';
-import { type Connection, connectionOf, declaredIn, routingOptionsOf } from '../stored/connection.ts';
-import { nativeIn } from './installed.ts';
-import { changesFor, joinReferences, marked, type ObjectChanges } from './objects.ts';
+import { connectionOf, declaredIn, routingOptionsOf } from '../stored/connection.ts';
 
-/** The backstop of a cluster for a bundle, with the exceptions that hold now. Its `digest` is empty when it has no objects. */
+/** Its `digest` is empty when it has no objects. */
+export type WantedBackstop = Backstop & { readonly digest: string };
+
+type BackstopSettings = Pick<Cluster, 'connection' | 'kubernetes'>;
+
+/** `backstopAt` for a stored bundle and the present time. Rejects with `StoreError` or `BundleError`. */
 export async function wantedBackstop(
   { archive, now }: Fleet,
   name: string,
-  cluster: Pick<Cluster, 'connection' | 'kubernetes'>,
-  { digest, labels }: View,
-): Promise<Backstop & { readonly digest: string }> {
+  cluster: BackstopSettings,
+  { digest, labels = {} }: View,
+): Promise<WantedBackstop> {
+  return backstopAt(now(), name, cluster, { digest, labels, compiled: await archive.policies(digest) });
+}
+
+/** The backstop of a cluster, with the exceptions that hold at `now`, in milliseconds since the epoch. */
+export function backstopAt(
+  now: number,
+  name: string,
+  cluster: BackstopSettings,
+  { compiled, labels }: LoadedView,
+): WantedBackstop {
   const connection = connectionOf(name, cluster);
-  const view = viewOf(await archive.policies(digest), { cluster: name, labels, now: now() });
+  const view = viewOf(compiled, { cluster: name, labels, now });
   const backstop = backstopOf(view, cluster.kubernetes, excludedNamespacesOf(routingOptionsOf(connection)));
   const { objects } = backstop;
   return {
@@ -67,16 +79,4 @@ export async function nativePolicies(store: BundleStore, names: readonly string[
       found.add(policy);
   }
   return [...found].sort();
-}
-
-/** A backup or a lost store leaves copies that the record lacks. Without the right to list them, the record must do. */
-export async function nativeChanges(
-  client: ClusterReader,
-  { objects }: Backstop,
-  { record, provider }: Connection,
-): Promise<ObjectChanges> {
-  const found = await nativeIn(client).catch((error: unknown) =>
-    hasCode(error, 'forbidden') ? [] : Promise.reject(error),
-  );
-  return changesFor(client, objects.map(marked), joinReferences(record.native, found), provider);
 }

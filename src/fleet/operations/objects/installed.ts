@@ -39,6 +39,13 @@ export interface Installed {
   readonly otherName: string | undefined;
 }
 
+export interface Endpoint {
+  /** A URL, or a Service as `<namespace>/<name>:<port>`. */
+  readonly address: string;
+  /** PEM. Absent for a public authority. */
+  readonly certificate: string | undefined;
+}
+
 /** The path of a cluster in the function. */
 export function reviewPath(cluster: string, token: string): string {
   return `/v1/clusters/${cluster}/${token}`;
@@ -120,4 +127,16 @@ export async function nativeObjectsIn(client: ClusterReader): Promise<readonly J
     throw error;
   });
   return found.filter(isOwn);
+}
+
+/** Where the entries of some configurations send requests, without path and token. `undefined` when there is no entry. */
+export function endpointOf(configurations: readonly WebhookConfiguration[]): Endpoint | undefined {
+  const entries = configurations.flatMap(({ webhooks = [] }) => webhooks);
+  const { clientConfig } = entries.find(({ name }) => name === PROBE_WEBHOOK) ?? entries[0] ?? {};
+  if (!clientConfig) return undefined;
+  const { url = '', service, caBundle } = clientConfig;
+  return {
+    address: service ? `${service.namespace}/${service.name}:${service.port ?? 443}` : url.replace(REVIEW_PATH, ''),
+    certificate: caBundle && Buffer.from(caBundle, 'base64').toString('utf8'),
+  };
 }

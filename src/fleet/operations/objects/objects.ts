@@ -29,18 +29,32 @@ export function marked(object: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, 'metadata'), annotations } };
 }
 
-/** What makes a cluster have `wanted`, and none of the other objects in `owned`. Reads only. Namespaces are never pruned. */
-export async function changesFor(
+/** Objects of a cluster, by `referenceText`. */
+export type ExistingObjects = ReadonlyMap<string, JsonObject>;
+
+export function indexObjects(objects: readonly JsonObject[]): ExistingObjects {
+  return new Map(objects.map((object) => [keyOf(object), object]));
+}
+
+/** Reads what `objectChanges` needs. Throws `InputError`. */
+export async function readObjects(
   client: ClusterReader,
   wanted: readonly JsonObject[],
   owned: readonly ObjectReference[] = [],
+): Promise<ExistingObjects> {
+  return indexObjects(await client.get(joinReferences([...namespacesOf(wanted), ...wanted].map(referenceOf), owned)));
+}
+
+/** What makes a cluster have `wanted`, and none of the other objects in `owned`. Namespaces are never pruned. */
+export function objectChanges(
+  existing: ExistingObjects,
+  wanted: readonly JsonObject[],
+  owned: readonly ObjectReference[] = [],
   provider: Provider = 'self-managed',
-): Promise<ObjectChanges> {
+): ObjectChanges {
   const namespaces = namespacesOf(wanted);
   const keys = new Set(wanted.map(keyOf));
   const unwanted = owned.filter((one) => !keys.has(referenceText(one)));
-  const found = await client.get([...[...namespaces, ...wanted].map(referenceOf), ...unwanted]);
-  const existing = new Map(found.map((object) => [keyOf(object), object]));
   const apply = namespaces.filter((one) => !existing.has(keyOf(one)));
   for (const object of wanted) {
     const actual = existing.get(keyOf(object));
@@ -52,6 +66,25 @@ export async function changesFor(
     // Backwards: a binding goes before its policy, and that before its params.
     prune: unwanted.filter((one) => isOwn(existing.get(referenceText(one)))).reverse(),
   };
+}
+
+/** `readObjects` and `objectChanges` in one step. Throws `InputError`. */
+export async function changesFor(
+  client: ClusterReader,
+  wanted: readonly JsonObject[],
+  owned: readonly ObjectReference[] = [],
+): Promise<ObjectChanges> {
+  return objectChanges(await readObjects(client, wanted, owned), wanted, owned);
+}
+
+export const NO_CHANGES: ObjectChanges = { apply: [], foreign: [], prune: [] };
+
+/** One line for each change: `apply ValidatingWebhookConfiguration postern`. */
+export function actionsOf({ apply, prune }: ObjectChanges): readonly string[] {
+  return [
+    ...apply.map((one) => `apply ${referenceText(referenceOf(one))}`),
+    ...prune.map((one) => `delete ${referenceText(one)}`),
+  ];
 }
 
 /** The namespaces that some objects are in. */

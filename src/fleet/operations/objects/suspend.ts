@@ -1,12 +1,17 @@
 /** The way out: makes a cluster admit everything. It needs the cluster, and no function, store, key or probe. */
+
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
 import { type ClusterClient, hasCode, kubectlClient, referenceOf, referenceText } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
-import type { Webhook } from '#compiler/webhook';
+import type { Routing, Webhook, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { entriesOf, type Installed, installedIn, nativeIn, withEntries } from './installed.ts';
+import { retry } from '../retry.ts';
+import type { Connection } from '../stored/connection.ts';
+import { asObject, entriesOf, failsClosed, type Installed, installedIn, nativeIn, withEntries } from './installed.ts';
+import { replacing } from './objects.ts';
 
 /** No request has this resource. The entries stay, and with them the token. Any apply of the real ones replaces both fields. */
 export const SUSPENDED: Partial<Webhook> = {
@@ -72,17 +77,29 @@ export function isSuspended({ configurations }: Pick<Installed, 'configurations'
 }
 
 /** Retries a write while a binding or a webhook that was just deleted still refuses it. */
-export async function whenUnbound(sleep: Fleet['sleep'], write: () => Promise<void>): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await write();
-    } catch (error) {
-      if (attempt === MOST_ATTEMPTS || !hasCode(error, 'denied')) throw error;
-    }
-    await sleep(RELOAD_MS);
-  }
+export function whenUnbound(sleep: Fleet['sleep'], write: () => Promise<void>): Promise<void> {
+  return retry(write, {
+    attempts: MOST_ATTEMPTS,
+    isRetryable: (error) => hasCode(error, 'denied'),
+    pause: () => sleep(RELOAD_MS),
+  });
 }
 
 function isSuspendedEntry({ rules = [] }: Webhook): boolean {
   return rules.some(({ apiGroups, resources }) => apiGroups.includes('postern.dev') && resources.includes('suspended'));
+}
+
+/** The `present` configurations, of the `routing`, with nothing changed but the fail mode. Empty unless the connection asks for that. */
+export function failingOpen(
+  { failClosed, prefilter }: Connection,
+  present: readonly WebhookConfiguration[],
+  routing: Pick<Routing, 'failClosed'> | undefined,
+): readonly JsonObject[] {
+  if (failClosed || !failsClosed(present)) return [];
+  // The entry of a prefilter fails closed in either mode. Webhooks of store format 1 have neither a routing nor a prefilter.
+  const hasRouting = entriesOf(present).some(({ clientConfig: { url, service } }) =>
+    /\/routing-/.test(url ?? service?.path ?? ''),
+  );
+  if (prefilter && hasRouting && !routing?.failClosed) return [];
+  return present.map((one) => replacing(asObject(one), withEntries(one, { failurePolicy: 'Ignore' })));
 }

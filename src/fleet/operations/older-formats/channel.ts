@@ -1,8 +1,13 @@
 /** A channel is written in the newest format that the deployed function is known to read. */
+
 import type { Channel, StoredChannel } from '#runtime/bundle';
+import { bundleFormatOf } from '#runtime/bundle';
+import type { Archive } from '../archive/archive.ts';
+import { unlessLost } from '../archive/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import type { StoredClusters } from '../stored/clusters.ts';
 import { reasonToDeploy, requireDeployed } from '../stored/deployed.ts';
+import { without } from '../without.ts';
 
 /** Throws `InputError` when the function does not read the format `needed`. A rollback never waits for a function that hangs. */
 export async function formatFor(
@@ -22,6 +27,24 @@ export async function formatFor(
   const known = readsPins ? 2 : 1;
   if (needed > known) await requireDeployed(fleet, needed);
   return Math.max(known, needed);
+}
+
+/**
+ * Format 4 only says that a bundle needs it. So a channel leaves it when it names no such bundle any more, and a team can go back to an
+ * older function. The bundle that a pin switches away from does not count: a function that cannot load it switches at once.
+ */
+export async function oldestFormat(
+  archive: Archive,
+  format: number,
+  { digest, candidate, pins = [] }: Channel,
+): Promise<number> {
+  if (format < 4) return format;
+  for (const one of new Set([digest, candidate?.digest, ...pins.flatMap((pin) => [pin.digest, pin.shadow])])) {
+    if (one === undefined) continue;
+    const compiled = await unlessLost(archive.policies(one));
+    if (!compiled || bundleFormatOf(compiled) >= 4) return 4;
+  }
+  return 3;
 }
 
 /** Without the fields of later formats. */
@@ -46,13 +69,4 @@ export function inFormat(format: number, channel: Channel): Channel {
       })),
     }),
   };
-}
-
-function without<Fields extends object, Key extends keyof Fields>(
-  fields: Fields,
-  ...keys: readonly Key[]
-): Omit<Fields, Key> {
-  const copy = { ...fields };
-  for (const key of keys) delete copy[key];
-  return copy;
 }

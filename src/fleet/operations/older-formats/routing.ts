@@ -13,5 +13,6 @@ export async function assumedRouting(
   // That format has no prefilter, and compiling one here would cost each sync seconds.
   const options = { ...routingOptionsOf(connectionOf(name, cluster)), prefilter: false };
   const request = { ...options, labels: {}, lacksFacts: !cluster.facts };
-  return (await unlessLost(archive.makeRouting(digest, [], request)))?.id;
+  const compiled = await unlessLost(archive.policies(digest));
+  return compiled && archive.makeRouting({ digest, compiled }, [], request).id;
 }

@@ -8,7 +8,7 @@ import { PROJECT_FILE, type Project } from '#fleet/project';
 import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
-import { FACTS_ACCOUNT, SENDER_ACCOUNT, senderRights, snapshotRoles } from '../facts/rights.ts';
+import { FACTS_ACCOUNT, SENDER_ACCOUNT, snapshotRoles } from '../facts/rights.ts';
 import { probeRights } from '../proof/rights.ts';
 import { type PodSettings, podTemplate } from './pod-template.ts';
 
@@ -80,26 +80,6 @@ interface AccountChoice {
 export function senderAccount({ hasKeys, isLive, installed = [] }: AccountChoice): string {
   const hasMoved = installed.some(({ kind, name }) => kind === 'ServiceAccount' && name === SENDER_ACCOUNT.name);
   return hasKeys || isLive || hasMoved ? SENDER_ACCOUNT.name : FACTS_ACCOUNT.name;
-}
-
-/** The Deployment with a derived key, and its rights for snapshots. */
-export function senderObjects(
-  project: Project,
-  cluster: string,
-  scope: FactsScope,
-  publicKey: string,
-): readonly JsonObject[] {
-  return [...senderRights(scope), ...senderWorkload(project, cluster, publicKey)];
-}
-
-/** The same without the account and its roles. */
-export function senderWorkload(
-  project: Project,
-  cluster: string,
-  publicKey: string,
-  account: string = NAME,
-): readonly JsonObject[] {
-  return workloadOf({ project, cluster, credentials: { kind: 'derived', publicKey }, account, probes: false });
 }
 
 /** What differs between the two kinds of credentials. */

@@ -7,6 +7,7 @@ import { isList, parseJson, stringAt, valueAt } from '#engine/values';
 import { callerText, PROBE } from '#engine/webhook';
 import { type ProbeReport, parseProbeReport } from '#runtime/review';
 import type { Fleet } from '../fleet.ts';
+import { poll } from '../retry.ts';
 
 /** Why a probe gave no report. */
 export interface ProbeCause {
@@ -86,8 +87,10 @@ export async function probeFunction(fleet: Fleet, path: string, routing: string,
       `${path}/validate/${callerText({ routing, failsOpen: false, entry: PROBE })}?timeout=5s`,
       { body: REVIEW, headers: { authorization: `Bearer ${probeToken}` } },
     );
-    if (status === 404) return failed('does not know the cluster or the token: does it read the same store?');
     const body = text.startsWith('{') ? parseJson(text) : null;
+    // A platform that has lost the function answers 404 too.
+    if (status === 404 && stringAt(body, 'message').startsWith('postern'))
+      return failed('does not know the cluster or the token: does it read the same store?', { code: 'not-found' });
     if (status === 403 && text.includes('POSTERN_TLS_CLIENT_CA'))
       return { kind: 'unknown', code: 'needs-certificate', reason: 'the function requires a client certificate' };
     if (status !== 200)
@@ -104,6 +107,8 @@ export async function probeFunction(fleet: Fleet, path: string, routing: string,
 }
 
 export interface ProbeFailure extends ProbeCause {
+  /** As in `Probed`. Absent when the function answered. */
+  readonly kind?: 'failed' | 'uncalled' | 'unknown';
   /** The function serves what it should, and only lacks facts. */
   readonly isFacts: boolean;
   /** The HTTP status with which the cluster's API refused the function, when that asked for live facts. */
@@ -118,22 +123,28 @@ const FACTS_PATIENCE_MS = 3_000;
 type Wanted = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
 
 /** Probes until the function serves this revision through this routing, with its facts. Returns why it does not. */
-export async function awaitServing(
+export function awaitServing(
   fleet: Fleet,
   probe: () => Promise<Probed>,
   wanted: Wanted,
 ): Promise<ProbeFailure | undefined> {
-  const started = fleet.now();
-  for (let [slept, pause] = [0, 100]; ; slept += pause, pause = Math.min(2 * pause, 1_000)) {
+  const look = async (): Promise<ProbeFailure | undefined> => {
     const probed = await probe();
-    const failure = probed.kind === 'answered' ? failureOf(probed.report, wanted) : { ...probed, isFacts: false };
-    const waited = Math.max(slept, fleet.now() - started);
-    if (!failure || probed.kind === 'unknown' || waited >= (failure.isFacts ? FACTS_PATIENCE_MS : PATIENCE_MS))
-      return failure;
-    await fleet.requireLease();
-    fleet.progress(`waiting: ${failure.reason}`);
-    await fleet.sleep(pause);
-  }
+    return probed.kind === 'answered' ? failureOf(probed.report, wanted) : { ...probed, isFacts: false };
+  };
+  return poll(fleet, look, {
+    patienceMs: patienceFor,
+    async onWait(failure) {
+      await fleet.requireLease();
+      fleet.progress(`waiting: ${failure?.reason}`);
+    },
+  });
+}
+
+/** A probe that could not be made is not repeated. */
+function patienceFor(failure: ProbeFailure | undefined): number {
+  if (!failure || failure.kind === 'unknown') return 0;
+  return failure.isFacts ? FACTS_PATIENCE_MS : PATIENCE_MS;
 }
 
 function failureOf(report: ProbeReport, { routing, revision, digest }: Wanted): ProbeFailure | undefined {

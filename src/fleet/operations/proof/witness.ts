@@ -15,6 +15,8 @@ export interface Witness {
   /** Absent when the webhook configurations cannot be read. */
   readonly installed: Installed | undefined;
   probe(): Promise<Probed>;
+  /** The minor version of the cluster. Throws `InputError`. */
+  kubernetes(): Promise<string | undefined>;
   /** Present when the witness is the sender. */
   readonly proof?: Proof;
 }
@@ -23,8 +25,8 @@ export interface Witness {
 export interface Silence {
   /** With the fix. */
   readonly silence: string;
-  /** Of its last report, RFC 3339. */
-  readonly time?: string;
+  /** Its last report. */
+  readonly proof?: Proof;
 }
 
 /** A sender reports each minute, so this allows for a restart or a short outage of the store. */
@@ -32,7 +34,7 @@ const MAX_AGE_MS = 5 * 60_000;
 /** A report from further in the future would go on counting after its sender has stopped. */
 const MAX_SKEW_MS = 60_000;
 
-const LOGS = `\`kubectl -n ${FACTS_ACCOUNT.namespace} logs deployment/${FACTS_ACCOUNT.name}\` in the cluster says why`;
+export const SENDER_LOGS = `\`kubectl -n ${FACTS_ACCOUNT.namespace} logs deployment/${FACTS_ACCOUNT.name}\` in the cluster says why`;
 
 /**
  * The cluster itself if `client` reaches it, because that is more recent. Otherwise its sender, if it has one. `undefined` with neither a
@@ -46,7 +48,14 @@ export async function findWitness(
 ): Promise<Witness | Silence | undefined> {
   const installed = client && (await installedIn(client, name).catch(() => undefined));
   if (!installed && connectionOf(name, cluster).sender) return senderWitness(fleet, name, cluster);
-  return client && { reader: client, installed, probe: () => probeCluster(client, 'installed') };
+  return (
+    client && {
+      reader: client,
+      installed,
+      probe: () => probeCluster(client, 'installed'),
+      kubernetes: async () => (await client.info()).kubernetes,
+    }
+  );
 }
 
 /** The sender of a cluster, if it has one that has reported lately. Rejects with `StoreError` when the store does not answer. */
@@ -76,20 +85,28 @@ async function senderWitness(
     return { silence: `the report of its sender cannot be read from the store: ${proof.message}` };
   if (proof instanceof Error)
     return {
-      silence: `the report of its sender cannot be used (${proof.message}): give the sender its present key, from .postern/clusters/${name}.yaml`,
+      silence: `the report of its sender cannot be used (${proof.message}): ${cluster.keys ? SENDER_LOGS : `give the sender its present key, from .postern/clusters/${name}.yaml`}`,
     };
-  const help = canDeploySender(project) ? LOGS : `run \`postern facts watch ${name}\` where the cluster can be reached`;
+  const help = canDeploySender(project, cluster.keys !== undefined)
+    ? SENDER_LOGS
+    : `run \`postern facts watch ${name}\` where the cluster can be reached`;
   if (!proof) return { silence: `its sender has not reported yet; once its files are applied, ${help}` };
   const { time, probed, objects } = proof;
   const ageMs = now() - Date.parse(time);
-  if (ageMs > MAX_AGE_MS) return { time, silence: `its sender has been silent for ${age(time, now())}; ${help}` };
+  if (ageMs > MAX_AGE_MS) return { proof, silence: `its sender has been silent for ${age(time, now())}; ${help}` };
   if (ageMs < -MAX_SKEW_MS)
     return {
-      time,
+      proof,
       silence: `its sender's report is dated ${time}, in the future: set the clock of its node, or of this machine`,
     };
   const reader = readerOf(objects);
-  return { reader, installed: await installedIn(reader, name), probe: async () => probed, proof };
+  return {
+    reader,
+    installed: await installedIn(reader, name),
+    probe: async () => probed,
+    kubernetes: async () => proof.kubernetes,
+    proof,
+  };
 }
 
 /** A report has objects of four kinds, whose resources are named by this rule. */

@@ -20,16 +20,28 @@ const TRIAL = v.object({
   branch: v.exactOptional(v.string()),
   /** The digest of the candidate. Absent when only settings were tried. */
   candidate: v.exactOptional(v.string()),
+  /** The policies had changes that were not committed. */
+  isDirty: v.exactOptional(v.literal(true)),
 });
 type Trial = Read<typeof TRIAL>;
 
 /** Records the commit of this checkout. Call one of them before the first change. */
 export interface CommitRecorder {
-  published(): Promise<void>;
+  /** With `keepsTrial`, the candidate stays in the channel, and so does its note. */
+  published(keepsTrial?: boolean): Promise<void>;
   tried(candidate: string | undefined): Promise<void>;
+  /**
+   * Whether this candidate was tried from work that the checkout does not have: another branch, or changes that were not committed, at an
+   * earlier commit. Otherwise a checkout without its policies has reverted them.
+   */
+  isOtherWork(candidate: string): Promise<boolean>;
 }
 
-const NO_COMMIT: CommitRecorder = { published: async () => undefined, tried: async () => undefined };
+const NO_COMMIT: CommitRecorder = {
+  published: async () => undefined,
+  tried: async () => undefined,
+  isOtherWork: async () => false,
+};
 
 /** Throws `InputError` for a stale checkout, and when Git cannot tell. */
 export async function requirePublishedCommit(
@@ -47,14 +59,25 @@ export async function requirePublishedCommit(
       `this checkout lacks the commit ${missing.id.slice(0, 12)}, from which ${channel} was last published, and would undo it: pull or merge it first, or add --allow-stale`,
     );
   const tried = async (candidate: string | undefined): Promise<void> => {
-    if (trial.value?.commit.id !== head.id || trial.value.candidate !== candidate)
-      await replace(channel, trial, { commit: head, ...(branch && { branch }), ...(candidate && { candidate }) });
+    if (trial.value?.commit.id === head.id && trial.value.candidate === candidate) return;
+    const isDirty = candidate !== undefined && (await fleet.origin()).commit?.endsWith('-dirty');
+    await replace(channel, trial, {
+      commit: head,
+      ...(branch && { branch }),
+      ...(candidate && { candidate }),
+      ...(isDirty && { isDirty }),
+    });
   };
   return {
     tried,
-    async published() {
+    async isOtherWork(candidate) {
+      const { value } = trial;
+      if (value?.candidate !== candidate || value.commit.id === head.id) return false;
+      return value.isDirty === true || !(await checkout.has(value.commit).catch(refuseGitFailure));
+    },
+    async published(keepsTrial = false) {
       if (note.value?.id !== head.id) await replace(channel, note, head);
-      if (trial.value) await tried(undefined);
+      if (trial.value && !keepsTrial) await tried(undefined);
     },
   };
 }

@@ -2,27 +2,27 @@
  * The Kubernetes roles for planning and for syncing. k8s: nobody may grant a right that they lack, except with the verbs `escalate` and
  * `bind`, which have no limit. So the role for syncing holds what it gives to the account for facts.
  */
+
 import { referenceOf } from '#authoring/cluster';
 import { backstopOf } from '#compiler/native';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
-import { type DeclaredCluster, isAddress, type Project } from '#fleet/project';
+import type { DeclaredCluster, Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, isEmptyScope, scopeOf } from '#runtime/facts';
 import { unlessLost } from '../archive/archive.ts';
 import { auditRights } from '../audit/rights.ts';
-import { NO_FACTS } from '../connect/choose-facts.ts';
-import { withProber } from '../connect/with-prober.ts';
-import { PRIORITY_OBJECTS } from '../facts/priority.ts';
-import { boundRole, groupOf, liveRights, rule, senderRights } from '../facts/rights.ts';
+import { boundRole, groupOf, rule, snapshotRoles } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
-import { senderKey, senderObjects } from '../pods/sender.ts';
+import { tokenSecretIn } from '../objects/token-secret.ts';
+import type { FactsSource } from '../render/facts.ts';
+import { installedObjects, installedSecrets } from '../render/facts.ts';
 import { firstLabels, sideView } from '../revisions/views.ts';
 import { rollbackTarget } from '../stored/channels.ts';
 import { readCluster } from '../stored/clusters.ts';
-import { connectionOf, isAudited } from '../stored/connection.ts';
+import { connectionOf, isAudited, isJoined, OWN_NAMESPACE } from '../stored/connection.ts';
 import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
 
 /**
@@ -55,8 +55,7 @@ export async function syncRoles(
     ];
     const needs = [...views.map((view) => ({ facts: scopeOf(view) })), ...(cluster?.routings ?? [])];
     grants.push(
-      ...factsGrants(fleet.project, name, declared, providedScope(needs, declared.secretParams), cluster),
-      ...(declared.sender ? proberGrants(fleet.project, name, declared, views) : []),
+      ...installationGrants(fleet.project, name, declared, providedScope(needs, declared.secretParams), views, cluster),
       ...views.flatMap(nativeGrants),
     );
   }
@@ -89,44 +88,43 @@ async function publishedViews(
   return views;
 }
 
-/** Without `facts` in postern.yaml, a sync may fall back from live facts to snapshots. It reads the first snapshot itself. */
-function factsGrants(
+/**
+ * For each way in which `render` may install the cluster. Without `facts` in postern.yaml, a sync may fall back from live facts to
+ * snapshots, and the sender's store depends on the version of the function. A sync reads the first snapshot itself.
+ */
+function installationGrants(
   project: Project,
   name: string,
-  { facts }: DeclaredCluster,
+  settings: DeclaredCluster,
   scope: FactsScope,
+  views: readonly CompiledPolicies[],
   cluster: Cluster | undefined,
 ): readonly Grant[] {
   const isNeeded = !isEmptyScope(scope);
-  const isLive = isNeeded && facts !== 'snapshot' && project.sealingKey !== undefined;
-  const isSent = isNeeded && !(isLive && facts === 'live');
-  const live = isLive ? liveRights(scope) : [];
-  const sender = isSent && isAddress(project.store) ? [...senderObjects(project, name, scope, ''), senderKey('')] : [];
-  const account = [...live, ...sender];
-  const priority = account.length > 0 ? PRIORITY_OBJECTS : [];
-  const { rights: toPrune = [] } = connectionOf(name, cluster).record;
-  return [
-    ...[...live, ...(isSent ? senderRights(scope) : [])].flatMap(grantsIn),
-    ...[...[...account, ...priority].map(referenceOf), ...toPrune].map(writeGrant),
-    ...(isLive ? [TOKEN_GRANT] : []),
+  const isLive = isNeeded && settings.facts !== 'snapshot' && project.sealingKey !== undefined;
+  const isSent = isNeeded && !(isLive && settings.facts === 'live');
+  const { rights: made = [] } = connectionOf(name, cluster).record;
+  const sources: readonly FactsSource[] = [
+    'none',
+    ...(isLive ? (['live'] as const) : []),
+    ...(isSent ? (['snapshot'] as const) : []),
   ];
-}
-
-function proberGrants(
-  project: Project,
-  name: string,
-  declared: DeclaredCluster,
-  views: readonly CompiledPolicies[],
-): readonly Grant[] {
-  const key = { key: '', derived: { salt: '', pem: '' } };
-  // Beside live facts, the sender has another account.
-  const made = [NO_FACTS, { ...NO_FACTS, source: 'live' } as const].map((facts) =>
-    withProber(project, name, facts, key, isAudited(declared) ? views : undefined),
+  const stores = project.image === undefined || project.url === undefined ? [undefined] : [undefined, ['']];
+  const audited = isAudited(settings) ? views : undefined;
+  const objects = sources.flatMap((source) =>
+    stores.flatMap((keys) => {
+      const credentials = { senderKey: '', derivedKey: { salt: '', pem: '' }, keys };
+      const installation = { project, name, settings, source, credentials, made, audited, hasPriority: true };
+      return [...installedObjects(installation, scope), ...installedSecrets(installation)];
+    }),
   );
-  return made.flatMap(({ objects, secrets }) => [
-    ...objects.flatMap(grantsIn),
-    ...[...objects, ...secrets].map(referenceOf).map(writeGrant),
-  ]);
+  return [
+    ...[...objects, ...(isSent ? snapshotRoles(scope, []) : [])].flatMap(grantsIn),
+    ...[...objects.map(referenceOf), ...made].map(writeGrant),
+    ...(isLive ? [TOKEN_GRANT] : []),
+    // The Secret is in one of two namespaces, and a Role needs its namespace to exist.
+    ...(isJoined(settings) ? [{ rule: rule('', ['secrets'], ['get'], [tokenSecretIn(OWN_NAMESPACE).name]) }] : []),
+  ];
 }
 
 function grantsIn(role: JsonObject): readonly Grant[] {

@@ -19,6 +19,8 @@ const RECORD = v.object({
   uid: v.exactOptional(v.string()),
   /** The newest token is derived from this and the signing key. */
   salt: v.exactOptional(v.string()),
+  /** For a joined cluster: the digest in `tokens` that is not the cluster's, but that of the command's own probes. */
+  callerDigest: v.exactOptional(v.string()),
   /** The key of the facts sender is derived from this and the signing key. */
   factsSalt: v.exactOptional(v.string()),
   /** Its labels in revisions that do not name it. Absent before format 3. */
@@ -53,18 +55,34 @@ export type ClusterRecord = Read<typeof RECORD>;
 
 const CONNECTION = v.object({
   ...CONNECTION_FIELDS,
+  /** `excludedNamespaces` with its patterns. A sender of store format 3 stops at a pattern in that field, and ignores this one. */
+  excludedPatterns: CONNECTION_FIELDS.excludedNamespaces,
   /** A rotation has made a new token, and has not ended the old one. */
   isRotating: v.exactOptional(v.boolean()),
   record: v.optional(RECORD, {}),
 });
-type Stored = Read<typeof CONNECTION>;
+type Stored = Omit<Read<typeof CONNECTION>, 'excludedPatterns'>;
 export type Connection = Stored & Required<Pick<Stored, 'context' | 'provider' | 'facts'>>;
 
 /** How a cluster was connected the last time. Throws `InputError`. */
 export function connectionOf(name: string, cluster: Pick<Cluster, 'connection'> | undefined): Connection {
   const read = readBy(CONNECTION, cluster?.connection ?? {});
   if ('faults' in read) throw new InputError(`in the connection of \`${name}\`, ${read.faults[0]?.message}`);
-  return { context: name, provider: 'self-managed', facts: 'live', ...read.value };
+  const { excludedPatterns, ...fields } = read.value;
+  return {
+    context: name,
+    provider: 'self-managed',
+    facts: 'live',
+    ...fields,
+    ...(excludedPatterns && { excludedNamespaces: excludedPatterns }),
+  };
+}
+
+/** The field `connection` of a cluster's document. `connectionOf` reads it. */
+export function storedConnection(connection: Connection): NonNullable<Cluster['connection']> {
+  const { excludedNamespaces: all = [] } = connection;
+  const names = all.filter((one) => !one.includes('*'));
+  return names.length === all.length ? connection : { ...connection, excludedNamespaces: names, excludedPatterns: all };
 }
 
 /** The label of a namespace that names its owner, unless postern.yaml has `ownerLabel`. */
@@ -139,17 +157,27 @@ export function namespacesWithoutPolicies(
   settings: DeclaredCluster,
   hasSender = false,
 ): readonly string[] {
-  const record = { hasSender: hasSender || (settings.sender === true && canDeploySender(project)) };
+  const record = { hasSender: hasSender || (settings.sender === true && canDeploySender(project, isJoined(settings))) };
   return excludedNamespacesOf(routingOptionsOf({ ...connectionOf('', undefined), ...settings, record }));
 }
 
-/** A Pod can reach only a bucket, and needs an image. */
-export function canDeploySender({ store, image }: Project): boolean {
-  return isAddress(store) && image !== undefined;
+/** A Pod needs an image. With `hasKeys` its store is the function; otherwise it can reach only a bucket. */
+export function canDeploySender({ store, image }: Project, hasKeys: boolean): boolean {
+  return (hasKeys || isAddress(store)) && image !== undefined;
+}
+
+/** Whether a cluster has made its own credentials, with `postern join`. */
+export function isJoined({ credentials = [] }: DeclaredCluster): boolean {
+  return credentials.length > 0;
 }
 
 /** Reads `<namespace>/<name>[:<port>]`. */
 export function serviceReference(text: string): ServiceReference {
   const [, namespace = '', name = '', port] = SERVICE.exec(text) ?? [];
   return { namespace, name, ...(port === undefined ? {} : { port: Number(port) }) };
+}
+
+/** Whether a cluster got its manifests through Git, and is no longer declared. It may be gone, and keeps its token until `disconnect`. */
+export function hasLeft(project: Project, name: string, cluster: Cluster): boolean {
+  return !declaredIn(project, name) && connectionOf(name, cluster).record.out !== undefined;
 }

@@ -38,7 +38,7 @@ export async function requireDeployed(fleet: Fleet, needed: number): Promise<voi
 }
 
 /** The newest format that it reads, or why it did not say. */
-async function formatOfFunction(fleet: Fleet): Promise<number | string> {
+export async function formatOfFunction(fleet: Fleet): Promise<number | string> {
   try {
     const { status, text } = await fleet.call('/formats');
     const body = text.startsWith('{') ? parseJson(text) : null;

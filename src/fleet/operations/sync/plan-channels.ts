@@ -1,4 +1,5 @@
 /** What a sync publishes, with every guard that needs no cluster. It writes nothing. */
+
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Selector } from '#engine/kubernetes';
@@ -14,6 +15,7 @@ import { rolledBackIn } from '../move/rolled-back.ts';
 import { type Gains, gainsOf, lostDenials, refuseLostDenials } from '../revisions/gains.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
+import { candidateText } from '../stored/channels.ts';
 import { declaredIn } from '../stored/connection.ts';
 
 export interface SyncRequest {
@@ -26,6 +28,8 @@ export interface SyncRequest {
   readonly isShadow?: boolean;
   /** Publishes nothing. The clusters get the webhooks for what their channels have, so a candidate stays one. */
   readonly keepsChannels?: boolean;
+  /** The candidate of the project's channel stays, because these policies have nothing to do with it. `syncFleet` decides that. */
+  readonly keepsCandidate?: boolean;
   readonly allowRemoval?: boolean;
   /** Allows only a part of what `allowRemoval` does: policies and bindings that are no longer in the files. */
   readonly allowDeletion?: boolean;
@@ -133,7 +137,15 @@ async function planPublish(
   name: string,
   current: Channel | undefined,
   members: readonly Member[],
-  { bundle, selector, allowRemoval = false, allowDeletion = false, republishes = false, out }: SyncRequest,
+  {
+    bundle,
+    selector,
+    allowRemoval = false,
+    allowDeletion = false,
+    republishes = false,
+    keepsCandidate = false,
+    out,
+  }: SyncRequest,
 ): Promise<ChannelPlan> {
   const names = members.map((one) => one.name);
   const next = { digest: bundle.digest, labels: labelsAfter(current, members, names) };
@@ -144,7 +156,14 @@ async function planPublish(
   // Without a canary, the labels of the other clusters must stay as they are.
   const relabelled = selector && !candidate ? names : undefined;
   const settlesRollbacks = republishes || !selector;
+  const kept = keepsCandidate ? current?.candidate : undefined;
+  const lacking = kept && bundle.digest !== current?.digest ? ', without the changes of this sync' : '';
   return {
+    ...(kept && {
+      warnings: [
+        `the candidate ${candidateText(kept)} stays${lacking}: merge its change, or end it with \`postern rollback\``,
+      ],
+    }),
     move: await planMove(fleet, {
       kind: 'publish',
       channel: name,
@@ -154,6 +173,7 @@ async function planPublish(
       candidate,
       relabelled,
       settlesRollbacks,
+      keepsCandidate,
     }),
   };
 }

@@ -1,32 +1,32 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
 import { join } from 'node:path';
-import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import type { DeclaredCluster, Project } from '#fleet/project';
-import { BundleError, type Channel, type Cluster, decodeBundle, readChannel, StoreError } from '#runtime/bundle';
+import { type Channel, type Cluster, decodeBundle, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../archive/archive.ts';
 import type { Transition } from '../audit/audit-views.ts';
-import { type ConnectionRequest, planConnection } from '../connect/plan.ts';
-import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { removeExport } from '../export/folder.ts';
+import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { applyMove, type MovePlan } from '../move/move.ts';
+import { isUnrelatedToCandidate } from '../move/trial.ts';
+import { KEYS_FORMAT } from '../render/credentials.ts';
+import type { ClusterRequest } from '../render/input.ts';
 import type { Gains } from '../revisions/gains.ts';
 import { requirePublishedCommit } from '../revisions/published-commit.ts';
 import { reserveWarnings } from '../revisions/reserve.ts';
 import { refuseConflicts } from '../revisions/views.ts';
 import { clusterNames, readClusters } from '../stored/clusters.ts';
 import { declarationOf, declaredIn } from '../stored/connection.ts';
-import { formatForSettings, requireDeployed } from '../stored/deployed.ts';
+import { formatForSettings, formatOfFunction, requireDeployed } from '../stored/deployed.ts';
 import { Overtaken, withLease } from '../stored/lease.ts';
-import { exportCluster } from './export-cluster.ts';
-import { removeExport } from './export-files.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannels } from './new-channels.ts';
 import { planChannels, type SyncRequest } from './plan-channels.ts';
-import { type ClusterResult, syncCluster } from './sync-cluster.ts';
-import { refuseIdleBindings, unmatched } from './unmatched.ts';
+import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
+import { refuseIdleBindings, refuseSharedCredentials, unmatched } from './unmatched.ts';
 
 export interface SyncResult {
   readonly moves: readonly MovePlan[];
@@ -67,6 +67,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const selected = declared.filter(([, { labels = {} }]) => !selector || selectorMatches(selector, labels));
   if (selected.length === 0) throw new InputError('no cluster of postern.yaml has labels that the selector matches');
   for (const [name, { labels = {} }] of declared) refuseConflicts(request.compiled, name, labels);
+  refuseSharedCredentials(project.clusters);
   const commit = await requirePublishedCommit(fleet, project.channel, request.allowStale);
   await requireDeployed(fleet, Math.max(...selected.map(([, one]) => formatForSettings(project, one))));
 
@@ -77,9 +78,15 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   // As decoded, because the digest of a filter depends on the order of a param's keys, which the bundle sorts.
   const { bytes, digest } = request.bundle;
   archive.addPolicies(digest, (await decodeBundle(bytes, digest)).compiled);
+  const keepsCandidate =
+    isEnforced &&
+    !selector &&
+    active?.channel.candidate !== undefined &&
+    (await commit.isOtherWork(active.channel.candidate.digest)) &&
+    (await isUnrelatedToCandidate(fleet, project.channel, active.channel, digest));
   const { plans, channels, gains, transitions } = await planChannels(
     fleet,
-    request,
+    { ...request, keepsCandidate },
     selected.map(([name]) => name),
     stored,
   );
@@ -91,44 +98,34 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
     ...imageWarnings(request.compiled, all),
     ...plans.flatMap((plan) => plan.warnings ?? []),
   ];
+  const hasStoreRoutes =
+    out === undefined && project.image !== undefined && Number(await formatOfFunction(fleet)) >= KEYS_FORMAT;
+  const requests = selected.map(([name, settings]) => ({ name, settings, out, rotates, forgets, hasStoreRoutes }));
+  // INVARIANT: `planChannels` has the channel of each selected cluster
+  const channelOf = ({ settings }: ClusterRequest): Channel =>
+    channels.get(settings.channel ?? project.channel) as Channel;
+  const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
+  const planned = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights: publishes });
+  const common = { undeclared, adopt, warnings, transitions };
+  const refused = planned.filter((one) => 'lacksRight' in one && one.lacksRight);
+  if (publishes && refused.length > 0)
+    return {
+      moves: [],
+      withheld:
+        'this account lacks rights that the sync needs, so nothing was changed; `postern sync --roles sync` prints them',
+      clusters: await deliverClusters(fleet, refused, channelOf, true),
+      ...common,
+    };
   if (!isDryRun) {
     const isTrial = active && (selector || request.isShadow || request.keepsChannels);
     const move = moves.find(({ intent }) => intent.channel === project.channel);
-    if (!isTrial) await commit.published();
+    if (!isTrial) await commit.published(keepsCandidate);
     // Without a move, the channel's candidate may be of another commit, whose note must stay.
     else if (move || !active.channel.candidate) await commit.tried(move?.channel.candidate?.digest);
     for (const move of moves) channels.set(move.intent.channel, await applyMove(fleet, move));
   }
-
-  const names = new Map<string, string>();
-  const syncOne = async (name: string, settings: DeclaredCluster): Promise<ClusterResult> => {
-    const channel = channels.get(settings.channel ?? project.channel);
-    const asked: ConnectionRequest = {
-      name,
-      settings,
-      mode: out === undefined ? 'sync' : 'export',
-      rotates,
-      forgets,
-      ...(channel ? { channel } : {}),
-    };
-    if (out !== undefined) return exportCluster(fleet, asked, out, isDryRun);
-    const plan = await planConnection(fleet, asked);
-    const uid = plan.observed?.uid || name;
-    if (names.has(uid)) throw new InputError(`its context points to the same cluster as that of \`${names.get(uid)}\``);
-    names.set(uid, name);
-    return syncCluster(fleet, plan, isDryRun);
-  };
-  let done = 0;
-  const clusters = await pMap(
-    selected,
-    async ([name, settings]) => {
-      fleet.progress(`${done} of ${selected.length} clusters; now ${name}`);
-      const result = await syncOne(name, settings).catch((error: unknown) => failed(name, error));
-      done += 1;
-      return { ...result, ...gains.get(name) };
-    },
-    IN_PARALLEL,
-  );
+  const results = await deliverClusters(fleet, planned, channelOf, isDryRun);
+  const clusters = results.map((result) => ({ ...result, ...gains.get(result.name) }));
   const removed = out === undefined || selector ? [] : await removeUndeclared(fleet, out, isDryRun);
   await requireUnmoved(fleet, isDryRun ? new Map() : channels);
   warnings.push(...(await reserveWarnings(store)));
@@ -136,10 +133,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
     moves,
     ...(withheld && { withheld }),
     clusters,
-    undeclared,
-    adopt,
-    warnings,
-    transitions,
+    ...common,
     ...(out !== undefined && { out, removed }),
   };
 }
@@ -171,9 +165,4 @@ async function requireUnmoved({ store, requireLease }: Fleet, channels: Readonly
   for (const [name, { revision }] of channels)
     if ((await readChannel(store, name))?.channel.revision !== revision)
       throw new Overtaken(`somebody else moved the channel \`${name}\` during this sync; run it again`);
-}
-
-function failed(name: string, error: unknown): ClusterResult {
-  if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
-  return { name, actions: [], diagnostics: [], failure: error.message };
 }

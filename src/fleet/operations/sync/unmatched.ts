@@ -56,3 +56,17 @@ function usedBindings(compiled: CompiledPolicies, clusters: Clusters): ReadonlyS
 function bindingsOf({ validating, mutating }: CompiledPolicies): readonly CompiledBinding[] {
   return [...validating, ...mutating].flatMap(({ bindings }) => bindings);
 }
+
+/** A copied file would let one cluster ask and report in the name of another. Throws `InputError`. */
+export function refuseSharedCredentials(clusters: Clusters): void {
+  const owners = new Map<string, string>();
+  for (const [name, { credentials = [] }] of Object.entries(clusters))
+    for (const secret of credentials.flatMap(({ token, key }) => [token, key])) {
+      const owner = owners.get(secret) ?? name;
+      if (owner !== name)
+        throw new InputError(
+          `\`${owner}\` and \`${name}\` have the same credentials: run \`postern join\` for each with its own context`,
+        );
+      owners.set(secret, name);
+    }
+}

@@ -1,0 +1,116 @@
+/** `postern join`: a cluster makes its own credentials, and Git gets their public halves. */
+
+import { relative } from 'node:path';
+import { kubectlClient, referenceOf, referenceText } from '#authoring/cluster';
+import type { ExitCode } from '#authoring/output';
+import { shellCommand } from '#authoring/output';
+import type { Joined } from '#fleet/operations';
+import { declaredIn, joinCluster, manifestText } from '#fleet/operations';
+import type { Project } from '#fleet/project';
+import { declareFields, manifestSourceOf, tokenVariable } from '#fleet/project';
+import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '../certificate.ts';
+import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { defineVerb, type Verb } from '../verb.ts';
+import { clusterName } from './cluster-name.ts';
+
+export const joinFleet: Verb = defineVerb({
+  name: 'join',
+  summary: 'add a cluster to the fleet',
+  usage: '[flags] <cluster>',
+  description: [
+    'Makes a token and a key in the cluster, and writes their public halves into its file in the project. Commit that file: the',
+    'sync of the merge connects the cluster. If the cluster has Flux, it also points Flux at the manifests; otherwise it prints the',
+    'commands for Argo CD. It needs access to this cluster, and neither the store nor the signing key. A second run changes nothing.',
+  ].join(' '),
+  flags: {
+    project: PROJECT_FLAG,
+    context: { value: 'name', help: 'the context of the cluster in your kubeconfig; by default its name' },
+    'local-copy': { help: 'run a copy of the function in the cluster, because its API server cannot call out' },
+    rotate: { help: 'add a new token and key; the old ones end once the cluster uses these' },
+    output: {
+      short: 'o',
+      value: 'format',
+      choices: ['text', 'yaml'],
+      help: '`yaml` prints the objects instead of applying them, for SOPS or a secret manager',
+    },
+  },
+  examples: [
+    ['postern join prod --context prod', 'then commit the file that it writes'],
+    ['postern join prod --context prod --rotate', 'somebody may have seen the token'],
+  ],
+  async run(args, io): Promise<ExitCode> {
+    const [name, project] = [clusterName(args), await readProject(args)];
+    const context = args.text('context') ?? declaredIn(project, name)?.context ?? name;
+    const isPrinted = args.text('output') === 'yaml';
+    const joined = await joinCluster(project, kubectlClient(io, context), {
+      name,
+      context,
+      isPrinted,
+      rotates: args.given('rotate'),
+      wantsLocalCopy: args.given('local-copy'),
+      source: await manifestSourceOf(project, name, io),
+      certify: (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS),
+    });
+    const { observed, objects } = joined;
+    if (isPrinted) io.out(manifestText(objects.map((object) => ({ object, comments: [] }))));
+    const { path, isChanged } = await declareFields(project, name, joined.fields);
+    const file = relative('.', path);
+    const lines = [
+      `${context}: ${observed.server}, Kubernetes ${observed.version}, ${observed.provider}`,
+      ...objects.map((one) => `${isPrinted ? 'printed' : 'applied'} ${referenceText(referenceOf(one))}`),
+      ...(joined.isStillRotating ? ['the last rotation has not reached the webhooks yet, so there is no new one'] : []),
+      isChanged ? `wrote ${file}, which has no secret: ${nextStep(project)}` : `${file} is up to date`,
+      ...(project.out === undefined ? [] : controllerLines(name, context, joined)),
+      ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
+      ...(project.image === undefined ? [NO_IMAGE_HINT] : []),
+    ];
+    (isPrinted ? io.err : io.out)(`${lines.join('\n')}\n`);
+    return 0;
+  },
+});
+
+const AKS_HINT =
+  'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
+const NO_IMAGE_HINT =
+  'warning: postern.yaml has no `image`, so the cluster gets no sender, and nothing reports what it enforces';
+
+function nextStep({ out }: Project): string {
+  return out === undefined ? 'commit it, and run `postern sync`' : 'commit it, and merge it';
+}
+
+function controllerLines(
+  name: string,
+  context: string,
+  { flux, anonymousUrl, tokenNamespace, fields }: Joined,
+): readonly string[] {
+  if (flux === 'own')
+    return ['Flux has a Kustomization or GitRepository `postern` that postern did not make; it stays as it is'];
+  if (flux === 'no-source')
+    return ['warning: Flux is not set up, because the project has no Git remote `origin`: add it, and run this again'];
+  if (flux === 'applied')
+    return anonymousUrl === undefined
+      ? []
+      : [
+          'If the repository is private, give Flux a deploy key, and run this again:',
+          `  ${shellCommand(['flux', '--context', context, 'create', 'secret', 'git', 'postern', '--url', anonymousUrl])}`,
+        ];
+  const field = `jsonpath={.data.${tokenVariable(fields.credentials?.at(-1))}}`;
+  const readToken = shellCommand([
+    'kubectl',
+    '--context',
+    context,
+    '-n',
+    tokenNamespace,
+    'get',
+    'secret',
+    'postern-token',
+    '-o',
+    field,
+  ]);
+  return [
+    'After the merge, run this where Argo CD runs. CLUSTER_SECRET is the name of its Secret for this cluster (docs/guides/gitops.md):',
+    `  TOKEN=$(${readToken} | base64 -d)`,
+    '  kubectl -n argocd annotate secret "$CLUSTER_SECRET" --overwrite postern-token="$TOKEN"',
+    `  kubectl -n argocd label secret "$CLUSTER_SECRET" --overwrite postern/cluster=${name}`,
+  ];
+}

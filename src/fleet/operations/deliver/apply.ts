@@ -1,0 +1,138 @@
+/**
+ * Delivers a plan by applying it to the cluster. The order keeps the cluster protected if the run ends after any step: the store and the
+ * facts, a probe through a temporary webhook, the webhooks, the native policies, a probe through the real webhooks, what is no longer needed.
+ */
+
+import type { ObjectReference } from '#authoring/cluster';
+import { referenceOf } from '#authoring/cluster';
+import { isParamWatch } from '#compiler/native';
+import { NO_AKS_EXEMPTIONS } from '#compiler/webhook';
+import type { Cluster } from '#runtime/bundle';
+import { changeLines } from '../diff/diff.ts';
+import { RENEW_CREDENTIALS } from '../diff/settings.ts';
+import type { Fleet } from '../fleet.ts';
+import { asObject, installedIn, PREFLIGHT, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
+import { whenUnbound } from '../objects/suspend.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { ProbeFailure } from '../proof/probe.ts';
+import { awaitServing, probeCluster } from '../proof/probe.ts';
+import { explainFailure } from '../proof/probe-cause.ts';
+import { storeProblem } from '../proof/store-problem.ts';
+import { probeEntry } from '../render/configurations.ts';
+import { isJoined } from '../stored/connection.ts';
+import { withRenewal } from './live-facts.ts';
+import { DELIVERED_IN_OUTAGE, loosen, needsNoProbe, showsOutage, unneededNative } from './loosen.ts';
+import { applyNative, pruneNative } from './native-order.ts';
+import type { Delivered, Prepared, Verify } from './prepare.ts';
+import { applyRights, prepareFunction } from './prepare.ts';
+import { endRotation, isSaved, record } from './record.ts';
+import { hasNewRanges, RANGES_SETTLE_MS, restoreRanges } from './source-ranges.ts';
+
+/** Throws `InputError` when the cluster cannot be read or changed. */
+export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivered> {
+  const { name } = planned.request;
+  const client = fleet.cluster(planned.connection.context);
+  const actions = changeLines(planned.request, planned.changes);
+  const prepared = await prepare(fleet, planned, actions.length > 0);
+  // The fallback to snapshots can bring other webhooks.
+  const { plan } = prepared;
+  const { connection, served, backstop, changes } = plan;
+  const explain = (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
+    explainFailure(fleet, name, cluster, failure, { token: plan.secrets.callerToken, routing: served.routing });
+
+  if (prepared.failure) {
+    const reason = await explain(prepared.cluster, prepared.failure);
+    if (needsNoProbe(plan) && showsOutage(await probeCluster(client, 'installed'))) {
+      const cluster = await applyObjects(fleet, plan, prepared.cluster);
+      await pruneNative(fleet, client, unneededNative(plan, changes.native.prune));
+      await record(fleet, name, cluster, { applied: served.routing });
+      return { plan, actions, failure: `${reason}; ${DELIVERED_IN_OUTAGE}` };
+    }
+    const loosened = await loosen(fleet, plan, prepared.failure);
+    const restored = await restoreRanges(fleet, plan, prepared.cluster);
+    const left = loosened.length > 0 ? 'only what needs no probe was done' : 'its webhooks were left as they are';
+    return { plan, actions: loosened, failure: `${reason}${restored}; ${left}` };
+  }
+
+  const checked = await withRenewal(fleet, plan, await applyObjects(fleet, plan, prepared.cluster), () =>
+    awaitServing(fleet, () => probeCluster(client, 'installed'), served),
+  );
+  const done = { plan, actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions };
+  // A policy leaves the API server only after the function has proved that it runs the revision.
+  await pruneNative(fleet, client, checked.failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
+  if (checked.failure) return { ...done, failure: await explain(checked.cluster, checked.failure) };
+  const cluster = await record(fleet, name, checked.cluster, {
+    native: nativeReferences(plan),
+    backstop: backstop.digest,
+    applied: served.routing,
+    mayFailClosed: true,
+  });
+  // The old token of a joined cluster ends with its old key, in `render`.
+  const endsRotation = connection.isRotating && !isJoined(plan.request.settings);
+  if (endsRotation && !(await endRotation(fleet, name, cluster, await installedIn(client, name))))
+    return { ...done, failure: 'another webhook configuration still has the old token, so that stays valid' };
+  return { ...done, enforcing: served.revision };
+}
+
+/** A cluster that has everything needs only its last probe. */
+async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<Prepared> {
+  const {
+    request: { name },
+    before,
+    document,
+    published,
+    changes,
+  } = plan;
+  const isSettled =
+    before &&
+    !hasChanges &&
+    (await isSaved(fleet, name, before, document)) &&
+    !(await storeProblem(fleet, name, before, published.channel).catch(String));
+  if (isSettled) return { plan, cluster: before, failure: undefined };
+  const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
+  return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);
+}
+
+/** The record names the native copies before they exist, so a run that is killed loses none. */
+async function applyObjects(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Cluster> {
+  const {
+    request,
+    connection,
+    changes: { webhooks, native },
+  } = plan;
+  const client = fleet.cluster(connection.context);
+  const cluster = await record(fleet, request.name, saved, {
+    native: joinReferences(nativeReferences(plan), connection.record.native),
+  });
+  await client.apply(webhooks.apply);
+  await applyNative(fleet, client, native.apply);
+  await client.delete(webhooks.prune);
+  if (connection.record.hasSender) await whenUnbound(fleet.sleep, () => applyRights(fleet, plan));
+  return cluster;
+}
+
+function nativeReferences({ backstop }: Plan): readonly ObjectReference[] {
+  return backstop.objects.map(referenceOf).filter((one) => !isParamWatch(one));
+}
+
+/** Proves that the API server reaches the function with the new address, token and routing, before any real request depends on them. */
+const preflight: Verify = async (fleet, { connection, address, served }) => {
+  const client = fleet.cluster(connection.context);
+  const webhooks = [probeEntry('preflight', address, connection.timeoutSeconds)];
+  // Through `changesFor`, so that a foreign configuration of this name is not replaced.
+  const { apply, foreign } = await changesFor(client, [
+    asObject({
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: { name: PREFLIGHT, labels: NO_AKS_EXEMPTIONS },
+      webhooks,
+    }),
+  ]);
+  refuseForeign(foreign);
+  await client.apply(apply);
+  if (connection.sourceRanges) await fleet.sleep(RANGES_SETTLE_MS);
+  const failure = await awaitServing(fleet, () => probeCluster(client, 'preflight'), served);
+  await client.delete([PREFLIGHT_REFERENCE]);
+  return failure;
+};

@@ -1,0 +1,75 @@
+/** The address, the certificate and the token with which the function asks a cluster, and their repair. */
+
+import { referenceOf } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import { type Cluster, type LiveFacts, seal } from '#runtime/bundle';
+import { isSecret } from '#runtime/facts';
+import { RENEW_CREDENTIALS } from '../diff/settings.ts';
+import { FACTS_ACCOUNT } from '../facts/rights.ts';
+import type { Fleet } from '../fleet.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { ProbeFailure } from '../proof/probe.ts';
+import { changeCluster } from '../stored/clusters.ts';
+
+export interface Checked {
+  readonly cluster: Cluster;
+  readonly failure: ProbeFailure | undefined;
+  /** The first check failed, and passed with new credentials. */
+  readonly isRenewed: boolean;
+}
+
+/** As the kubeconfig and the cluster have them now. Throws `InputError`. */
+export async function liveFacts({ project, cluster }: Fleet, context: string): Promise<LiveFacts> {
+  const { token, ...api } = await cluster(context).credentials(FACTS_ACCOUNT.namespace, FACTS_ACCOUNT.name);
+  return { source: 'live', ...api, token: await seal(project.sealingKey ?? '', token) };
+}
+
+/**
+ * Runs a check. If the function lacks live facts that it had before, gives it new credentials and checks again. An address that works is
+ * never replaced, and one that does not help is taken back: this machine may reach the cluster through a tunnel.
+ */
+export async function withRenewal(
+  fleet: Fleet,
+  plan: Plan,
+  cluster: Cluster,
+  check: () => Promise<ProbeFailure | undefined>,
+): Promise<Checked> {
+  const first = await check();
+  const { facts: old } = cluster;
+  const wasLive = plan.before?.facts?.source === 'live';
+  // With a 403 the credentials work, and a right is missing.
+  if (!first?.isFacts || old?.source !== 'live' || !wasLive || first.factsStatus === 403)
+    return { cluster, failure: first, isRenewed: false };
+  const facts = await freshFacts(fleet, plan, first).catch((error: unknown) =>
+    error instanceof InputError ? error : Promise.reject(error),
+  );
+  if (facts instanceof InputError)
+    return {
+      cluster,
+      failure: { ...first, reason: `${first.reason}; cannot ${RENEW_CREDENTIALS}: ${facts.message}` },
+      isRenewed: false,
+    };
+  const { name } = plan.request;
+  const renewed = await changeCluster(fleet.store, name, cluster, { ...cluster, facts });
+  const failure = await check();
+  if (!failure || facts.server === old.server) return { cluster: renewed, failure, isRenewed: !failure };
+  return {
+    cluster: await changeCluster(fleet.store, name, renewed, { ...renewed, facts: old }),
+    failure,
+    isRenewed: false,
+  };
+}
+
+async function freshFacts(
+  fleet: Fleet,
+  { observed, connection, facts }: Plan,
+  { factsStatus }: ProbeFailure,
+): Promise<LiveFacts> {
+  // k8s: a Secret keeps its token when the cluster changes the key that signs tokens. An export writes to no cluster.
+  if (factsStatus === 401 && observed.hasAccess) {
+    const [client, secrets] = [fleet.cluster(connection.context), facts.objects.filter(isSecret)];
+    await client.delete(secrets.map(referenceOf));
+    await client.apply(secrets);
+  }
+  return liveFacts(fleet, connection.context);
+}

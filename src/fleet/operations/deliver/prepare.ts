@@ -1,0 +1,124 @@
+/** What each delivery begins with: the store gets the cluster's document, and a probe shows that the function is ready for the webhooks. */
+
+import { referenceOf } from '#authoring/cluster';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { Cluster } from '#runtime/bundle';
+import { rightsChanges } from '../diff/diff.ts';
+import { sendFacts } from '../facts/send.ts';
+import type { Fleet } from '../fleet.ts';
+import { reviewPath } from '../objects/installed.ts';
+import { readObjects } from '../objects/objects.ts';
+import type { Plan } from '../plan/plan.ts';
+import { needsCredentials, planCluster } from '../plan/plan.ts';
+import type { Probed, ProbeFailure } from '../proof/probe.ts';
+import { awaitServing, probeFunction } from '../proof/probe.ts';
+import { liveFacts, withRenewal } from './live-facts.ts';
+import { record, saveCluster } from './record.ts';
+import { retireRoutings } from './retire.ts';
+
+export interface Prepared {
+  /** The plan that was carried out. It has snapshots in place of live facts if the function does not reach the cluster's API. */
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  /** Why the webhooks must not be applied yet. */
+  readonly failure: ProbeFailure | undefined;
+  /** Its credentials for live facts had stopped working, and new ones work. */
+  readonly isRenewed?: boolean;
+}
+
+/** What a delivery did. */
+export interface Delivered {
+  readonly plan: Plan;
+  readonly actions: readonly string[];
+  /** The revision that a probe has proved. */
+  readonly enforcing?: number;
+  readonly failure?: string;
+}
+
+/** Finds out whether the function is ready for a plan. */
+export type Verify = (fleet: Fleet, plan: Plan) => Promise<ProbeFailure | undefined>;
+
+const NOT_PROBED: Diagnostic = {
+  severity: 'warning',
+  code: 'not-probed',
+  message: 'the function requires a client certificate, so this machine cannot probe it',
+  help: 'run `postern doctor` once the cluster has the webhooks',
+};
+
+/** Each step can be repeated, and the cluster's present webhooks keep working after each. Throws `InputError`. */
+export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify = verifyFromHere): Promise<Prepared> {
+  const { request, before, connection, facts, observed, changes } = plan;
+  const client = fleet.cluster(connection.context);
+  const saved = observed.hasAccess ? await saveWithFacts(fleet, plan) : await save(fleet, plan, plan.document);
+  const { failure, isRenewed, ...verified } = await withRenewal(fleet, plan, saved, () => verify(fleet, plan));
+  const isUnreachable =
+    failure?.isFacts && !plan.lacksSecrets && facts.source === 'live' && before?.facts?.source !== 'live';
+  if (isUnreachable && request.settings.facts === undefined)
+    return prepareFunction(fleet, await withSnapshots(fleet, plan, failure), verify);
+  let { cluster } = verified;
+  if (observed.hasAccess) {
+    await client.delete(changes.rights.prune);
+    cluster = await record(fleet, request.name, cluster, { rights: facts.objects.map(referenceOf) });
+  }
+  if (failure?.code === 'needs-certificate')
+    return { plan: withWarning(plan, NOT_PROBED), cluster, failure: undefined };
+  // The user was warned of the Secrets, and all other bindings work.
+  return { plan, cluster, isRenewed, failure: failure?.isFacts && plan.lacksSecrets ? undefined : failure };
+}
+
+/** Makes the cluster have the plan's objects for facts, or `objects` in their place. It reads the cluster again. Throws `InputError`. */
+export async function applyRights(fleet: Fleet, plan: Plan, objects = plan.facts.objects): Promise<void> {
+  const client = fleet.cluster(plan.connection.context);
+  const existing = await readObjects(client, [...plan.facts.secrets, ...objects]);
+  const target = { ...plan, facts: { ...plan.facts, objects } };
+  await client.apply(rightsChanges(target, { ...plan.present, objects: existing }).apply);
+}
+
+/** One probe from this machine, through a routing. */
+export function probeFromHere(fleet: Fleet, { request, secrets }: Plan, routing: string): Promise<Probed> {
+  return probeFunction(fleet, reviewPath(request.name, secrets.callerToken), routing, secrets.probeToken);
+}
+
+/** The rights for facts come before the document that promises them, and the first snapshot after it. */
+async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
+  const { request, before, connection, document, facts, changes } = plan;
+  const applying = facts.interim
+    ? applyRights(fleet, plan, facts.interim)
+    : fleet.cluster(connection.context).apply(changes.rights.apply);
+  await applying.catch((error: unknown) => {
+    // The old webhooks may refuse the sender. `sync` applies it again after the new ones, which leave it out.
+    if (!connection.record.hasSender) throw error;
+  });
+  const live = needsCredentials(plan) ? await liveFacts(fleet, connection.context) : undefined;
+  const cluster = await save(fleet, plan, { ...document, ...(live && { facts: live }) });
+  if (facts.interim) await applyRights(fleet, plan);
+  if ([cluster, before].some((one) => one?.facts?.source === 'snapshot'))
+    await sendFacts(fleet, request.name, connection.context);
+  return cluster;
+}
+
+async function save(fleet: Fleet, plan: Plan, document: Cluster): Promise<Cluster> {
+  await fleet.archive.storeRoutings((document.routings ?? []).map(({ routing }) => routing));
+  await retireRoutings(fleet, plan);
+  return saveCluster(fleet, plan.request.name, plan.before, document);
+}
+
+async function withSnapshots(fleet: Fleet, { request, published }: Plan, { reason }: ProbeFailure): Promise<Plan> {
+  const settings = { ...request.settings, facts: 'snapshot' } as const;
+  const plan = await planCluster(fleet, { ...request, rotates: false, settings }, published.channel);
+  return withWarning(plan, {
+    severity: 'warning',
+    code: 'live-facts',
+    message: `${request.name} gets snapshots, because ${reason}`,
+  });
+}
+
+function withWarning(plan: Plan, warning: Diagnostic): Plan {
+  return { ...plan, advice: [...plan.advice, warning], diagnostics: [...plan.diagnostics, warning] };
+}
+
+/** A function behind a Service cannot be reached from this machine. The one behind a local copy can. */
+const verifyFromHere: Verify = async (fleet, plan) =>
+  plan.connection.service === undefined || plan.request.settings.localCopy
+    ? awaitServing(fleet, () => probeFromHere(fleet, plan, plan.served.routing), plan.served)
+    : undefined;

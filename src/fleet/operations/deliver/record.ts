@@ -1,0 +1,46 @@
+/** Writes a cluster's document. */
+
+import type { Cluster } from '#runtime/bundle';
+import { canonicalJson, clusterKey } from '#runtime/bundle';
+import type { Fleet } from '../fleet.ts';
+import type { Installed } from '../objects/installed.ts';
+import { changeCluster } from '../stored/clusters.ts';
+import type { ClusterRecord } from '../stored/connection.ts';
+import { connectionOf, storedConnection } from '../stored/connection.ts';
+
+/** Notes in a cluster's document what was done in the cluster. */
+export function record(fleet: Fleet, name: string, cluster: Cluster, changes: ClusterRecord): Promise<Cluster> {
+  const connection = connectionOf(name, cluster);
+  const next = { ...connection, record: { ...connection.record, ...changes } };
+  return saveCluster(fleet, name, cluster, { ...cluster, connection: storedConnection(next) });
+}
+
+/** Whether the store has this content already, with the signature of today's key. */
+export async function isSaved(fleet: Fleet, name: string, before: Cluster, next: Cluster): Promise<boolean> {
+  const content = ({ revision: _, createdAt: __, ...rest }: Cluster): string => canonicalJson(rest);
+  return content(before) === content(next) && fleet.hasPresentSignature(clusterKey(name));
+}
+
+/** Writes nothing when the store has this content already. */
+export async function saveCluster(
+  fleet: Fleet,
+  name: string,
+  before: Cluster | undefined,
+  next: Cluster,
+): Promise<Cluster> {
+  return before && (await isSaved(fleet, name, before, next)) ? before : changeCluster(fleet.store, name, before, next);
+}
+
+/** Ends all tokens but the newest, if that is the only one in the cluster's webhooks. Returns whether it did. */
+export async function endRotation(
+  { store }: Fleet,
+  name: string,
+  cluster: Cluster,
+  installed: Installed,
+): Promise<boolean> {
+  const tokens = cluster.tokens.slice(-1);
+  if (installed.tokenDigests.length === 0 || installed.tokenDigests.some((one) => !tokens.includes(one))) return false;
+  const { isRotating: _, ...connection } = connectionOf(name, cluster);
+  await changeCluster(store, name, cluster, { ...cluster, tokens, connection: storedConnection(connection) });
+  return true;
+}

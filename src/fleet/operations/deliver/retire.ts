@@ -1,0 +1,40 @@
+/** Writes the routings that leave a cluster's document (`bundle/retired.ts`). That comes first, so no routing is ever unknown. */
+import pMap from 'p-map';
+import {
+  type BundleStore,
+  clusterKey,
+  encodeRetired,
+  FOLDERS,
+  LOST_ROUTINGS,
+  retiredKey,
+  StoreError,
+} from '#runtime/bundle';
+import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import type { Plan } from '../plan/plan.ts';
+import { Overtaken } from '../stored/lease.ts';
+
+export async function retireRoutings(
+  fleet: Fleet,
+  { request: { name }, before, retired, hasLostRoutings }: Plan,
+): Promise<void> {
+  const { store } = fleet;
+  if (before && !(await fleet.hasPresentSignature(clusterKey(name))))
+    await pMap(await store.list(`${FOLDERS.retired}${name}/`), (key) => signAgain(store, key), IN_PARALLEL);
+  if (hasLostRoutings) await replace(store, retiredKey(name, LOST_ROUTINGS), encodeRetired({}));
+  for (const { shadow: _, ...pin } of retired)
+    await replace(store, retiredKey(name, pin.routing), encodeRetired({ pin }));
+}
+
+/** A pin that no trusted key has signed is dropped. */
+async function signAgain(store: BundleStore, key: string): Promise<void> {
+  const got = await store.get(key).catch((error: unknown) => {
+    if (!(error instanceof StoreError && error.code === 'untrusted')) throw error;
+  });
+  await replace(store, key, got?.kind === 'object' ? got.bytes : encodeRetired({}));
+}
+
+async function replace(store: BundleStore, key: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
+  const got = await store.get(key, { isUnverified: true });
+  const put = await (got.kind === 'object' ? store.putIfMatch(key, bytes, got.etag) : store.putIfAbsent(key, bytes));
+  if (put.kind === 'conflict') throw new Overtaken(`somebody else changed \`${key}\` at the same time; try again`);
+}

@@ -1,0 +1,27 @@
+/** Source ranges in a cluster's document. They count at once, so `sync` takes back those that lock the API server out. */
+
+import type { Cluster } from '#runtime/bundle';
+import { rangesText } from '../diff/settings.ts';
+import type { Fleet } from '../fleet.ts';
+import type { Plan } from '../plan/plan.ts';
+import { changeCluster } from '../stored/clusters.ts';
+
+/** A probe can be answered from a state that is one second old. */
+export const RANGES_SETTLE_MS = 1_100;
+
+export function hasNewRanges({ before, document }: Plan): boolean {
+  return document.sources !== undefined && rangesText(before) !== rangesText(document);
+}
+
+/** After a failed probe, gives the stored `cluster` the ranges that it had before the plan. Returns what to add to the failure. */
+export async function restoreRanges(fleet: Fleet, plan: Plan, cluster: Cluster): Promise<string> {
+  if (!plan.before || !hasNewRanges(plan)) return '';
+  const { sources } = plan.before;
+  const { sources: _, connection: { sourceRanges: __, ...connection } = {}, ...rest } = cluster;
+  await changeCluster(fleet.store, plan.request.name, cluster, {
+    ...rest,
+    ...(sources && { sources }),
+    connection: { ...connection, ...(sources && { sourceRanges: sources.ranges }) },
+  });
+  return '; its new source ranges were taken back';
+}

@@ -1,0 +1,130 @@
+/** Delivers a plan as the files that Flux or Argo CD applies. It needs no access to the cluster. */
+
+import { dirname, join, relative } from 'node:path';
+import { referenceOf, referenceText } from '#authoring/cluster';
+import type { JsonObject } from '#engine/values';
+import { tokenVariable } from '#fleet/project';
+import type { Cluster } from '#runtime/bundle';
+import { changeLines } from '../diff/diff.ts';
+import type { FileChange } from '../diff/files.ts';
+import { fileChanges, keptWebhooks } from '../diff/files.ts';
+import type { Exported } from '../export/folder.ts';
+import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../export/folder.ts';
+import type { Fleet } from '../fleet.ts';
+import { indexObjects } from '../objects/objects.ts';
+import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
+import type { Plan } from '../plan/plan.ts';
+import { renderAgain } from '../plan/plan.ts';
+import { connectionOf, isJoined, senderKeyOf, storedConnection } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
+import { without } from '../without.ts';
+import { DELIVERED_IN_OUTAGE, needsNoProbe, showsOutage, unneededNative } from './loosen.ts';
+import type { Delivered } from './prepare.ts';
+import { prepareFunction, probeFromHere } from './prepare.ts';
+import { record, saveCluster } from './record.ts';
+
+/** `exported` is what the plan found in the folder. Throws `InputError`. */
+export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivered> {
+  const { plan, cluster, failure } = await prepareFunction(fleet, planned);
+  if (!failure || (failure.isFacts && plan.lacksFacts)) return writeAll(fleet, plan, cluster);
+  if (failure.isFacts) {
+    const { facts } = plan.observed;
+    const observed = { ...plan.observed, facts: facts && { ...facts, isStale: true } };
+    const written = await writeAll(fleet, renderAgain(plan, { observed }), cluster);
+    // Webhooks that were never written wait for their facts. Others had them, so something has broken.
+    return plan.connection.record.unwritten === undefined ? { ...written, failure: failure.reason } : written;
+  }
+  const [present = ''] = plan.present.installed?.routings ?? [];
+  if (needsNoProbe(plan) && showsOutage(await probeFromHere(fleet, plan, present))) {
+    const files = fileChanges(plan, { ...plan.present, exported }, stillNeededNative(plan, exported));
+    const written = await writeAll(fleet, { ...plan, changes: { ...plan.changes, files } }, cluster);
+    return { ...written, failure: `${failure.reason}; ${DELIVERED_IN_OUTAGE}` };
+  }
+  const files = looseningFiles(plan, exported);
+  await writeFiles(fleet, plan, files);
+  return {
+    plan,
+    actions: changeLines(plan.request, { ...plan.changes, settings: [], files }),
+    failure: `${failure.reason}; ${files.length > 0 ? 'only what needs no probe' : 'no file'} was written`,
+  };
+}
+
+async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Delivered> {
+  const { request, changes, backstop, keepsWebhooks } = plan;
+  // Before the files: a routing that is wrongly taken for unwritten would lose its facts.
+  const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
+  await writeFiles(fleet, plan, changes.files);
+  const ofSecrets = isJoined(request.settings) ? [] : await writeSecrets(fleet, plan);
+  await record(fleet, request.name, cluster, { backstop: backstop.digest });
+  return { plan, actions: [...changeLines(request, changes), ...ofSecrets] };
+}
+
+async function writeFiles(
+  fleet: Fleet,
+  { request: { name, out = '' } }: Plan,
+  files: readonly FileChange[],
+): Promise<void> {
+  for (const { file, text } of files) {
+    const path = join(out, name, file);
+    await (text === undefined ? fleet.removeFile(path) : fleet.writeFile(path, text, {}));
+  }
+}
+
+/** Failing open, and the native policies of a rollback. */
+function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
+  const webhooks = keptWebhooks(plan, exported, plan.present.routing);
+  const isRollback = exported.chart !== undefined && plan.published.channel.restored !== undefined;
+  return [
+    ...(webhooks === (exported.files[WEBHOOKS] ?? '') ? [] : [{ file: WEBHOOKS, text: webhooks }]),
+    ...plan.changes.files.filter(({ file }) => isRollback && file === NATIVE),
+  ];
+}
+
+/** A policy leaves the API server only once the function can take it over. */
+function stillNeededNative(plan: Plan, { native }: Exported): readonly JsonObject[] {
+  const wanted = indexObjects(plan.backstop.objects);
+  const gone = new Map(
+    native.map((one) => [referenceOf(one), one] as const).filter(([one]) => !wanted.has(referenceText(one))),
+  );
+  const unneeded = unneededNative(plan, [...gone.keys()]);
+  return [...gone].filter(([one]) => !unneeded.includes(one)).map(([, object]) => object);
+}
+
+function noteWritten(fleet: Fleet, name: string, cluster: Cluster): Promise<Cluster> {
+  const connection = connectionOf(name, cluster);
+  const next = { ...connection, record: without(connection.record, 'unwritten') };
+  return saveCluster(fleet, name, cluster, { ...cluster, connection: storedConnection(next) });
+}
+
+/**
+ * The file with the derived token and key, which the user delivers. A fresh checkout never has it, so it counts as a change only when one
+ * of the two is new. Returns that change.
+ */
+async function writeSecrets(fleet: Fleet, plan: Plan): Promise<readonly string[]> {
+  const {
+    request: { name },
+    before,
+    document,
+    secrets: { token },
+    facts,
+    present,
+  } = plan;
+  const path = secretsPath(fleet.project, name);
+  // A key that can no longer be derived is still in use.
+  const keepsKey = facts.secrets.length === 0 && senderKeyOf(name, document) !== undefined;
+  const { apiVersion, kind, ...metadata } = tokenSecretIn(FLUX_NAMESPACE);
+  const ofToken = {
+    apiVersion,
+    kind,
+    metadata: { name: metadata.name, namespace: metadata.namespace },
+    stringData: { [tokenVariable()]: token },
+  };
+  const text = yamlOf([ofToken, ...(keepsKey ? (present.exported?.secrets.slice(1) ?? []) : facts.secrets)]);
+  const ignore = join(dirname(path), '.gitignore');
+  if ((await fleet.readFile(ignore)) !== '*\n') await fleet.writeFile(ignore, '*\n', {});
+  if ((await fleet.readFile(path)) === text) return [];
+  await fleet.writeFile(path, text, { mode: 0o600 });
+  const isNew =
+    !before?.tokens.includes(tokenDigest(token)) || senderKeyOf(name, before) !== senderKeyOf(name, document);
+  return isNew ? [`write ${relative('.', path)}; deliver its Secrets to the cluster`] : [];
+}

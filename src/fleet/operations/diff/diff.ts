@@ -1,0 +1,103 @@
+/**
+ * What differs between what a cluster should have and what it has. It does no I/O. The plan prints the result, `sync` delivers it, `status`
+ * sums it up, and `doctor` explains it.
+ */
+
+import { join, relative } from 'node:path';
+import type { ObjectReference } from '#authoring/cluster';
+import { referenceOf } from '#authoring/cluster';
+import type { JsonObject } from '#engine/values';
+import type { Cluster } from '#runtime/bundle';
+import { isSecret } from '#runtime/facts';
+import { asObject, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import type { ExistingObjects, ObjectChanges } from '../objects/objects.ts';
+import { actionsOf, joinReferences, marked, NO_CHANGES, objectChanges } from '../objects/objects.ts';
+import { hasUnmarkedRights } from '../objects/older-rights.ts';
+import type { ClusterRequest } from '../render/input.ts';
+import type { Wanted } from '../render/wanted.ts';
+import { senderKeyOf } from '../stored/connection.ts';
+import type { FileChange } from './files.ts';
+import { fileChanges } from './files.ts';
+import type { SettingChange } from './settings.ts';
+import { settingChanges } from './settings.ts';
+import type { ClusterTarget, Present } from './sides.ts';
+
+export interface Changes {
+  readonly settings: readonly SettingChange[];
+  /** The objects for facts, the sender and the local copy. */
+  readonly rights: ObjectChanges;
+  readonly webhooks: ObjectChanges;
+  readonly native: ObjectChanges;
+  /** In an export, these take the place of the objects. */
+  readonly files: readonly FileChange[];
+}
+
+export function diff(target: ClusterTarget, present: Present): Changes {
+  const { objects, natives, exported } = present;
+  const { provider, record } = target.connection;
+  const compare = (wanted: readonly JsonObject[], owned: readonly ObjectReference[]): ObjectChanges =>
+    objects ? objectChanges(objects, wanted, owned, provider) : NO_CHANGES;
+  return {
+    settings: settingChanges(target, present),
+    rights: objects ? rightsChanges(target, { ...present, objects }) : NO_CHANGES,
+    webhooks: compare(wantedWebhooks(target), ownedWebhooks(target)),
+    native: compare(target.backstop.objects.map(marked), joinReferences(record.native, natives)),
+    files: exported ? fileChanges(target, { ...present, exported }) : [],
+  };
+}
+
+/** One line for each change, as the plan prints it. */
+export function changeLines({ name, out = '' }: ClusterRequest, changes: Changes): readonly string[] {
+  return [
+    ...changes.settings.map(({ text }) => text),
+    ...[changes.rights, changes.webhooks, changes.native].flatMap(actionsOf),
+    ...changes.files.map(
+      ({ file, text }) => `${text === undefined ? 'remove' : 'write'} ${relative('.', join(out, name, file))}`,
+    ),
+  ];
+}
+
+/** A configuration without entries is deleted, not applied. */
+export function wantedWebhooks({ configurations }: Wanted): readonly JsonObject[] {
+  return configurations.filter(({ object }) => object.webhooks?.length).map(({ object }) => asObject(object));
+}
+
+export function ownedWebhooks({ configurations }: Wanted): readonly ObjectReference[] {
+  return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
+}
+
+export function rightsChanges(
+  target: ClusterTarget,
+  present: Present & { readonly objects: ExistingObjects },
+): ObjectChanges {
+  const { request, facts, connection } = target;
+  const [wanted, owned] = [[...facts.secrets, ...facts.objects], connection.record.rights ?? []];
+  const changes = present.hasSecrets
+    ? objectChanges(present.objects, wanted, owned)
+    : withAssumedSecrets(
+        target,
+        present.document,
+        objectChanges(present.objects, wanted.filter(isPublic), owned.filter(isPublic)),
+      );
+  if (!facts.areDelivered) return { ...NO_CHANGES, prune: changes.prune };
+  return hasUnmarkedRights(request.name, present.document) ? { ...changes, foreign: [] } : changes;
+}
+
+export function isPublic(object: JsonObject | ObjectReference): boolean {
+  return !isSecret(object);
+}
+
+/** The store says which Secrets the cluster has: they come and go with the source of its facts, and with the key of its sender. */
+function withAssumedSecrets(
+  { request: { name }, document, connection, facts }: ClusterTarget,
+  before: Cluster | undefined,
+  changes: ObjectChanges,
+): ObjectChanges {
+  const isSame =
+    (before?.facts?.source ?? 'none') === facts.source && senderKeyOf(name, before) === senderKeyOf(name, document);
+  return {
+    ...changes,
+    apply: [...changes.apply, ...(isSame ? [] : [...facts.secrets, ...facts.objects].filter(isSecret))],
+    prune: [...(facts.source === 'live' ? [] : (connection.record.rights ?? []).filter(isSecret)), ...changes.prune],
+  };
+}

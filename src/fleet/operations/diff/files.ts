@@ -1,0 +1,92 @@
+/** The files of an export that differ from what a cluster should have. */
+
+import type { JsonObject } from '#engine/values';
+import { objectAt } from '#engine/values';
+import type { FleetRouting } from '../archive/routings.ts';
+import type { Exported } from '../export/folder.ts';
+import {
+  CHART,
+  FACTS,
+  KUSTOMIZATION,
+  NATIVE,
+  TEMPLATE,
+  tokenPlaceholder,
+  WAITING,
+  WEBHOOKS,
+  withHeader,
+  yamlOf,
+} from '../export/folder.ts';
+import { chartAnnotations } from '../export/recover.ts';
+import { manifestText } from '../objects/manifest-text.ts';
+import { marked } from '../objects/objects.ts';
+import { failingOpen } from '../objects/suspend.ts';
+import { waitingText } from '../render/stages.ts';
+import type { Wanted } from '../render/wanted.ts';
+import type { ClusterTarget, Present } from './sides.ts';
+
+export interface FileChange {
+  /** Its name in the cluster's folder. */
+  readonly file: string;
+  /** Absent for a file that must go. */
+  readonly text: string | undefined;
+}
+
+/** `keptNative` are native policies that must stay although they are no longer wanted. */
+export function fileChanges(
+  target: ClusterTarget,
+  { exported, routing }: Pick<Present, 'routing'> & { readonly exported: Exported },
+  keptNative: readonly JsonObject[] = [],
+): readonly FileChange[] {
+  const { request, facts, backstop, document, waitsFor } = target;
+  const webhooks = target.keepsWebhooks ? keptWebhooks(target, exported, routing) : newWebhooks(target);
+  const resources = {
+    [FACTS]: withHeader(facts.areDelivered ? yamlOf(facts.objects.map(withoutSubstitution)) : ''),
+    [WEBHOOKS]: webhooks,
+    [NATIVE]: withHeader(yamlOf([...backstop.objects.map(marked).map(withoutSubstitution), ...keptNative])),
+  };
+  const kustomization = {
+    apiVersion: 'kustomize.config.k8s.io/v1beta1',
+    kind: 'Kustomization',
+    resources: Object.keys(resources),
+  };
+  const annotations = chartAnnotations(request, document);
+  const texts = {
+    ...resources,
+    [KUSTOMIZATION]: withHeader(yamlOf([kustomization])),
+    [TEMPLATE]: withHeader(templateText(webhooks)),
+    [WAITING]:
+      waitsFor.length > 0 ? withHeader(`The next sync finishes a change. It ${waitingText(waitsFor)}.\n`) : undefined,
+    [CHART]: withHeader(yamlOf([{ apiVersion: 'v2', name: 'postern-cluster', version: '1.0.0', annotations }])),
+  };
+  return Object.entries(texts).flatMap(([file, text]) => (exported.files[file] === text ? [] : [{ file, text }]));
+}
+
+/** The text of the present webhooks. Failing open needs neither facts nor a probe, so it is done in place. */
+export function keptWebhooks({ connection }: Wanted, exported: Exported, routing: FleetRouting | undefined): string {
+  const opened = failingOpen(connection, exported.webhooks, routing);
+  return opened.length > 0 ? withHeader(yamlOf(opened)) : (exported.files[WEBHOOKS] ?? '');
+}
+
+function newWebhooks({ request, configurations, secrets }: ClusterTarget): string {
+  const text = manifestText(configurations.filter(({ object }) => object.webhooks?.length));
+  return withHeader(text.replaceAll(secrets.token, () => tokenPlaceholder(request.settings)));
+}
+
+/** Helm reads the manifests as files, so nothing in a policy is taken for a template. */
+function templateText(webhooks: string): string {
+  const [placeholder = tokenPlaceholder({})] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
+  return `{{ .Files.Get "${FACTS}" }}
+---
+{{ .Files.Get "${WEBHOOKS}" | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString) }}
+---
+{{ .Files.Get "${NATIVE}" }}
+`;
+}
+
+function withoutSubstitution(object: JsonObject): JsonObject {
+  const annotations = {
+    ...objectAt(object, 'metadata', 'annotations'),
+    'kustomize.toolkit.fluxcd.io/substitute': 'disabled',
+  };
+  return { ...object, metadata: { ...objectAt(object, 'metadata'), annotations } };
+}

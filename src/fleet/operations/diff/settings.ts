@@ -1,0 +1,194 @@
+/** The settings of a cluster that differ from those that it has. A new setting is a row of `SETTINGS`. */
+
+import { shortDigest } from '#authoring/output';
+import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf } from '#compiler/webhook';
+import type { Cluster } from '#runtime/bundle';
+import { lookupText } from '#runtime/facts';
+import type { FleetRouting } from '../archive/routings.ts';
+import type { Endpoint } from '../objects/installed.ts';
+import { endpointOf } from '../objects/installed.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import { timeoutOf } from '../render/configurations.ts';
+import { labelsText } from '../revisions/views.ts';
+import type { Connection } from '../stored/connection.ts';
+import { connectionOf, isJoined, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
+import type { ClusterTarget, Present } from './sides.ts';
+
+export interface SettingChange {
+  /** For the plan: `timeout: 5 s to 10 s`. */
+  readonly text: string;
+  /** For `status`: `its timeout is still 5 s`. Absent when the cluster enforces what is declared without this change. */
+  readonly pending?: string | undefined;
+  /** The name of its row in `SETTINGS`. */
+  readonly setting?: SettingName;
+  /** It must not reach a cluster while the function does not answer. */
+  readonly needsProbe?: boolean;
+}
+
+/** One side of the comparison. The webhooks count before the document, if they are known. */
+interface Side {
+  readonly document: Cluster;
+  readonly connection: Connection;
+  readonly routing: FleetRouting | undefined;
+  /** Absent on both sides when the present webhooks are unknown. */
+  readonly endpoint: Endpoint | undefined;
+}
+
+interface Setting {
+  readonly read: (side: Side) => string | undefined;
+  /** By default "its <name> is still <old value>". */
+  readonly pending?: (old: string) => string | undefined;
+  readonly needsProbe?: (next: Side) => boolean;
+}
+
+const always = (): boolean => true;
+const onOrOff = (value: unknown): string => (value ? 'on' : 'off');
+
+const SETTINGS = {
+  channel: { read: ({ document }) => document.channel, pending: (old) => `it still follows the channel ${old}` },
+  Kubernetes: {
+    read: ({ document }) => document.kubernetes,
+    pending: (old) => (old === 'none' ? undefined : `policies still decide as in Kubernetes ${old}`),
+  },
+  fail: {
+    read: ({ routing, connection }) => ((routing ?? connection).failClosed ? 'closed' : 'open'),
+    pending: (old) => `it still fails ${old}`,
+    needsProbe: ({ connection }) => connection.failClosed === true,
+  },
+  prefilter: {
+    read: ({ routing, connection }) => onOrOff((routing ?? connection).prefilter),
+    // Without its prefilter, a cluster that fails closed refuses compliant requests too.
+    needsProbe: ({ connection }) => connection.failClosed === true && !connection.prefilter,
+  },
+  timeout: {
+    read: ({ routing, connection }) =>
+      `${(routing && timeoutOf(routing)) ?? connection.timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS} s`,
+  },
+  address: { read: ({ endpoint }) => endpoint?.address, needsProbe: always },
+  certificate: {
+    read: ({ endpoint }) => endpoint?.certificate && shortDigest(tokenDigest(endpoint.certificate.replace(/\s/g, ''))),
+    pending: () => 'it trusts another certificate than postern.yaml names',
+    needsProbe: always,
+  },
+  sender: { read: ({ connection }) => onOrOff(connection.sender) },
+  // A new sender audits by default, and that needs no line of its own.
+  audit: { read: ({ connection: { audit } }) => (audit === undefined ? 'default' : onOrOff(audit)) },
+  facts: { read: ({ connection }) => connection.facts, pending: (old) => `it still has ${old} facts` },
+  'source ranges': {
+    read: ({ document }) => rangesText(document),
+    pending: (old) => `its source ranges are still ${old}`,
+    needsProbe: always,
+  },
+  // They are part of the revision, so they count from its publication.
+  labels: { read: ({ connection }) => labelsText(connection.labels), pending: () => undefined },
+} satisfies Readonly<Record<string, Setting>>;
+
+type SettingName = keyof typeof SETTINGS;
+
+/** The line of a plan. */
+export const RENEW_CREDENTIALS = 'renew the credentials for live facts';
+
+export function settingChanges(target: ClusterTarget, present: Present): readonly SettingChange[] {
+  const { request, document, connection, configurations } = target;
+  const { document: before, installed, routing } = present;
+  const rights = lookupChanges(lookupRights(before), lookupRights(document));
+  if (!before) {
+    const mode = connection.prefilter ? 'with a prefilter' : `failing ${connection.failClosed ? 'closed' : 'open'}`;
+    return [{ text: `connect, ${mode}`, needsProbe: true }, ...rights];
+  }
+  const endpoint = installed && endpointOf(installed.configurations);
+  const old: Side = { document: before, connection: connectionOf(request.name, before), routing, endpoint };
+  const wantedEndpoint = endpoint && endpointOf(configurations.map(({ object }) => object));
+  const next: Side = { document, connection, routing: undefined, endpoint: wantedEndpoint };
+  const losesPrefilter = (routing ?? old.connection).prefilter && !connection.prefilter;
+  const effect = connection.failClosed ? 'refuses compliant requests' : 'admits violators';
+  const endsSuspension = present.exported && installed && isSuspended(installed) && !target.keepsWebhooks;
+  return [
+    ...tableChanges(old, next),
+    ...(losesPrefilter ? [{ text: `an outage then ${effect} too` }] : []),
+    ...rights,
+    ...namespaceChanges(old, next),
+    ...credentialChanges(target, old),
+    ...(endsSuspension ? [{ text: 'end the suspension' }] : []),
+  ];
+}
+
+export function rangesText(cluster: Cluster | undefined): string {
+  return cluster?.sources?.ranges.join(',') ?? 'any';
+}
+
+function tableChanges(old: Side, next: Side): readonly SettingChange[] {
+  // INVARIANT: these are the keys of `SETTINGS`
+  return (Object.keys(SETTINGS) as SettingName[]).flatMap((setting) => {
+    const { read, pending = (was) => `its ${setting} is still ${was}`, needsProbe }: Setting = SETTINGS[setting];
+    const [from, to] = [read(old) || 'none', read(next) || 'none'];
+    if (from === to) return [];
+    return [
+      {
+        setting,
+        text: `${setting}: ${from} to ${to}`,
+        pending: pending(from),
+        needsProbe: needsProbe?.(next) ?? false,
+      },
+    ];
+  });
+}
+
+function namespaceChanges(old: Side, next: Side): readonly SettingChange[] {
+  const was = old.routing?.excluded ?? excludedNamespacesOf(routingOptionsOf(old.connection));
+  const is = excludedNamespacesOf(routingOptionsOf(next.connection));
+  const hasSender = old.connection.record.hasSender || next.connection.record.hasSender;
+  // The sender's namespace comes and goes with the sender, not with a setting.
+  const pending = (name: string): string | undefined =>
+    hasSender && name === OWN_NAMESPACE ? undefined : `it still excludes the namespaces ${was.join(', ') || 'none'}`;
+  return [
+    ...is
+      .filter((one) => !was.includes(one))
+      .map((one) => ({ text: `exclude the namespace ${one} from all policies`, pending: pending(one) })),
+    ...was
+      .filter((one) => !is.includes(one))
+      .map((one) => ({ text: `enforce policies in the namespace ${one}`, pending: pending(one) })),
+  ];
+}
+
+function credentialChanges(
+  { request, observed, document, connection, facts }: ClusterTarget,
+  old: Side,
+): readonly SettingChange[] {
+  const { document: before } = old;
+  const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
+  const isEndedByThisSync = connection.isRotating && observed.hasAccess && !isJoined(request.settings);
+  const hadSender = senderKeyOf(request.name, before) !== undefined;
+  const storeOf = ({ keys }: Cluster): string => (keys ? 'the function' : 'the bucket');
+  const rows: readonly (readonly [isChanged: unknown, SettingChange])[] = [
+    [before.facts?.source === 'live' && facts.source === 'live' && !document.facts, { text: RENEW_CREDENTIALS }],
+    [
+      (connection.isRotating && isTokenNew) || isEndedByThisSync,
+      {
+        text: 'rotate the token',
+        ...(isJoined(request.settings) && { pending: 'the function does not know its new token yet' }),
+      },
+    ],
+    [old.connection.isRotating && !connection.isRotating, { text: 'end the old token' }],
+    [
+      hadSender && facts.hasSender && storeOf(before) !== storeOf(document),
+      { text: `store of the sender: ${storeOf(before)} to ${storeOf(document)}` },
+    ],
+  ];
+  return rows.filter(([isChanged]) => isChanged).map(([, change]) => change);
+}
+
+/** The sender of a snapshot also lists what a policy gets by name. */
+function lookupRights(cluster: Cluster | undefined): readonly string[] {
+  const texts = (cluster?.routings ?? []).flatMap(({ facts }) => facts?.lookups ?? []).map(lookupText);
+  const isSent = cluster?.facts?.source === 'snapshot';
+  return [...new Set(isSent ? texts.map((text) => text.replace(/^\w+/, 'list and watch')) : texts)];
+}
+
+function lookupChanges(old: readonly string[], wanted: readonly string[]): readonly SettingChange[] {
+  return [
+    ...wanted.filter((one) => !old.includes(one)).map((one) => ({ text: `look-ups may ${one}` })),
+    ...old.filter((one) => !wanted.includes(one)).map((one) => ({ text: `look-ups may no longer ${one}` })),
+  ];
+}

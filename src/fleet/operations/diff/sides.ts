@@ -1,0 +1,37 @@
+/** The two sides of a diff. */
+
+import type { ObjectReference } from '#authoring/cluster';
+import type { Cluster } from '#runtime/bundle';
+import type { FleetRouting } from '../archive/routings.ts';
+import type { Exported } from '../export/folder.ts';
+import type { Installed } from '../objects/installed.ts';
+import type { ExistingObjects } from '../objects/objects.ts';
+import type { RenderInput } from '../render/input.ts';
+import { render } from '../render/render.ts';
+import type { Wanted } from '../render/wanted.ts';
+
+/** What a cluster should have, and what that was rendered for. */
+export type ClusterTarget = Wanted & Pick<RenderInput, 'request' | 'secrets' | 'observed'>;
+
+/** What a cluster has. For an export, that is what the files of the last one have. */
+export interface Present {
+  /** Absent for a new cluster. */
+  readonly document: Cluster | undefined;
+  /** Absent when nobody has seen its webhooks. */
+  readonly installed?: Installed | undefined;
+  /** That of its webhooks. After a sync that failed, the document is ahead of it. */
+  readonly routing?: FleetRouting | undefined;
+  /** Absent when the objects were not read. */
+  readonly objects?: ExistingObjects | undefined;
+  /** Native copies that were found by their mark. A backup or a lost store leaves some that the record lacks. */
+  readonly natives?: readonly ObjectReference[];
+  /** Whether `objects` has Secrets too. Whoever plans may read none. */
+  readonly hasSecrets?: boolean;
+  readonly exported?: Exported | undefined;
+}
+
+/** Throws `InputError` when a guard refuses. */
+export function renderTarget(input: RenderInput): ClusterTarget {
+  const { request, secrets, observed } = input;
+  return { ...render(input), request, secrets, observed };
+}

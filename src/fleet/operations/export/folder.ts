@@ -1,0 +1,99 @@
+/** The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret. */
+
+import { join, relative } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import type { WebhookConfiguration } from '#compiler/webhook';
+import { InputError } from '#engine/diagnostics';
+import { isObject, type JsonObject } from '#engine/values';
+import type { DeclaredCluster } from '#fleet/project';
+import { type Project, SECRETS, tokenVariable } from '#fleet/project';
+import type { Disk } from '../fleet.ts';
+import { manifestText } from '../objects/manifest-text.ts';
+
+const MARK = '# Made by `postern sync --out`';
+export const FACTS = 'facts.yaml';
+export const WEBHOOKS = 'webhooks.yaml';
+export const NATIVE = 'native.yaml';
+export const CHART = 'Chart.yaml';
+export const KUSTOMIZATION = 'kustomization.yaml';
+export const TEMPLATE = 'templates/all.yaml';
+/** Exists while a change waits for the next sync. The generated workflow looks for it. */
+export const WAITING = 'WAITING';
+/** The chart comes last: it shows that the folder is postern's until all else is removed. */
+const ALL_FILES = [FACTS, WEBHOOKS, NATIVE, KUSTOMIZATION, TEMPLATE, WAITING, CHART];
+
+/** What the last export left. */
+export interface Exported {
+  /** The text of each file that exists, by its name. */
+  readonly files: Readonly<Record<string, string | undefined>>;
+  readonly chart: JsonObject | undefined;
+  /** They are only on the machine that made the export. */
+  readonly secrets: readonly JsonObject[];
+  readonly webhooks: readonly WebhookConfiguration[];
+  readonly native: readonly JsonObject[];
+}
+
+/** The file with a cluster's token and the key of its sender. Git ignores it. */
+export function secretsPath({ folder }: Project, name: string): string {
+  return join(folder, SECRETS, 'clusters', `${name}.yaml`);
+}
+
+/** `folder` is that of the cluster. Throws `InputError` when it has a file of one of postern's names that postern did not write. */
+export async function readExport(disk: Disk, folder: string, secrets: string): Promise<Exported> {
+  const files: Record<string, string | undefined> = {};
+  for (const file of ALL_FILES) {
+    const path = join(folder, file);
+    files[file] = await disk.readFile(path);
+    if (files[file]?.trim() && !isOwnFile(files[file]))
+      throw new InputError(
+        `\`${relative('.', path)}\` exists, and postern did not write it: move it, or export to another folder`,
+      );
+  }
+  return {
+    files,
+    chart: objectsIn(files[CHART])[0],
+    secrets: objectsIn(await disk.readFile(secrets)),
+    webhooks: webhooksIn(files[WEBHOOKS]),
+    native: objectsIn(files[NATIVE]),
+  };
+}
+
+export function withHeader(text: string): string {
+  return `${MARK}. Do not edit.\n${text}`;
+}
+
+export function isOwnFile(text: string | undefined): boolean {
+  return text?.includes(MARK) === true;
+}
+
+/** What stands for the token in the files: `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
+export function tokenPlaceholder({ credentials }: DeclaredCluster): string {
+  return `\${${tokenVariable(credentials?.at(-1))}}`;
+}
+
+/** Removes what postern wrote into the folder of a cluster, and the folder unless it has other files. Returns whether there was any. */
+export async function removeExport(disk: Disk, folder: string, isDryRun = false): Promise<boolean> {
+  let wasThere = false;
+  for (const path of ALL_FILES.map((file) => join(folder, file))) {
+    if (!isOwnFile(await disk.readFile(path))) continue;
+    wasThere = true;
+    if (!isDryRun) await disk.removeFile(path);
+  }
+  return wasThere;
+}
+
+export function webhooksIn(text: string | undefined): readonly WebhookConfiguration[] {
+  // INVARIANT: an earlier export wrote them
+  return objectsIn(text) as unknown as readonly WebhookConfiguration[];
+}
+
+/** The objects of a file; none if it is missing or damaged. */
+export function objectsIn(text = ''): readonly JsonObject[] {
+  return parseAllDocuments(text)
+    .flatMap((one) => (one.errors.length > 0 ? [] : [one.toJS()]))
+    .filter(isObject);
+}
+
+export function yamlOf(objects: readonly JsonObject[]): string {
+  return manifestText(objects.map((object) => ({ object, comments: [] })));
+}

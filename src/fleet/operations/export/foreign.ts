@@ -1,0 +1,94 @@
+/**
+ * An export must not change what a controller does with other files. Flux applies all manifests below a folder only while that has no
+ * kustomization.yaml, and prunes what disappears. So postern's kustomization.yaml in the wrong folder deletes a team's workloads.
+ */
+
+import { dirname, join, relative, resolve } from 'node:path';
+import type { Diagnostic } from '#engine/diagnostics';
+import { InputError } from '#engine/diagnostics';
+import type { Disk } from '../fleet.ts';
+import type { Exported } from './folder.ts';
+import { CHART, isOwnFile, KUSTOMIZATION } from './folder.ts';
+
+const FIX = 'set `out` in postern.yaml to a folder of its own, such as `postern-clusters`';
+/** `flux bootstrap` writes this file into the folder that it applies. */
+const FLUX_ROOT_FILE = 'flux-system/gotk-sync.yaml';
+const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+
+/**
+ * Throws `InputError` when a first export to `<out>/<name>` would hide other manifests, or would be applied with them. For a folder that
+ * postern has written before, it returns a warning instead.
+ */
+export async function checkExportFolder(
+  disk: Disk,
+  out: string,
+  name: string,
+  last: Exported,
+): Promise<readonly Diagnostic[]> {
+  const folder = join(out, name);
+  const hidden = await foreignManifestBelow(disk, folder);
+  if (last.files[KUSTOMIZATION] !== undefined) {
+    const message = `\`${shown(hidden ?? '')}\` is not applied, because postern's ${KUSTOMIZATION} lists only postern's files`;
+    return hidden === undefined
+      ? []
+      : [{ severity: 'warning', code: 'hidden-manifest', message, help: `move it, or ${FIX}` }];
+  }
+  if (hidden !== undefined)
+    throw new InputError(
+      `\`${shown(hidden)}\` is not postern's. A ${KUSTOMIZATION} in \`${shown(folder)}\` would hide it, and Flux would delete its objects: ${FIX}`,
+    );
+  const root = await fluxRootAbove(disk, folder);
+  if (root !== undefined)
+    throw new InputError(
+      `Flux applies everything below \`${shown(root)}\`, and would apply these files there without their token: ${FIX}`,
+    );
+  const neighbour = (await hasKustomization(disk, out)) ? undefined : await foreignManifestIn(disk, out);
+  if (neighbour !== undefined && !(await hasExport(disk, out)))
+    throw new InputError(
+      `\`${shown(neighbour)}\` is not postern's, and what applies it would apply the files of all clusters too: ${FIX}`,
+    );
+  return [];
+}
+
+async function foreignManifestBelow(disk: Disk, folder: string): Promise<string | undefined> {
+  let found = await foreignManifestIn(disk, folder);
+  for (const { name, isFolder } of await disk.listFolder(folder))
+    if (isFolder && !name.startsWith('.')) found ??= await foreignManifestBelow(disk, join(folder, name));
+  return found;
+}
+
+/** A manifest has a `kind`. A kustomization may do without. */
+async function foreignManifestIn(disk: Disk, folder: string): Promise<string | undefined> {
+  for (const { name, isFolder } of await disk.listFolder(folder)) {
+    const isKustomization = KUSTOMIZATIONS.includes(name);
+    if (isFolder || !(isKustomization || /\.(ya?ml|json)$/i.test(name))) continue;
+    const text = await disk.readFile(join(folder, name));
+    // A file that cannot be read may be a manifest.
+    if (text === undefined || (!isOwnFile(text) && (isKustomization || /\bkind"?\s*:/.test(text))))
+      return join(folder, name);
+  }
+  return undefined;
+}
+
+/** A kustomization on the way up names what Flux applies, so the search ends there. */
+async function fluxRootAbove(disk: Disk, folder: string): Promise<string | undefined> {
+  const parent = dirname(resolve(folder));
+  if (parent === resolve(folder) || (await hasKustomization(disk, parent))) return undefined;
+  return (await disk.readFile(join(parent, FLUX_ROOT_FILE))) === undefined ? fluxRootAbove(disk, parent) : parent;
+}
+
+async function hasKustomization(disk: Disk, folder: string): Promise<boolean> {
+  const texts = await Promise.all(KUSTOMIZATIONS.map((name) => disk.readFile(join(folder, name))));
+  return texts.some((text) => text !== undefined);
+}
+
+/** Whether other clusters get their files from this folder already. */
+async function hasExport(disk: Disk, out: string): Promise<boolean> {
+  for (const { name, isFolder } of await disk.listFolder(out))
+    if (isFolder && isOwnFile(await disk.readFile(join(out, name, CHART)))) return true;
+  return false;
+}
+
+function shown(path: string): string {
+  return relative('.', path) || '.';
+}

@@ -1,0 +1,45 @@
+/** The way out for a cluster that gets its manifests through Git. */
+
+import { join, relative } from 'node:path';
+import { InputError } from '#engine/diagnostics';
+import { stringAt } from '#engine/values';
+import type { Disk } from '../fleet.ts';
+import { DISK } from '../fleet.ts';
+import { withEntries } from '../objects/installed.ts';
+import type { Suspension } from '../objects/suspend.ts';
+import { SUSPENDED } from '../objects/suspend.ts';
+import { NATIVE, objectsIn, WEBHOOKS, webhooksIn, withHeader, yamlOf } from './folder.ts';
+
+/** `postern suspend --out`. It needs only the files of the last export: no cluster, function, store or key. */
+export async function suspendExports(
+  names: readonly string[],
+  out: string,
+  disk: Disk = DISK,
+): Promise<readonly Suspension[]> {
+  const results: Suspension[] = [];
+  for (const name of names)
+    results.push(
+      await suspendExport(disk, join(out, name)).then(
+        (actions) => ({ name, actions }),
+        ({ message }: Error) => ({ name, actions: [], failure: message }),
+      ),
+    );
+  return results;
+}
+
+/** As `suspendCluster` does in a cluster: the webhooks match nothing, and the native policies lose their bindings. */
+async function suspendExport(disk: Disk, folder: string): Promise<readonly string[]> {
+  const webhooks = webhooksIn(await disk.readFile(join(folder, WEBHOOKS)));
+  if (webhooks.length === 0)
+    throw new InputError(
+      `\`${join(folder, WEBHOOKS)}\` is missing or damaged: check the name and --out, or restore it from Git`,
+    );
+  const native = objectsIn(await disk.readFile(join(folder, NATIVE)));
+  const files = {
+    [WEBHOOKS]: webhooks.map((one) => withEntries(one, SUSPENDED)),
+    [NATIVE]: native.filter((one) => stringAt(one, 'kind') !== 'ValidatingAdmissionPolicyBinding'),
+  };
+  for (const [file, objects] of Object.entries(files))
+    await disk.writeFile(join(folder, file), withHeader(yamlOf(objects)), {});
+  return Object.keys(files).map((file) => `write ${relative('.', join(folder, file))}`);
+}

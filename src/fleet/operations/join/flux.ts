@@ -1,0 +1,78 @@
+/** The objects that make Flux apply a cluster's folder. Fields: the specifications of GitRepository and Kustomization, both `v1`. */
+
+import type { ClusterReader, ObjectReference } from '#authoring/cluster';
+import { hasCode } from '#authoring/cluster';
+import type { JsonObject } from '#engine/values';
+import { objectAt, stringAt } from '#engine/values';
+import type { ManifestSource } from '#fleet/project';
+import { marked } from '../objects/objects.ts';
+import { FLUX_NAMESPACE, secretField, tokenSecretIn } from '../objects/token-secret.ts';
+
+const NAME = 'postern';
+const SOURCE_API = 'source.toolkit.fluxcd.io/v1';
+/** How a GitRepository reaches its repository. */
+const ACCESS_FIELDS = ['url', 'secretRef', 'provider', 'serviceAccountName', 'proxySecretRef'];
+
+export interface FluxObjects {
+  readonly objects: readonly JsonObject[];
+  /** Flux has no credentials for the repository. It is the address for `flux create secret git`. */
+  readonly anonymousUrl?: string | undefined;
+}
+
+/** The GitRepositories of Flux's own namespace; `undefined` for a cluster without Flux. Throws `InputError`. */
+export async function fluxRepositories(client: ClusterReader): Promise<readonly JsonObject[] | undefined> {
+  const [namespace] = await client.list({ resource: 'namespaces', name: FLUX_NAMESPACE });
+  if (!namespace) return undefined;
+  return client
+    .list({ resource: 'gitrepositories.source.toolkit.fluxcd.io', namespace: FLUX_NAMESPACE })
+    .catch((error: unknown) => (hasCode(error, 'not-served') ? undefined : Promise.reject(error)));
+}
+
+/** The Secret that `flux create secret git postern` makes. */
+export const GIT_SECRET: ObjectReference = { apiVersion: 'v1', kind: 'Secret', namespace: FLUX_NAMESPACE, name: NAME };
+
+/** If Flux reads the same repository already, the new source borrows its access. Otherwise it uses `gitSecret`, if that exists. */
+export function fluxObjects(
+  { remote, branch, path }: ManifestSource,
+  repositories: readonly JsonObject[],
+  gitSecret: JsonObject | undefined,
+): FluxObjects {
+  const address = addressOfRemote(remote);
+  const same = repositories.find(
+    (one) =>
+      stringAt(one, 'metadata', 'name') !== NAME &&
+      addressOfRemote(stringAt(one, 'spec', 'url')).toLowerCase() === address.toLowerCase(),
+  );
+  const url = secretField(gitSecret, 'identity') === '' ? `https://${address}` : `ssh://git@${address}`;
+  const access = same
+    ? Object.fromEntries(
+        Object.entries(objectAt(same, 'spec') ?? {}).filter(([field]) => ACCESS_FIELDS.includes(field)),
+      )
+    : { url, ...(gitSecret && { secretRef: { name: NAME } }) };
+  const metadata = { name: NAME, namespace: FLUX_NAMESPACE };
+  const objects = [
+    { apiVersion: SOURCE_API, kind: 'GitRepository', metadata, spec: { interval: '1m', ...access, ref: { branch } } },
+    {
+      apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+      kind: 'Kustomization',
+      metadata,
+      spec: {
+        interval: '5m',
+        // The folder exists only after the merge.
+        retryInterval: '1m',
+        path: `./${path}`,
+        prune: true,
+        sourceRef: { kind: 'GitRepository', name: NAME },
+        postBuild: { substituteFrom: [{ kind: 'Secret', name: tokenSecretIn(FLUX_NAMESPACE).name }] },
+      },
+    },
+  ];
+  return { objects: objects.map(marked), anonymousUrl: same || gitSecret ? undefined : `ssh://git@${address}` };
+}
+
+/** `github.com/org/fleet` for each way to write that remote. It drops a user and a password, which must not reach the cluster. */
+function addressOfRemote(remote: string): string {
+  const hasScheme = /^[a-z+]+:\/\//i.test(remote);
+  const rest = remote.replace(/^[a-z+]+:\/\//i, '').replace(/^[^/]*@/, '');
+  return (hasScheme ? rest : rest.replace(':', '/')).replace(/(\.git)?\/*$/, '');
+}

@@ -1,0 +1,142 @@
+/**
+ * Adds a cluster to the fleet. The cluster makes its own credentials, and Git gets only their public halves. It needs access to that
+ * cluster, and neither the store nor the signing key.
+ */
+
+import type { ClusterClient, ObjectReference } from '#authoring/cluster';
+import { referenceOf, referenceText } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
+import { objectAt } from '#engine/values';
+import type { DeclaredCluster, ManifestSource, Project } from '#fleet/project';
+import { readSigningKey } from '#runtime/bundle';
+import type { Certify } from '../certificates/renewal.ts';
+import { changesFor, indexObjects, namespacesOf } from '../objects/objects.ts';
+import { FLUX_NAMESPACE, secretField, TOKEN_SECRETS, tokenSecretIn } from '../objects/token-secret.ts';
+import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
+import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
+import type { Observed } from '../proof/observe.ts';
+import { observe } from '../proof/observe.ts';
+import { refuseOldVersion } from '../render/guards.ts';
+import { declaredIn, OWN_NAMESPACE } from '../stored/connection.ts';
+import type { FluxObjects } from './flux.ts';
+import { fluxObjects, fluxRepositories, GIT_SECRET } from './flux.ts';
+import type { FoundSecrets, OwnSecrets } from './own-secrets.ts';
+import { ownSecrets, tokenSecret } from './own-secrets.ts';
+
+export interface JoinRequest {
+  readonly name: string;
+  readonly context: string;
+  /** Adds a second token and key. */
+  readonly rotates: boolean;
+  readonly wantsLocalCopy: boolean;
+  /** Only returns the objects. Somebody else delivers them. */
+  readonly isPrinted: boolean;
+  /** Absent for a project that exports no manifests, or has no remote. */
+  readonly source: ManifestSource | undefined;
+  readonly certify: Certify;
+}
+
+export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxObjects, 'anonymousUrl'> {
+  readonly observed: Observed;
+  /** What was applied to the cluster, or must be. */
+  readonly objects: readonly JsonObject[];
+  /** For the cluster's declaration. */
+  readonly fields: DeclaredCluster;
+  /** The namespace of the Secret with the token. */
+  readonly tokenNamespace: string;
+  /** `own`: the team has its own Kustomization `postern`. `none`: the cluster has no Flux. */
+  readonly flux: 'applied' | 'own' | 'no-source' | 'none';
+}
+
+/** Throws `InputError`. */
+export async function joinCluster(project: Project, client: ClusterClient, request: JoinRequest): Promise<Joined> {
+  const { name, context, rotates } = request;
+  const declared = declaredIn(project, name) ?? {};
+  const observed = await observe(client, name);
+  const { installed, kubernetes, provider } = observed;
+  if (installed.otherName !== undefined)
+    throw new InputError(
+      `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\``,
+    );
+  refuseOldVersion(name, kubernetes);
+  const repositories = await fluxRepositories(client);
+  const existing = indexObjects(await client.get([...TOKEN_SECRETS, KEY_SECRET, TLS_SECRET, GIT_SECRET]));
+  const find = (reference: ObjectReference): JsonObject | undefined => existing.get(referenceText(reference));
+  const [ofToken] = TOKEN_SECRETS.map(find).filter((one) => one !== undefined);
+  const found = { token: ofToken, key: find(KEY_SECRET), inUse: installed.tokens };
+  await refuseOtherOwner(project, request, found);
+  const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
+  const tokenNamespace = repositories || find(tokenSecretIn(FLUX_NAMESPACE)) ? FLUX_NAMESPACE : OWN_NAMESPACE;
+  const tls =
+    request.wantsLocalCopy || declared.localCopy ? (find(TLS_SECRET) ?? tlsSecret(request.certify)) : undefined;
+  const wanted = [
+    senderKey(secrets.key, secrets.previousKey),
+    tokenSecret(tokenNamespace, secrets),
+    ...(tls ? [tls] : []),
+  ];
+  // A secret manager may own a Secret, so one that has the right values is not touched.
+  const changed = wanted.filter((one) => !hasData(find(referenceOf(one)), one));
+  const { apply: namespaces } = await changesFor(client, namespacesOf(changed));
+  const {
+    flux,
+    objects: ofFlux,
+    anonymousUrl,
+  } = await fluxChanges(client, request.source, repositories, find(GIT_SECRET));
+  const objects = [...namespaces, ...changed, ...ofFlux];
+  if (!request.isPrinted) await client.apply(objects);
+  const fields = {
+    ...(project.out === undefined && context !== name && { context }),
+    ...(kubernetes && { kubernetes }),
+    provider: declared.provider ?? provider,
+    credentials: secrets.credentials,
+    ...(tls && { localCopy: true, localCertificate: secretField(tls, 'ca.crt') || secretField(tls, 'tls.crt') }),
+  };
+  return { observed, objects, fields, tokenNamespace, flux, anonymousUrl, isStillRotating: secrets.isStillRotating };
+}
+
+const KEY_SECRET = referenceOf(senderKey(''));
+const TLS_SECRET: ObjectReference = { ...KEY_SECRET, name: LOCAL_TLS_SECRET };
+
+/** A cluster that has joined under one name has no webhooks until the merge, so only its key shows that. Throws `InputError`. */
+async function refuseOtherOwner(
+  { clusters }: Project,
+  { name, context }: JoinRequest,
+  { key }: FoundSecrets,
+): Promise<void> {
+  const { publicKey } = await readSigningKey(secretField(key, SENDER_KEY_FILE)).catch(() => ({ publicKey: undefined }));
+  for (const [other, { credentials = [] }] of Object.entries(clusters))
+    if (other !== name && credentials.some((one) => one.key === publicKey))
+      throw new InputError(`the context \`${context}\` points to the cluster that has joined as \`${other}\``);
+}
+
+function tlsSecret(certify: Certify): JsonObject {
+  const { apiVersion, kind, ...metadata } = TLS_SECRET;
+  const { cert, key } = certify([LOCAL_HOST]);
+  return {
+    apiVersion,
+    kind,
+    metadata,
+    type: 'kubernetes.io/tls',
+    data: { 'tls.crt': btoa(cert), 'tls.key': btoa(key) },
+  };
+}
+
+function hasData(actual: JsonObject | undefined, wanted: JsonObject): boolean {
+  return Object.keys(objectAt(wanted, 'data') ?? {}).every(
+    (field) => secretField(actual, field) === secretField(wanted, field),
+  );
+}
+
+/** An object of the same name that postern did not make belongs to the team, which has pointed Flux at the folder itself. */
+async function fluxChanges(
+  client: ClusterClient,
+  source: ManifestSource | undefined,
+  repositories: readonly JsonObject[] | undefined,
+  gitSecret: JsonObject | undefined,
+): Promise<FluxObjects & Pick<Joined, 'flux'>> {
+  if (!repositories || !source) return { flux: repositories ? 'no-source' : 'none', objects: [] };
+  const { objects, anonymousUrl } = fluxObjects(source, repositories, gitSecret);
+  const { apply, foreign } = await changesFor(client, objects);
+  return foreign.length > 0 ? { flux: 'own', objects: [] } : { flux: 'applied', objects: apply, anonymousUrl };
+}

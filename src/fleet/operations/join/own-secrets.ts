@@ -1,0 +1,116 @@
+/** The token and the key that a cluster keeps in its Secrets, and their public halves for Git. */
+
+import { InputError } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
+import { objectAt } from '#engine/values';
+import type { ClusterCredential } from '#fleet/project';
+import { tokenVariable } from '#fleet/project';
+import { CLUSTER_KEY_FILES, createSigningKey, readSigningKey } from '#runtime/bundle';
+import { secretField, tokenSecretIn } from '../objects/token-secret.ts';
+import { SENDER_KEY_SECRET } from '../pods/sender.ts';
+import { OWN_NAMESPACE } from '../stored/connection.ts';
+import { newToken, tokenDigest } from '../tokens.ts';
+
+/** What a cluster has. Each is absent in a new one. */
+export interface FoundSecrets {
+  readonly token: JsonObject | undefined;
+  readonly key: JsonObject | undefined;
+  /** The token in its webhooks. Argo CD and a sync with access keep it in no Secret of the cluster. */
+  readonly inUse: readonly string[];
+}
+
+export interface OwnSecrets {
+  /** By their generation. */
+  readonly tokens: ReadonlyMap<number, string>;
+  /** PEM. */
+  readonly key: string;
+  readonly previousKey: string | undefined;
+  /** For the cluster's file, the newest last. */
+  readonly credentials: readonly ClusterCredential[];
+  /** `--rotate` changed nothing, because the webhooks do not have the token of the last rotation yet. */
+  readonly isStillRotating: boolean;
+}
+
+/**
+ * Keeps what the cluster has, and makes what it lacks. So a second run changes nothing, a run that was killed is finished by the next, and
+ * a cluster with derived credentials moves over without a gap. Throws `InputError`.
+ */
+export async function ownSecrets(
+  name: string,
+  found: FoundSecrets,
+  declared: readonly ClusterCredential[],
+  rotates: boolean,
+): Promise<OwnSecrets> {
+  const tokens = tokensIn(found.token);
+  const [adopted] = found.inUse;
+  const newest = declared.at(-1);
+  if (tokens.size === 0 && adopted !== undefined) tokens.set(newest?.generation ?? 1, adopted);
+  const [key, previousKey] = [CLUSTER_KEY_FILES.newest, CLUSTER_KEY_FILES.previous].map(
+    (field) => secretField(found.key, field) || undefined,
+  );
+  const digests = [...tokens.values()].map(tokenDigest);
+  const kept = declared.filter(({ token }) => digests.includes(token));
+  if (newest && kept.length === 0 && !rotates)
+    throw new InputError(
+      `this cluster does not have the credentials that Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
+    );
+  const generation = Math.max(1, ...tokens.keys());
+  const token = tokens.get(generation);
+  const present = await pairOf(token, key, generation);
+  const isDeclared = present !== undefined && present.token === newest?.token && present.key === newest.key;
+  // Another rotation would drop the pair that the cluster still uses.
+  const isStillRotating = rotates && isDeclared && found.inUse.some((one) => one !== token);
+  // A half that differs from the declared one is that of a rotation which was killed.
+  const replaces = (half: 'token' | 'key'): boolean =>
+    rotates && !isStillRotating && present !== undefined && present[half] === (newest ?? present)[half];
+
+  const nextGeneration = replaces('token') ? generation + 1 : generation;
+  const nextToken = tokens.get(nextGeneration) ?? newToken();
+  const nextKey = key === undefined || replaces('key') ? await createSigningKey() : key;
+  const pair = await publicHalves(nextToken, nextKey, nextGeneration);
+  const older = (newest || !present ? kept : [present]).filter((one) => one.token !== pair.token);
+  return {
+    tokens: new Map(
+      [...tokens, [nextGeneration, nextToken] as const].filter(([number]) => number >= nextGeneration - 1),
+    ),
+    key: nextKey,
+    previousKey: replaces('key') ? key : previousKey,
+    credentials: isDeclared && pair.token === newest.token ? declared : [...older.slice(-1), pair],
+    isStillRotating,
+  };
+}
+
+/** The Secret from which Flux takes the token. */
+export function tokenSecret(namespace: string, { tokens }: OwnSecrets): JsonObject {
+  const { apiVersion, kind, name } = tokenSecretIn(namespace);
+  const data = Object.fromEntries(
+    [...tokens].map(([generation, token]) => [tokenVariable({ generation }), btoa(token)]),
+  );
+  return { apiVersion, kind, metadata: { name, namespace }, data };
+}
+
+function tokensIn(secret: JsonObject | undefined): Map<number, string> {
+  const fields = Object.keys(objectAt(secret, 'data') ?? {});
+  const generations = fields.map((field) => Number(/_(\d+)$/.exec(field)?.[1] ?? 1));
+  const values = generations.map(
+    (generation) => [generation, secretField(secret, tokenVariable({ generation }))] as const,
+  );
+  return new Map(values.filter(([, token]) => token !== ''));
+}
+
+async function pairOf(
+  token: string | undefined,
+  key: string | undefined,
+  generation: number,
+): Promise<ClusterCredential | undefined> {
+  return token === undefined || key === undefined ? undefined : publicHalves(token, key, generation);
+}
+
+async function publicHalves(token: string, key: string, generation: number): Promise<ClusterCredential> {
+  const { publicKey } = await readSigningKey(key).catch(() => {
+    throw new InputError(
+      `the Secret ${OWN_NAMESPACE}/${SENDER_KEY_SECRET} has no Ed25519 key in PEM form: delete it, and run this again`,
+    );
+  });
+  return { token: tokenDigest(token), key: publicKey, ...(generation > 1 && { generation }) };
+}

@@ -1,0 +1,20 @@
+/** The Secret with a cluster's webhook token. */
+import type { ObjectReference } from '#authoring/cluster';
+import type { JsonObject } from '#engine/values';
+import { stringAt } from '#engine/values';
+import { OWN_NAMESPACE } from '../stored/connection.ts';
+
+/** Flux reads variables from a Secret in the namespace of its Kustomization. */
+export const FLUX_NAMESPACE = 'flux-system';
+
+export function tokenSecretIn(namespace: string): ObjectReference & { readonly namespace: string } {
+  return { apiVersion: 'v1', kind: 'Secret', namespace, name: 'postern-token' };
+}
+
+/** A cluster without Flux has it in postern's own namespace. */
+export const TOKEN_SECRETS: readonly ObjectReference[] = [FLUX_NAMESPACE, OWN_NAMESPACE].map(tokenSecretIn);
+
+/** The decoded value of a Secret's field. Empty when it is absent. */
+export function secretField(secret: JsonObject | undefined, field: string): string {
+  return Buffer.from(stringAt(secret, 'data', field), 'base64').toString('utf8');
+}

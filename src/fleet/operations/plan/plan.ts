@@ -1,0 +1,190 @@
+/** The plan for one cluster: observe, render, diff. It reads the store, the cluster and the files, and writes to none of them. */
+
+import { join } from 'node:path';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { Channel, Cluster } from '#runtime/bundle';
+import { clusterFormatOf } from '#runtime/bundle';
+import type { Changes } from '../diff/diff.ts';
+import { diff } from '../diff/diff.ts';
+import type { ClusterTarget, Present } from '../diff/sides.ts';
+import { renderTarget } from '../diff/sides.ts';
+import { readExport, secretsPath } from '../export/folder.ts';
+import { checkExportFolder } from '../export/foreign.ts';
+import { newFolderWarnings } from '../export/new-folder.ts';
+import { recoverExport } from '../export/recover.ts';
+import { providedScope } from '../facts/send.ts';
+import { unservedLookups } from '../facts/unserved.ts';
+import type { Fleet } from '../fleet.ts';
+import { nativeTwins } from '../objects/native-twins.ts';
+import { refuseForeign } from '../objects/objects.ts';
+import type { ClusterRequest, Observation, Published, RenderInput } from '../render/input.ts';
+import { readCluster } from '../stored/clusters.ts';
+import { requireDeployed } from '../stored/deployed.ts';
+import { observeWithAccess, observeWithoutAccess } from './observation.ts';
+import { platformWarnings } from './platform-namespaces.ts';
+import { lacksFlowControl, readPresent } from './present.ts';
+import { readPublished } from './published.ts';
+import { secretsFor } from './secrets.ts';
+
+export interface Plan extends ClusterTarget, Pick<RenderInput, 'published'> {
+  /** The cluster's document in the store. Absent for a new cluster. */
+  readonly before: Cluster | undefined;
+  readonly input: RenderInput;
+  readonly present: Present;
+  readonly changes: Changes;
+  /** Warnings that `render` cannot give, because they need a look at the cluster or the folder. `diagnostics` has them too. */
+  readonly advice: readonly Diagnostic[];
+}
+
+export interface PlanOptions {
+  readonly isDryRun?: boolean;
+  /** The user has named the context just now, so it may be another cluster than before. */
+  readonly isNewContext?: boolean;
+}
+
+/** `channel` is the one that the cluster should follow, also one that is only planned. Throws `InputError` when a guard refuses. */
+export async function planCluster(
+  fleet: Fleet,
+  request: ClusterRequest,
+  channel: Channel,
+  options: PlanOptions = {},
+): Promise<Plan> {
+  const before = await readCluster(fleet.store, request.name);
+  const plan =
+    request.out === undefined
+      ? await planWithAccess(fleet, request, before, channel, options)
+      : await planExport(fleet, request, request.out, before, channel);
+  const format = clusterFormatOf(plan.document);
+  // A channel with labels shows that the function reads format 3.
+  const known = Math.max(channel.labels ? 3 : 2, before ? clusterFormatOf(before) : 0);
+  if (format > known) await requireDeployed(fleet, format);
+  return plan;
+}
+
+/**
+ * The plan after its channel was written. The cluster is not read again, unless the routing turns out to be another one: the planned
+ * channel had no copy of its last revision in the history, for example.
+ */
+export async function afterMove(fleet: Fleet, plan: Plan, channel: Channel): Promise<Plan> {
+  if (channel === plan.published.channel) return plan;
+  const published = await readPublished(
+    fleet,
+    plan.request,
+    plan.published,
+    channel,
+    plan.observed.installed?.routings,
+  );
+  const next = renderAgain(plan, { published, now: fleet.now() });
+  return next.served.routing === plan.served.routing ? next : planCluster(fleet, plan.request, channel);
+}
+
+/** The plan for other inputs, against what was read before. */
+export function renderAgain({ input, present, advice }: Plan, changes: Partial<RenderInput>): Plan {
+  const next = { ...input, ...changes };
+  return planOf(next, renderTarget(next), present, advice);
+}
+
+/** Whether the credentials for live facts must be fetched from the cluster. */
+export function needsCredentials({ request, observed, facts, document, changes }: Plan): boolean {
+  return (
+    facts.source === 'live' &&
+    observed.hasAccess &&
+    (!document.facts || changes.rights.apply.length > 0 || request.isByHand === true)
+  );
+}
+
+async function planWithAccess(
+  fleet: Fleet,
+  request: ClusterRequest,
+  before: Cluster | undefined,
+  channel: Channel,
+  { isDryRun = false, isNewContext }: PlanOptions,
+): Promise<Plan> {
+  const client = fleet.cluster(request.settings.context ?? request.name);
+  const observed = await observeWithAccess(fleet, request, before, isNewContext);
+  let input = await inputOf(fleet, request, { before, last: before }, channel, observed, isDryRun);
+  let target = renderTarget(input);
+  if (await lacksFlowControl(client, target)) {
+    input = { ...input, observed: { ...observed, lacksFlowControl: true } };
+    target = renderTarget(input);
+  }
+  const present = await readPresent(fleet, target, before, isDryRun);
+  const plan = planOf(input, target, present, await adviceFor(fleet, target, isDryRun));
+  const { rights, webhooks, native } = plan.changes;
+  refuseForeign([...rights.foreign, ...webhooks.foreign, ...native.foreign]);
+  // A kubeconfig that is of no use for live facts is refused in a dry run too, and before the account is created.
+  if (needsCredentials(plan)) await client.endpoint();
+  return plan;
+}
+
+async function planExport(
+  fleet: Fleet,
+  request: ClusterRequest,
+  out: string,
+  before: Cluster | undefined,
+  channel: Channel,
+): Promise<Plan> {
+  const { name } = request;
+  const exported = await readExport(fleet, join(out, name), secretsPath(fleet.project, name));
+  const advice = [
+    ...(await checkExportFolder(fleet, out, name, exported)),
+    ...newFolderWarnings(fleet.project, name, before, out, exported),
+  ];
+  const last = before ?? (await recoverExport(fleet, request, exported));
+  const observed = await observeWithoutAccess(fleet, request, before, exported);
+  const input = await inputOf(fleet, request, { before, last }, channel, observed, false);
+  return planOf(input, renderTarget(input), { document: before, ...observed.exported, exported }, advice);
+}
+
+async function inputOf(
+  fleet: Fleet,
+  request: ClusterRequest,
+  known: Pick<Published, 'before' | 'last'>,
+  channel: Channel,
+  observed: Observation,
+  isDryRun: boolean,
+): Promise<RenderInput> {
+  return {
+    request,
+    project: fleet.project,
+    observed,
+    published: await readPublished(fleet, request, known, channel, observed.installed?.routings),
+    secrets: await secretsFor(fleet, request, known.last, observed, isDryRun),
+    certificate: await fleet.certificate(),
+    now: fleet.now(),
+    makeRouting: fleet.archive.makeRouting,
+  };
+}
+
+function planOf(input: RenderInput, target: ClusterTarget, present: Present, advice: readonly Diagnostic[]): Plan {
+  const { published } = input;
+  const diagnostics = [...target.diagnostics, ...advice];
+  return {
+    ...target,
+    input,
+    published,
+    before: published.before,
+    present,
+    changes: diff(target, present),
+    advice,
+    diagnostics,
+  };
+}
+
+/** Throws `InputError`, `StoreError` or `BundleError`. */
+async function adviceFor(
+  fleet: Fleet,
+  { request, connection, observed, document, served }: ClusterTarget,
+  isDryRun: boolean,
+): Promise<readonly Diagnostic[]> {
+  const client = fleet.cluster(connection.context);
+  const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
+  const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
+  const { found = [], needed = [] } = request.isByHand ? {} : await nativeTwins(client, fleet.archive, served);
+  const twins = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
+  return [
+    ...unserved.map((message) => warning('unserved-look-up', message)),
+    ...(await platformWarnings(client, connection, observed)),
+    ...twins.map((message) => warning('native-twin', message)),
+  ];
+}

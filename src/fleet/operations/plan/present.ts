@@ -1,0 +1,54 @@
+/** Reads the objects that `diff` compares. */
+
+import type { ClusterReader, ObjectReference } from '#authoring/cluster';
+import { hasCode, referenceOf } from '#authoring/cluster';
+import type { JsonObject } from '#engine/values';
+import { stringAt } from '#engine/values';
+import type { Cluster } from '#runtime/bundle';
+import { isPublic, ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
+import type { ClusterTarget, Present } from '../diff/sides.ts';
+import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
+import type { Fleet } from '../fleet.ts';
+import { nativeIn } from '../objects/installed.ts';
+import { joinReferences, readObjects } from '../objects/objects.ts';
+import type { Wanted } from '../render/wanted.ts';
+import { routingOf } from './observation.ts';
+
+/** Throws `InputError`. A dry run reads no Secret, and `connect` only what it applies itself. */
+export async function readPresent(
+  fleet: Fleet,
+  target: ClusterTarget,
+  document: Cluster | undefined,
+  isDryRun: boolean,
+): Promise<Present> {
+  const { request, observed, connection, facts, backstop } = target;
+  const client = fleet.cluster(connection.context);
+  const natives = request.isByHand ? [] : await nativesIfListed(client);
+  const others = request.isByHand ? [] : [...wantedWebhooks(target), ...backstop.objects];
+  const ownedOthers = request.isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
+  const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);
+  const wanted = [...facts.secrets, ...facts.objects, ...others].filter(mayRead);
+  const owned = joinReferences(connection.record.rights, ownedOthers).filter(mayRead);
+  return {
+    document,
+    installed: observed.installed,
+    routing: await routingOf(fleet, observed.installed),
+    objects: await readObjects(client, wanted, owned),
+    natives,
+    hasSecrets: !isDryRun,
+  };
+}
+
+/** Without the right to list them, the record must do. Throws `InputError`. */
+export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectReference[]> {
+  return nativeIn(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
+}
+
+/** Roles that an older release has printed lack this right. That must not stop the sync. Throws `InputError`. */
+export async function lacksFlowControl(client: ClusterReader, { facts }: Wanted): Promise<boolean> {
+  const objects = facts.objects.filter((one) => stringAt(one, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
+  return client.get(objects.map(referenceOf)).then(
+    () => false,
+    (error: unknown) => hasCode(error, 'forbidden') || Promise.reject(error),
+  );
+}

@@ -1,0 +1,107 @@
+/** Reads what the store has for a cluster. */
+
+import { viewOf } from '#engine/policy';
+import type { BundleStore, Channel, Cluster, ClusterRouting, Pin } from '#runtime/bundle';
+import { readChannel, urlRoutingOf } from '#runtime/bundle';
+import { isEmptyScope } from '#runtime/facts';
+import { readRetired } from '#runtime/serve';
+import type { LoadedView } from '../archive/archive.ts';
+import { unlessLost } from '../archive/archive.ts';
+import type { Fleet } from '../fleet.ts';
+import type { Installed } from '../objects/installed.ts';
+import type { ClusterRequest, Published } from '../render/input.ts';
+import { nextPin, presentPins } from '../revisions/pins.ts';
+import type { Side } from '../revisions/views.ts';
+import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
+import { iso, rollbackTarget } from '../stored/channels.ts';
+import { connectionOf } from '../stored/connection.ts';
+
+/** `channel` is the one that the cluster should follow. Rejects with `StoreError` or `BundleError`. */
+export async function readPublished(
+  fleet: Fleet,
+  { name, settings }: ClusterRequest,
+  { before, last }: Pick<Published, 'before' | 'last'>,
+  channel: Channel,
+  inUse: Installed['routings'] = [],
+): Promise<Published> {
+  const { archive } = fleet;
+  const { channel: channelName = fleet.project.channel, labels: declared = {} } = settings;
+  const first = before?.channel === channelName ? firstLabels(name, before) : declared;
+  const view = wantedView(channel, name, first);
+  const wanted = { ...view, compiled: await archive.policies(view.digest) };
+  const load = async (side: Side | undefined): Promise<LoadedView | undefined> => {
+    const compiled = side && (await unlessLost(archive.policies(side.digest)));
+    return compiled && { ...sideView(side, name, first), compiled };
+  };
+  const { pins, restored } = before
+    ? await readPins(fleet, name, before, { channelName, channel, wanted }, inUse)
+    : NO_PINS;
+  const answering = [...restored, ...pins].find((one) => inUse.includes(urlRoutingOf(one)));
+  const running = answering && (await unlessLost(archive.policies(answering.digest)));
+  const { recipe } = connectionOf(name, last).record;
+  const ofRecipe = recipe && (await unlessLost(archive.routing(recipe.routing)));
+  return {
+    before,
+    last,
+    channelName,
+    channel,
+    first,
+    wanted,
+    stable: await load(channel),
+    candidate: await load(channel.candidate),
+    previous: await load(await rollbackTarget(fleet, channelName, channel)),
+    pins,
+    restored,
+    running: running && viewOf(running, answering),
+    recipe: ofRecipe && { ...recipe, entries: ofRecipe.entries },
+  };
+}
+
+const NO_PINS: Pick<Published, 'pins' | 'restored'> = { pins: [], restored: [] };
+
+async function readPins(
+  { archive, store, now }: Fleet,
+  name: string,
+  before: Cluster,
+  { channelName, channel, wanted: { digest, labels } }: Pick<Published, 'channelName' | 'channel' | 'wanted'>,
+  inUse: Installed['routings'],
+): Promise<Pick<Published, 'pins' | 'restored'>> {
+  const followed = before.channel === channelName ? channel : (await readChannel(store, before.channel))?.channel;
+  const target = { channel, name, wanted: { digest, labels }, movedAt: iso(now()) };
+  const advance = async (pin: Pin): Promise<ClusterRouting> => {
+    const known = before.routings?.find((one) => urlRoutingOf(one) === urlRoutingOf(pin));
+    // In store format 1, the webhooks were written to a file when the document was.
+    const exportedAt = before.routings ? known?.exportedAt : before.createdAt;
+    const { facts } = known ?? (await unlessLost(archive.routing(pin.routing))) ?? {};
+    const { labels: ofPin = {}, ...next } = await nextPin(archive, pin, target);
+    return {
+      ...next,
+      ...(Object.keys(ofPin).length > 0 && { labels: ofPin }),
+      ...(facts && !isEmptyScope(facts) && { facts }),
+      ...(exportedAt !== undefined && { exportedAt }),
+    };
+  };
+  const restored = followed ? await restoredPins(store, followed, name, before, inUse) : [];
+  return {
+    pins: await Promise.all((await presentPins(archive, followed, name, before)).map(advance)),
+    restored: await Promise.all(restored.map(advance)),
+  };
+}
+
+/** Retired routings that the cluster uses again, and that still get their own revision. They need its facts until they are replaced. */
+async function restoredPins(
+  store: BundleStore,
+  channel: Channel,
+  name: string,
+  cluster: Cluster,
+  inUse: Installed['routings'],
+): Promise<readonly Pin[]> {
+  const pins: Pin[] = [];
+  for (const routing of inUse) {
+    if (routing === undefined || cluster.routings?.some((one) => one.routing === routing)) continue;
+    // A damaged pin must not stop the sync that replaces its routing.
+    const served = await readRetired(store, channel, name, cluster, routing).catch(() => undefined);
+    if (served && 'routing' in served && served.routing === routing) pins.push({ ...served, routing });
+  }
+  return pins;
+}

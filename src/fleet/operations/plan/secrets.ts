@@ -1,0 +1,118 @@
+/** The secrets that `render` needs: derived from the signing key, or read from the cluster. */
+
+import { InputError } from '#engine/diagnostics';
+import type { ClusterCredential } from '#fleet/project';
+import { tokenVariable } from '#fleet/project';
+import { readSigningKey } from '#runtime/bundle';
+import type { Fleet } from '../fleet.ts';
+import { secretField, TOKEN_SECRETS } from '../objects/token-secret.ts';
+import type { ClusterRequest, Observation, Remembered, Secrets } from '../render/input.ts';
+import { wasRemoved } from '../stored/clusters.ts';
+import { connectionOf, senderKeyOf } from '../stored/connection.ts';
+import {
+  derivedCallerToken,
+  derivedFactsKey,
+  derivedProbeToken,
+  derivedToken,
+  newToken,
+  tokenDigest,
+} from '../tokens.ts';
+
+type ChosenToken = Pick<Secrets, 'token' | 'callerToken' | 'tokens' | 'salt'>;
+
+/** A dry run reads no Secret of the cluster. Throws `InputError`. */
+export async function secretsFor(
+  fleet: Fleet,
+  request: ClusterRequest,
+  last: Remembered | undefined,
+  observed: Observation,
+  isDryRun: boolean,
+): Promise<Secrets> {
+  const { name, settings } = request;
+  const credential = settings.credentials?.at(-1);
+  const inUse = observed.hasAccess ? observed.installed?.tokens : undefined;
+  const chosen = credential
+    ? await joinedToken(fleet, name, last, await ownToken(fleet, request, credential, inUse, isDryRun))
+    : await derivedTokenFor(fleet, request, last, inUse);
+  return {
+    ...chosen,
+    probeToken: await derivedProbeToken(fleet.signer, name, chosen.salt),
+    ...(await senderKeyFor(fleet, request, last, chosen.salt)),
+  };
+}
+
+/** A sync with access writes a joined cluster's token into its webhooks. In files and plans, the digest stands in for it. */
+async function ownToken(
+  fleet: Fleet,
+  { name, settings }: ClusterRequest,
+  credential: ClusterCredential,
+  inUse: readonly string[] | undefined,
+  isDryRun: boolean,
+): Promise<string> {
+  const isDeclared = (token: string): boolean => tokenDigest(token) === credential.token;
+  const installed = inUse?.find(isDeclared);
+  if (installed !== undefined || !inUse || isDryRun) return installed ?? credential.token;
+  const secrets = await fleet.cluster(settings.context ?? name).get(TOKEN_SECRETS);
+  const token = secrets.map((one) => secretField(one, tokenVariable(credential))).find(isDeclared);
+  if (token !== undefined) return token;
+  throw new InputError(
+    `the cluster does not have the token of its \`credentials\`: run \`postern join ${name}\` again`,
+  );
+}
+
+/** The command does not know a joined cluster's token. So the function also accepts a derived one, which only probes from here use. */
+async function joinedToken(
+  { signer }: Fleet,
+  name: string,
+  last: Remembered | undefined,
+  token: string,
+): Promise<ChosenToken> {
+  const { salt = newToken() } = connectionOf(name, last).record;
+  const callerToken = await derivedCallerToken(signer, name, salt);
+  return { token, callerToken, tokens: [tokenDigest(callerToken)], salt };
+}
+
+/**
+ * Which token goes into the webhooks. Only the end of a rotation takes one away: somebody may still apply an older file. `inUse` are the
+ * tokens in the cluster's webhooks; `undefined` when nobody has looked.
+ */
+async function derivedTokenFor(
+  { store, signer, project }: Fleet,
+  { name, rotates }: ClusterRequest,
+  last: Remembered | undefined,
+  inUse: readonly string[] | undefined,
+): Promise<ChosenToken> {
+  const { isRotating, record } = connectionOf(name, last);
+  const used = inUse?.map(tokenDigest);
+  // A cluster that the store does not know may have been lost with its bucket: it keeps the token that it has.
+  const accepted = last?.tokens ?? ((await wasRemoved(store, name)) ? [] : (used ?? []));
+  const salt = record.salt ?? newToken();
+  const usable = rotates ? [] : isRotating ? accepted.slice(-1) : accepted;
+  const known = [...(inUse ?? []), await derivedToken(signer, name, salt)].find((one) =>
+    usable.includes(tokenDigest(one)),
+  );
+  // A plan without the signing key cannot derive the token, and assumes that the sync can.
+  const token = known ?? (!signer && project.publicKeys.length > 0 ? usable.at(-1) : undefined);
+  if (token !== undefined) return { token, callerToken: token, tokens: accepted, salt };
+  const kept = rotates && used ? accepted.filter((digest) => used.includes(digest)) : accepted;
+  // With a new salt: the token of the old one may have been ended on purpose.
+  const fresh = newToken();
+  const made = await derivedToken(signer, name, fresh);
+  return { token: made, callerToken: made, tokens: [...kept, tokenDigest(made)], salt: fresh };
+}
+
+/** A sender that runs keeps its key. Only a rotation ends one that an earlier signing key can derive. */
+async function senderKeyFor(
+  { signer }: Fleet,
+  { name, rotates }: ClusterRequest,
+  last: Remembered | undefined,
+  saltOfToken: string,
+): Promise<Pick<Secrets, 'senderKey' | 'derivedKey'>> {
+  const { record } = connectionOf(name, last);
+  const salt = record.factsSalt ?? record.salt ?? saltOfToken;
+  const pem = await derivedFactsKey(signer, name, salt);
+  const { publicKey } = await readSigningKey(pem);
+  const isReplaced = rotates && signer !== undefined && record.factsSalt !== undefined;
+  const senderKey = (isReplaced ? undefined : senderKeyOf(name, last)) ?? publicKey;
+  return { senderKey, derivedKey: senderKey === publicKey ? { salt, pem } : undefined };
+}

@@ -1,0 +1,88 @@
+/** The webhook configurations of a connected cluster: its routing, its address, and the probe entry. */
+
+import {
+  type CommentedDocument,
+  configurationsOf,
+  type ProbeKind,
+  probeWebhook,
+  type Routing,
+  type Webhook,
+  type WebhookAddress,
+} from '#compiler/webhook';
+import type { CompiledPolicies } from '#engine/policy';
+import { viewOf } from '#engine/policy';
+import { urlOf } from '../fleet.ts';
+import { reviewPath } from '../objects/installed.ts';
+import { type Connection, serviceReference } from '../stored/connection.ts';
+import type { Published, RenderInput } from './input.ts';
+
+/** Throws `InputError` for a project without `url`. */
+export function addressOf(
+  { request: { name, settings }, project, certificate, secrets }: RenderInput,
+  { service }: Connection,
+  routing: string,
+): WebhookAddress {
+  const path = reviewPath(name, secrets.token);
+  const caBundle = settings.localCopy ? settings.localCertificate : certificate;
+  return {
+    ...(service === undefined
+      ? { url: `${urlOf(project)}${path}` }
+      : { service: { ...serviceReference(service), path } }),
+    ...(caBundle === undefined ? {} : { caBundle }),
+    routing,
+  };
+}
+
+/** In the order in which to apply them: see `validatesFirst`. */
+export function orderedConfigurations(
+  { wanted, running }: Published,
+  routing: Routing,
+  address: WebhookAddress,
+  connection: Connection,
+): readonly CommentedDocument[] {
+  const view = viewOf(wanted.compiled, connection);
+  const configurations = clusterConfigurations(routing, address, view, connection.record.hasLate);
+  return running && validatesFirst(running, view) ? configurations.toReversed() : configurations;
+}
+
+/** The configurations in the order of `configurationsOf`. A mutating one can be without entries: applying it then removes the old ones. */
+function clusterConfigurations(
+  routing: Routing,
+  address: WebhookAddress,
+  view?: CompiledPolicies,
+  withLate = false,
+): readonly CommentedDocument[] {
+  return configurationsOf(routing, address, view, withLate).map(({ object, comments }) => {
+    if (object.kind === 'MutatingWebhookConfiguration') return { object, comments };
+    const { webhooks = [] } = object;
+    const comment = {
+      path: ['webhooks', webhooks.length],
+      text: 'Only the probes of `postern doctor`, `status` and `sync` reach this webhook.',
+    };
+    return {
+      object: { ...object, webhooks: [...webhooks, probeEntry('installed', address, timeoutOf(routing))] },
+      comments: [...comments, comment],
+    };
+  });
+}
+
+/** A probe waits as long as real requests do, so that it proves that their timeout is enough. */
+export function probeEntry(kind: ProbeKind, address: WebhookAddress, timeoutSeconds: number | undefined): Webhook {
+  return { ...probeWebhook(kind, address), ...(timeoutSeconds !== undefined && { timeoutSeconds }) };
+}
+
+/** In seconds. `undefined` for a routing without entries. */
+export function timeoutOf({ entries }: Routing): number | undefined {
+  return entries[0]?.webhook.timeoutSeconds;
+}
+
+/**
+ * Whether the validating configuration must be applied first. A validation may rely on a mutation, so a mutation must come before it,
+ * and go after it.
+ */
+function validatesFirst(before: CompiledPolicies, after: CompiledPolicies): boolean {
+  const names = ({ mutating }: CompiledPolicies): readonly string[] =>
+    mutating.flatMap(({ bindings }) => bindings.map(({ name }) => name));
+  const [old, current] = [names(before), names(after)];
+  return current.length < old.length && current.every((name) => old.includes(name));
+}

@@ -1,0 +1,94 @@
+/** Which tokens and keys the function accepts for a cluster, and when a rotation ends the old ones. */
+import type { ClusterCredential } from '#fleet/project';
+
+import { connectionOf, senderKeyOf } from '../stored/connection.ts';
+import type { Observation, RenderInput, Secrets } from './input.ts';
+
+export interface AcceptedCredentials {
+  /** Digests, the newest last. */
+  readonly tokens: readonly string[];
+  /** A rotation has made a new token, and has not ended the old one. */
+  readonly isRotating: boolean;
+  /** The public key that the sender should sign with. */
+  readonly senderKey: string;
+  /** Its private half, if postern delivers that. */
+  readonly derivedKey?: Secrets['derivedKey'];
+  /** Present when the function is the sender's store. */
+  readonly keys?: readonly string[] | undefined;
+  /** What a later sync needs in order to finish the change. It completes "it waits for …". */
+  readonly waitsFor?: string | undefined;
+}
+
+/** The store format that has a cluster's own keys. */
+export const KEYS_FORMAT = 5;
+
+export function credentialsOf(input: RenderInput): AcceptedCredentials {
+  const { credentials = [] } = input.request.settings;
+  const newest = credentials.at(-1);
+  return newest ? ownCredentials(input, credentials, newest) : derivedCredentials(input);
+}
+
+/** A joined cluster. Its older pair ends when the cluster is seen to use the newest, and stays ended although Git still lists it. */
+function ownCredentials(
+  { request, published: { before, last }, observed, secrets }: RenderInput,
+  declared: readonly ClusterCredential[],
+  newest: ClusterCredential,
+): AcceptedCredentials {
+  // A cluster that the store does not know may use any declared pair.
+  const known = before?.tokens ?? [...(last?.tokens ?? []), ...declared.map(({ token }) => token)];
+  const { callerDigest } = connectionOf(request.name, before).record;
+  const olderTokens = usesOnly(observed, newest.token)
+    ? []
+    : [...new Set(known)].filter((token) => token !== newest.token && token !== callerDigest);
+  // A key can write reports, and so could keep itself valid. Deleting it in Git ends it at once.
+  const olderKeys = declared
+    .map(({ key }) => key)
+    .filter(
+      (key) => key !== newest.key && observed.sender?.key !== newest.key && (before?.keys?.includes(key) ?? true),
+    );
+  const isRotating = olderTokens.length > 0 || olderKeys.length > 0;
+  const credentials = { tokens: [...secrets.tokens, ...olderTokens, newest.token], isRotating, senderKey: newest.key };
+  // `join` has adopted the key of a sender that runs. One of an older release would stop at a document with `keys`.
+  const isAdopted = !last?.keys && senderKeyOf(request.name, last) === newest.key;
+  if (isAdopted && (observed.sender?.format ?? 0) < KEYS_FORMAT)
+    return {
+      ...credentials,
+      waitsFor: 'its sender to run an `image` of this version, which needs no access to the bucket',
+    };
+  return {
+    ...credentials,
+    keys: [...olderKeys, newest.key],
+    waitsFor: isRotating ? 'its sender to report the new token and key in use, before the old ones end' : undefined,
+  };
+}
+
+/** A cluster whose secrets come from the signing key. */
+function derivedCredentials(input: RenderInput): AcceptedCredentials {
+  const { request, published, observed, secrets } = input;
+  const { senderKey, derivedKey } = secrets;
+  const wasRotating = connectionOf(request.name, published.last).isRotating === true;
+  // With access, the old token ends after the probe through the new webhooks.
+  const hasEnded = wasRotating && !observed.hasAccess && usesOnly(observed, secrets.tokens.at(-1));
+  const tokens = hasEnded ? secrets.tokens.slice(-1) : secrets.tokens;
+  const isRotating = (request.rotates === true || wasRotating) && tokens.length > 1;
+  const isWatched = isRotating && !observed.hasAccess && request.settings.sender === true;
+  return {
+    tokens,
+    isRotating,
+    senderKey,
+    derivedKey,
+    keys: usesFunctionAsStore(input) ? [senderKey] : undefined,
+    waitsFor: isWatched ? 'its sender to report the new token in use, before the old one ends' : undefined,
+  };
+}
+
+/** A sender keeps the store that it has. One that `sync` deploys itself needs no `join` to do without the bucket. */
+function usesFunctionAsStore({ request, published: { last } }: RenderInput): boolean {
+  // `credentials: []` is the way back to the bucket, and so to an older release.
+  if (request.settings.credentials) return false;
+  return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);
+}
+
+function usesOnly({ installed }: Observation, digest: string | undefined): boolean {
+  return installed?.tokenDigests.length === 1 && installed.tokenDigests[0] === digest;
+}

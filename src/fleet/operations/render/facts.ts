@@ -1,0 +1,99 @@
+/** How the function gets the facts of a cluster, and what runs in the cluster: the account for facts, the sender and the local copy. */
+
+import type { ObjectReference } from '#authoring/cluster';
+import type { CompiledPolicies } from '#engine/policy';
+import type { JsonObject } from '#engine/values';
+import type { DeclaredCluster, Project } from '#fleet/project';
+import { isAddress } from '#fleet/project';
+import type { Cluster, ClusterRouting } from '#runtime/bundle';
+import type { FactsScope } from '#runtime/facts';
+import { isEmptyScope } from '#runtime/facts';
+import { priorityObjects } from '../facts/priority.ts';
+import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
+import { FACTS_MAX_AGE_SECONDS, providedScope } from '../facts/send.ts';
+import { marked } from '../objects/objects.ts';
+import { localCopyManifests } from '../pods/local-copy.ts';
+import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
+import type { Connection } from '../stored/connection.ts';
+import { canDeploySender } from '../stored/connection.ts';
+import type { AcceptedCredentials } from './credentials.ts';
+import type { RenderInput } from './input.ts';
+
+export type FactsSource = 'none' | 'live' | 'snapshot';
+
+/** What decides about the objects, besides the scope of the facts. */
+export interface Installation {
+  readonly project: Project;
+  readonly name: string;
+  readonly settings: DeclaredCluster;
+  readonly source: FactsSource;
+  readonly credentials: Pick<AcceptedCredentials, 'senderKey' | 'derivedKey' | 'keys'>;
+  /** That of the function, in PEM. */
+  readonly certificate?: string | undefined;
+  /** What postern has made in the cluster so far. */
+  readonly made: readonly ObjectReference[] | undefined;
+  /** The views that the sender must be able to audit, if it audits. */
+  readonly audited: readonly CompiledPolicies[] | undefined;
+  /** Whether the account that reads facts gets its own level in API Priority and Fairness. */
+  readonly hasPriority: boolean;
+}
+
+/** `routings` are those of the cluster's next document. Live facts need the token of a service account, which only access can get. */
+export function factsSource(
+  { project, published: { last }, observed }: RenderInput,
+  connection: Connection,
+  routings: readonly ClusterRouting[],
+): FactsSource {
+  if (!routings.some(({ facts }) => facts)) return 'none';
+  const hasToken = observed.hasAccess || last?.facts?.source === 'live';
+  if (connection.facts !== 'live' || project.sealingKey === undefined || !hasToken) return 'snapshot';
+  return isEmptyScope(providedScope(routings, connection.secretParams)) ? 'none' : 'live';
+}
+
+/** The field `facts` of the cluster's document. Live facts have none while their credentials must be fetched. */
+export function factsField(
+  { published: { last }, observed }: RenderInput,
+  { source, credentials }: Installation,
+): Cluster['facts'] {
+  if (source === 'snapshot') return { source, maxAgeSeconds: FACTS_MAX_AGE_SECONDS, key: credentials.senderKey };
+  return source === 'live' && last?.facts?.source === 'live' && !observed.hasNewAuthority ? last.facts : undefined;
+}
+
+/** Whether there are manifests for a sender. Those for snapshots are also made without an `image`, for `connect` to write. */
+export function hasSenderManifests({ project, settings, source, credentials: { keys } }: Installation): boolean {
+  if (source === 'snapshot') return keys !== undefined || isAddress(project.store);
+  return settings.sender === true && canDeploySender(project, keys !== undefined);
+}
+
+/** In the order in which to apply them. Their roles allow reading `scope`, and nothing else of the facts. */
+export function installedObjects(installation: Installation, scope: FactsScope): readonly JsonObject[] {
+  const { project, name, settings, source, credentials, certificate, made, audited, hasPriority } = installation;
+  const hasKeys = credentials.keys !== undefined;
+  const account = senderAccount({ hasKeys, isLive: source === 'live', installed: made });
+  const probes = settings.sender === true && canDeploySender(project, hasKeys);
+  const priority = (reader: string): readonly JsonObject[] => (hasPriority ? priorityObjects(reader) : []);
+  const sender = (): readonly JsonObject[] => [
+    ...senderManifests({
+      project,
+      cluster: name,
+      credentials: hasKeys ? { kind: 'own', certificate } : { kind: 'derived', publicKey: credentials.senderKey },
+      account,
+      pod: settings.pod,
+      scope: source === 'snapshot' ? scope : undefined,
+      probes,
+      audited: probes ? audited : undefined,
+    }),
+    ...(source === 'snapshot' ? priority(account) : []),
+  ];
+  return [
+    ...(source === 'live' ? [...liveRights(scope), ...priority(FACTS_ACCOUNT.name)] : []),
+    ...(hasSenderManifests(installation) ? sender() : []),
+    ...(settings.localCopy ? localCopyManifests(project, name, certificate, settings.pod) : []),
+  ].map(marked);
+}
+
+/** The Secret with the sender's key, unless only the cluster has that key. */
+export function installedSecrets(installation: Installation): readonly JsonObject[] {
+  const { derivedKey } = installation.credentials;
+  return derivedKey && hasSenderManifests(installation) ? [senderKey(derivedKey.pem)] : [];
+}

@@ -1,0 +1,169 @@
+/** What `render` refuses, and what it warns of. */
+
+import { clusterWarnings } from '#compiler/compile';
+import type { Diagnostic } from '#engine/diagnostics';
+import { InputError } from '#engine/diagnostics';
+import { minorOf } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { viewOf } from '#engine/policy';
+import { isExcluded } from '#engine/webhook';
+import { isAddress } from '#fleet/project';
+import { isSecret } from '#runtime/facts';
+import type { FleetRouting, MadeRouting } from '../archive/routings.ts';
+import { FACTS_ACCOUNT } from '../facts/rights.ts';
+import { refuseConflicts } from '../revisions/views.ts';
+import type { Connection } from '../stored/connection.ts';
+import { isJoined } from '../stored/connection.ts';
+import type { RenderInput } from './input.ts';
+import type { Wanted } from './wanted.ts';
+
+const OLDEST_MINOR = 25;
+
+/** Throws `InputError` for a declaration that cannot work. `kubernetes` is the cluster's minor version, if anybody knows it. */
+export function refuseUnworkable({ request, project, published }: RenderInput, kubernetes: string | undefined): void {
+  const { name, settings } = request;
+  refuseOldVersion(name, kubernetes);
+  refuseConflicts(published.wanted.compiled, name, published.wanted.labels);
+  if (!settings.localCopy) return;
+  if (!isJoined(settings) || settings.localCertificate === undefined)
+    throw new InputError(
+      `\`localCopy\` needs credentials and a certificate: run \`postern join ${name} --local-copy\``,
+    );
+  if (project.image === undefined) throw new InputError('`localCopy` needs an `image` in postern.yaml');
+  const conflict = (['service', 'secretParams', 'sourceRanges'] as const).find((field) => settings[field]);
+  if (conflict) throw new InputError(`\`localCopy\` does not work together with \`${conflict}\`: remove one of them`);
+}
+
+/** Throws `InputError`. */
+export function refuseOldVersion(name: string, kubernetes: string | undefined): void {
+  if (kubernetes !== undefined && minorOf(kubernetes) < OLDEST_MINOR)
+    throw new InputError(
+      `\`${name}\` runs Kubernetes ${kubernetes}, and 1.${OLDEST_MINOR} is the oldest that postern supports: upgrade the cluster first`,
+    );
+}
+
+/**
+ * Whether bindings name Secrets as params although the cluster does not allow that. Throws `InputError` instead where the webhooks would
+ * refuse requests, or would be applied without a person who reads the warning.
+ */
+export function lacksSecretParams({ request, project }: RenderInput, { facts }: FleetRouting): boolean {
+  const { name, settings, isByHand } = request;
+  if (!facts.params.some(isSecret) || (settings.secretParams && project.sealingKey !== undefined)) return false;
+  if (settings.secretParams)
+    throw new InputError('Secrets as params need a `sealingKey` in postern.yaml: use a ConfigMap instead');
+  const { message, help } = secretsWarning(name);
+  if (settings.failClosed || !isByHand) throw new InputError(`${message}: ${help}`);
+  return true;
+}
+
+export function warningsOf(
+  input: RenderInput,
+  wanted: Omit<Wanted, 'diagnostics'>,
+  made: MadeRouting,
+): readonly Diagnostic[] {
+  const { request, published, observed } = input;
+  const { connection, document, backstop, facts } = wanted;
+  const view = viewOf(published.wanted.compiled, connection);
+  return [
+    ...made.diagnostics,
+    ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
+    ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
+    ...(observed.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
+    ...systemWarning(connection),
+    ...keptForRollback(made, view),
+    ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),
+    ...rotationWarning(input, connection),
+  ];
+}
+
+const NO_FLOW_SCHEMA: Diagnostic = {
+  severity: 'warning',
+  code: 'flow-schema',
+  message: `this account may not manage the FlowSchema \`${FACTS_ACCOUNT.name}\`, so facts can time out in a burst of requests`,
+  help: 'apply the output of `postern sync --roles plan` and `--roles sync` again',
+};
+
+function secretsWarning(name: string): Diagnostic {
+  return {
+    severity: 'warning',
+    code: 'secret-params',
+    message: `bindings with a Secret as their param cannot be decided in \`${name}\``,
+    help: 'allow it with `secretParams: true` in postern.yaml',
+  };
+}
+
+function notNative(why: string): Diagnostic {
+  return { severity: 'warning', code: 'not-native', message: `only the function runs ${why}` };
+}
+
+/** For a cluster that needs a sender, which postern cannot deploy and has not heard from. */
+function senderWarning(
+  { request, project, observed }: RenderInput,
+  { facts, connection }: Omit<Wanted, 'diagnostics'>,
+): readonly Diagnostic[] {
+  const isNeeded = facts.source === 'snapshot' || connection.sender;
+  const hasReported = !observed.hasAccess && observed.installed !== undefined;
+  if (!isNeeded || hasReported || (facts.areDelivered && facts.hasSender)) return [];
+  const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
+  const needs = [
+    ...(project.image === undefined ? ['with an `image` in postern.yaml'] : []),
+    ...(isAddress(project.store) || isJoined(request.settings) ? [] : [`after \`postern join ${request.name}\``]),
+  ];
+  return [
+    {
+      severity: 'warning',
+      code: 'no-sender',
+      message: `${effect} unless \`postern facts watch\` runs`,
+      help: `${needs.join(' and ')}, sync runs it in the cluster`,
+    },
+  ];
+}
+
+function rotationWarning({ request, observed }: RenderInput, connection: Connection): readonly Diagnostic[] {
+  const { name, settings, rotates } = request;
+  const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
+    { severity: 'warning', code, message, help },
+  ];
+  if (isJoined(settings))
+    return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
+  if (!connection.isRotating || observed.hasAccess) return [];
+  const seen = connection.sender
+    ? 'its sender has seen the new one'
+    : 'this machine or a sender (`sender: true`) can see the new one';
+  return warning(
+    'old-token',
+    'the old token is still valid',
+    `deliver the Secret from .postern/clusters/, and sync again once ${seen} in the cluster`,
+  );
+}
+
+function systemWarning({ excludedNamespaces, failClosed, prefilter }: Connection): readonly Diagnostic[] {
+  if (!excludedNamespaces || isExcluded(excludedNamespaces, 'kube-system')) return [];
+  const effect =
+    failClosed || prefilter
+      ? 'the cluster cannot repair itself while the function is down'
+      : 'policies apply to its Pods';
+  return [
+    {
+      severity: 'warning',
+      code: 'kube-system',
+      message: `\`excludedNamespaces\` replaces the default and lacks kube-system, so ${effect}`,
+      help: 'add kube-system and kube-node-lease',
+    },
+  ];
+}
+
+function keptForRollback({ routing }: MadeRouting, { mutating }: CompiledPolicies): readonly Diagnostic[] {
+  if (mutating.some(({ bindings }) => bindings.length > 0) || !routing.entries.some(({ phase }) => phase === 'mutate'))
+    return [];
+  const message =
+    'no mutating policy is in force; its webhook stays for a rollback or a canary, and goes with the next revision';
+  return [
+    {
+      severity: 'warning',
+      code: 'kept-for-rollback',
+      message,
+      help: '`--forget-previous` gives up the rollback, and removes it now',
+    },
+  ];
+}

@@ -1,0 +1,113 @@
+/** All that `render` needs, as plain values. `plan/` reads them from the project, the store and the cluster. */
+
+import type { Provider } from '#compiler/webhook';
+import type { Labels } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import type { DeclaredCluster, Project } from '#fleet/project';
+import type { Channel, Cluster, ClusterRouting } from '#runtime/bundle';
+import type { FactsScope } from '#runtime/facts';
+import type { LoadedView, MakeRouting } from '../archive/archive.ts';
+import type { FleetRouting } from '../archive/routings.ts';
+import type { Installed } from '../objects/installed.ts';
+import type { SenderStatus } from '../proof/proof.ts';
+
+export interface RenderInput {
+  readonly request: ClusterRequest;
+  readonly project: Project;
+  /** The certificate of the function, in PEM. Absent for one of a public authority. */
+  readonly certificate: string | undefined;
+  readonly published: Published;
+  readonly observed: Observation;
+  readonly secrets: Secrets;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  readonly makeRouting: MakeRouting;
+}
+
+/** What the user asks for. */
+export interface ClusterRequest {
+  readonly name: string;
+  readonly settings: DeclaredCluster;
+  /** The folder of an export. The command then has no access to the cluster. */
+  readonly out?: string | undefined;
+  /** A person reads the warnings, and applies the webhooks: `connect` and `rotate`. */
+  readonly isByHand?: boolean;
+  /** Makes a new token. */
+  readonly rotates?: boolean;
+  /** The webhooks need not cover the previous revision. */
+  readonly forgets?: boolean;
+  /** The function is known to have the store routes, so a new sender needs no access to the bucket. */
+  readonly hasStoreRoutes?: boolean;
+}
+
+/** The part of a cluster's document that its exported files can restore. */
+export type Remembered = Pick<Cluster, 'tokens' | 'keys' | 'facts' | 'connection'>;
+
+/** What the store has for a cluster. */
+export interface Published {
+  /** Its document. Absent for a new cluster. */
+  readonly before: Cluster | undefined;
+  /** `before`, or what earlier files say of a cluster that the store has lost. */
+  readonly last: Remembered | undefined;
+  readonly channelName: string;
+  readonly channel: Channel;
+  /** The cluster's labels in revisions that do not name it. */
+  readonly first: Labels;
+  /** What the cluster should run. */
+  readonly wanted: LoadedView;
+  /** The channel's own bundle, its canary or shadow, and what a rollback would go back to. Each is absent when its bundle is lost. */
+  readonly stable?: LoadedView | undefined;
+  readonly candidate?: LoadedView | undefined;
+  readonly previous?: LoadedView | undefined;
+  /** The routings of `before`, the newest last, each pinned to the newest revision of `channel` that it covers. */
+  readonly pins: readonly ClusterRouting[];
+  /** The same for retired routings that the cluster uses again, for example after a restore from a backup. */
+  readonly restored: readonly ClusterRouting[];
+  /** The policies that answer the cluster's present webhooks. */
+  readonly running?: CompiledPolicies | undefined;
+  /** What the newest routing was made from. */
+  readonly recipe?: Parameters<MakeRouting>[3];
+}
+
+/** What is known of a cluster, through kubectl or from the report of its sender. An absent field is unknown. */
+export interface Observation {
+  /** The command can change the cluster, and probes before it does. Without access, a risky change takes two syncs. */
+  readonly hasAccess: boolean;
+  /** The address of its API server, and the version that this reports. */
+  readonly server?: string;
+  readonly version?: string;
+  readonly uid?: string | undefined;
+  readonly kubernetes?: string | undefined;
+  readonly provider?: Provider | undefined;
+  readonly isOpenShift?: boolean;
+  readonly installed?: Installed | undefined;
+  /** A probe through its API server has passed, with facts. */
+  readonly isProved?: boolean;
+  /** What its sender last said of itself. A sender of store format 4 says nothing. */
+  readonly sender?: SenderStatus | undefined;
+  /** The facts that the function can get. Only read without access. */
+  readonly facts?: { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
+  /** The webhooks in the files of the last export, and their routing. */
+  readonly exported?: { readonly installed: Installed; readonly routing: FleetRouting | undefined } | undefined;
+  /** The kubeconfig has another certificate authority than the credentials for live facts. */
+  readonly hasNewAuthority?: boolean;
+  /** The user's role is of an older release, and does not cover the FlowSchema for facts. */
+  readonly lacksFlowControl?: boolean;
+}
+
+/** What is derived from the signing key, or read from the cluster. */
+export interface Secrets {
+  /** For the URLs of the webhooks. Where the command cannot know it, its digest stands in for it. */
+  readonly token: string;
+  /** The token with which this machine probes the function. For a joined cluster it is not the cluster's. */
+  readonly callerToken: string;
+  /** Digests of the derived tokens that the function should accept, the newest last. */
+  readonly tokens: readonly string[];
+  readonly salt: string;
+  /** The bearer token that lets a probe come from outside `sourceRanges`. */
+  readonly probeToken: string;
+  /** The public key of a sender that has not made its own. */
+  readonly senderKey: string;
+  /** Absent when only the cluster has the private key, because an earlier signing key derived it. */
+  readonly derivedKey?: { readonly salt: string; readonly pem: string } | undefined;
+}

@@ -1,0 +1,190 @@
+/**
+ * What a cluster should have: its document and its objects, from its declaration, its channel and what was observed. It does no I/O, and
+ * has every guard that needs none. So a plan fails exactly when the sync would.
+ */
+
+import { referenceOf, referenceText } from '#authoring/cluster';
+import { viewOf } from '#engine/policy';
+import type { Cluster } from '#runtime/bundle';
+import { holdsScope, joinScopes } from '#runtime/facts';
+import { servesPriority } from '../facts/priority.ts';
+import { providedScope } from '../facts/send.ts';
+import { backstopAt } from '../objects/backstop.ts';
+import { isLate } from '../objects/installed.ts';
+import { indexObjects, joinReferences } from '../objects/objects.ts';
+import type { ClusterRecord, Connection } from '../stored/connection.ts';
+import { connectionOf, isAudited, isJoined, storedConnection } from '../stored/connection.ts';
+import { tokenDigest } from '../tokens.ts';
+import { addressOf, orderedConfigurations } from './configurations.ts';
+import { nextConnection } from './connection.ts';
+import type { AcceptedCredentials } from './credentials.ts';
+import { credentialsOf } from './credentials.ts';
+import type { Installation } from './facts.ts';
+import { factsField, factsSource, hasSenderManifests, installedObjects, installedSecrets } from './facts.ts';
+import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
+import type { RenderInput } from './input.ts';
+import type { Routed } from './routings.ts';
+import { coveredPrevious, routingsOf } from './routings.ts';
+import type { Stage } from './stages.ts';
+import { stageOf } from './stages.ts';
+import type { Wanted, WantedFacts } from './wanted.ts';
+
+/** The fallback when a cluster's version is unknown: webhooks for this version are valid in all later ones. */
+const ASSUMED_VERSION = '1.29';
+
+/** Throws `InputError` when a guard refuses. */
+export function render(input: RenderInput): Wanted {
+  const { request, published, observed, now } = input;
+  const { name, settings } = request;
+  const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
+  refuseUnworkable(input, kubernetes);
+  const credentials = credentialsOf(input);
+  const design = designOf(input, nextConnection(input, credentials), credentials, kubernetes ?? ASSUMED_VERSION);
+  const { made, retired } = design;
+  const stage = stageOf(input, design.connection, credentials, made);
+  const connection = { ...design.connection, record: recordOf(input, design) };
+  const document = documentOf(input, { ...design, connection }, credentials, kubernetes);
+  const address = addressOf(input, connection, made.id);
+  const { digest, labels } = published.wanted;
+  const wanted = {
+    ...stage,
+    document,
+    connection,
+    retired,
+    hasLostRoutings: hasLostRoutings(input, credentials),
+    served: { routing: made.id, revision: published.channel.revision, digest, labels },
+    address,
+    facts: factsOf(input, design, stage),
+    configurations: orderedConfigurations(published, made.routing, address, connection),
+    backstop: backstopAt(now, name, document, published.wanted),
+    lacksSecrets: lacksSecretParams(input, made.routing),
+  };
+  return { ...wanted, diagnostics: warningsOf(input, wanted, made) };
+}
+
+interface Design extends Routed {
+  readonly connection: Connection;
+  readonly installation: Installation;
+}
+
+/**
+ * The routings and the source of their facts depend on each other: a routing may need a sender, and the sender's namespace must then be
+ * left out of the routing. So a cluster that gets a sender is routed a second time.
+ */
+function designOf(
+  input: RenderInput,
+  connection: Connection,
+  credentials: AcceptedCredentials,
+  kubernetes: string,
+): Design {
+  const { request, project, certificate, published, observed } = input;
+  const { name, settings } = request;
+  const routed = routingsOf(input, connection, kubernetes);
+  const audited = [published.wanted, published.candidate, coveredPrevious(published, connection)];
+  const installation: Installation = {
+    project,
+    name,
+    settings,
+    source: factsSource(input, connection, routed.routings),
+    credentials,
+    certificate,
+    made: connection.record.rights,
+    audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
+    hasPriority: servesPriority(kubernetes) && !observed.lacksFlowControl,
+  };
+  if (connection.record.hasSender || !dependsOnSender(input, installation, routed))
+    return { ...routed, connection, installation };
+  return designOf(input, { ...connection, record: { ...connection.record, hasSender: true } }, credentials, kubernetes);
+}
+
+/** Whether a sender in the cluster probes, or sends the facts of the newest routing. */
+function dependsOnSender({ request, project }: RenderInput, installation: Installation, { routings }: Routed): boolean {
+  if (!hasSenderManifests(installation)) return false;
+  const hasImage = project.image !== undefined;
+  if (request.settings.sender && hasImage) return true;
+  return (hasImage || request.isByHand === true) && routings.at(-1)?.facts !== undefined;
+}
+
+/** Adds to the record what later commands must know of the routing, the sender and the objects. */
+function recordOf({ request, published: { before }, observed }: RenderInput, design: Design): ClusterRecord {
+  const { connection, made, routings, installation } = design;
+  const { source, credentials } = installation;
+  const hasLate =
+    made.routing.entries.some(({ parts }) => parts?.some((part) => part.isLate)) ||
+    observed.installed?.configurations.some(isLate);
+  const isInNoFile =
+    connectionOf(request.name, before).record.unwritten === made.id ||
+    !before?.routings?.some(({ routing }) => routing === made.id);
+  const objects = installedObjects(installation, providedScope(routings, connection.secretParams));
+  const usesKey = source === 'snapshot' || connection.sender;
+  return {
+    ...connection.record,
+    ...(made.routing.prefilter && { recipe: made.recipe }),
+    ...(hasLate && { hasLate }),
+    ...(usesKey && credentials.derivedKey && { factsSalt: credentials.derivedKey.salt }),
+    ...(connection.sender && { senderKey: credentials.senderKey }),
+    ...(!observed.hasAccess && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
+    rights: joinReferences(objects.map(referenceOf), connection.record.rights),
+  };
+}
+
+function documentOf(
+  input: RenderInput,
+  { connection, routings, installation }: Design,
+  { tokens, keys }: AcceptedCredentials,
+  kubernetes: string | undefined,
+): Cluster {
+  const {
+    request: { settings },
+    published,
+    secrets,
+  } = input;
+  const { celCosts, sourceRanges } = settings;
+  const { revision, createdAt } = published.channel;
+  const facts = factsField(input, installation);
+  return {
+    channel: published.channelName,
+    ...(kubernetes && { kubernetes }),
+    ...(celCosts && { celCosts }),
+    tokens,
+    // Keys make the document format 5, so it has them only if something uses them.
+    ...(keys && (isJoined(settings) || hasSenderManifests(installation)) && { keys }),
+    ...(sourceRanges && { sources: { ranges: sourceRanges, probeToken: tokenDigest(secrets.probeToken) } }),
+    routings,
+    pinnedFor: { revision, createdAt },
+    ...(facts && { facts }),
+    connection: storedConnection(connection),
+  };
+}
+
+function factsOf(input: RenderInput, { connection, made, routings, installation }: Design, stage: Stage): WantedFacts {
+  const { request, project, published, observed } = input;
+  const { source } = installation;
+  // The store keeps older routings for a cluster that lags, which then has their old rights too. Files need only their own.
+  const inFiles = [made.id, ...(stage.keepsWebhooks ? (observed.exported?.installed.routings ?? []) : [])];
+  const served = observed.hasAccess ? routings : routings.filter(({ routing }) => inFiles.includes(routing));
+  const needed = providedScope(served, connection.secretParams);
+  const promised = providedScope(published.before?.routings ?? [], connection.secretParams);
+  const objects = installedObjects(installation, needed);
+  const narrowsRights =
+    source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, promised);
+  const kept = indexObjects(objects);
+  const wider = narrowsRights ? installedObjects(installation, joinScopes([promised, needed])) : undefined;
+  return {
+    source,
+    objects,
+    secrets: installedSecrets(installation),
+    hasSender: hasSenderManifests(installation),
+    areDelivered: source === 'live' || (project.image !== undefined && !request.isByHand),
+    interim: wider?.filter((one) => kept.has(referenceText(referenceOf(one)))),
+  };
+}
+
+/** A document before format 3 dropped its old routings. Without a document, the cluster's files or token show that there was one. */
+function hasLostRoutings(
+  { request, published: { before, last }, observed }: RenderInput,
+  { tokens }: AcceptedCredentials,
+): boolean {
+  if (before) return before.routings !== undefined && !connectionOf(request.name, before).record.firstLabels;
+  return last !== undefined || observed.installed?.tokenDigests.some((one) => tokens.includes(one)) === true;
+}

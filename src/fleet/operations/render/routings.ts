@@ -1,0 +1,124 @@
+/** The newest routing of a cluster, and the older ones that it may still be using. */
+
+import { activeExceptions, viewOf } from '#engine/policy';
+import type { ClusterRouting } from '#runtime/bundle';
+import { urlRoutingOf } from '#runtime/bundle';
+import { holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
+import type { LoadedView, MakeRouting } from '../archive/archive.ts';
+import type { MadeRouting } from '../archive/routings.ts';
+import { covers } from '../archive/routings.ts';
+import { MOST_ROUTINGS } from '../revisions/pins.ts';
+import { isSameView } from '../revisions/views.ts';
+import { iso } from '../stored/channels.ts';
+import type { Connection } from '../stored/connection.ts';
+import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
+import type { Published, RenderInput } from './input.ts';
+
+export interface Routed {
+  readonly made: ReturnType<MakeRouting>;
+  /** For the cluster's document, each with its pin. The newest is last. */
+  readonly routings: readonly ClusterRouting[];
+  /** Those that leave the document. */
+  readonly retired: readonly ClusterRouting[];
+}
+
+/** A file that is not in use is expected to be applied for so long. */
+const EXPORTED_MS = 30 * 86_400_000;
+
+export function routingsOf(input: RenderInput, connection: Connection, kubernetes: string): Routed {
+  const made = newestRouting(input, connection, kubernetes);
+  const { pins, restored } = input.published;
+  const isNewest = (pin: ClusterRouting): boolean => urlRoutingOf(pin) === made.id;
+  const newest = withExportTime(input, newestPin(input, made, pins.find(isNewest)));
+  const older = [...restored, ...pins].filter((pin) => !isNewest(pin));
+  const recent = older.slice(1 - MOST_ROUTINGS);
+  const stays = (pin: ClusterRouting): boolean =>
+    input.observed.installed?.routings.includes(urlRoutingOf(pin)) === true ||
+    (recent.includes(pin) && mayStillCall(input, pin, made.id));
+  return { made, routings: [...older.filter(stays), newest], retired: older.filter((pin) => !stays(pin)) };
+}
+
+/** The previous revision, unless the user has given up the rollback to it. */
+export function coveredPrevious({ previous }: Published, { record }: Connection): LoadedView | undefined {
+  return previous?.digest === record.forgotten ? undefined : previous;
+}
+
+/**
+ * It also covers the canary or shadow and the previous revision, so that neither a promotion nor one rollback waits for the cluster.
+ *
+ * Without access, it leaves out a previous revision whose facts the function never got. Otherwise the sync that withdraws a look-up
+ * would wait for the very facts whose lack was the reason to withdraw it.
+ */
+function newestRouting(input: RenderInput, connection: Connection, kubernetes: string): Routed['made'] {
+  const { published, observed } = input;
+  const wide = routingCovering(input, connection, kubernetes, coveredPrevious(published, connection));
+  const provided = observed.facts?.scope ?? joinScopes([]);
+  if (observed.hasAccess || holdsScope(provided, wide.routing.facts)) return wide;
+  const narrow = routingCovering(input, connection, kubernetes, undefined);
+  return holdsScope(joinScopes([provided, narrow.routing.facts]), wide.routing.facts) ? wide : narrow;
+}
+
+function routingCovering(
+  { request: { name }, published, now, makeRouting }: RenderInput,
+  connection: Connection,
+  kubernetes: string,
+  previous: LoadedView | undefined,
+): Routed['made'] {
+  const { wanted, stable, candidate, recipe } = published;
+  const { labels } = wanted;
+  const others: LoadedView[] = [];
+  for (const view of [stable, previous, candidate]) {
+    if (!view || [wanted, ...others].some((one) => isSameView(one, view))) continue;
+    if (connection.secretParams || !scopeOf(viewOf(view.compiled, view)).params.some(isSecret)) others.push(view);
+  }
+  const active = connection.prefilter ? activeExceptions(wanted.compiled, { cluster: name, labels, now }) : [];
+  const exceptions = active.map((one) => one.name);
+  const request = { ...routingOptionsOf(connection), kubernetes, labels, exceptions, splitsVersions: true };
+  return makeRouting(wanted, others, request, recipe);
+}
+
+/** `known` is its pin in the cluster's document. That is behind only if the store had lost the routing, which was now made again. */
+function newestPin(
+  { published: { channel, wanted, candidate } }: RenderInput,
+  { id, routing }: MadeRouting,
+  known: ClusterRouting | undefined,
+): ClusterRouting {
+  if (known && isSameView(known, wanted)) return known;
+  const { digest, labels } = wanted;
+  const shadow = channel.candidate?.shadow && candidate;
+  return {
+    routing: id,
+    revision: channel.revision,
+    digest,
+    ...(shadow && covers(routing, shadow.compiled, labels) && { shadow: shadow.digest }),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(!isEmptyScope(routing.facts) && { facts: routing.facts }),
+    ...(known?.exportedAt && { exportedAt: known.exportedAt }),
+  };
+}
+
+/** Somebody may apply a file much later. An export notes only the first time, because its second run must change nothing. */
+function withExportTime({ request, observed, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
+  const isWrittenNow = request.isByHand || (!observed.hasAccess && pin.exportedAt === undefined);
+  return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
+}
+
+/** For an older routing that the cluster was not seen to use. */
+function mayStillCall(
+  { request, published, observed, now }: RenderInput,
+  pin: ClusterRouting,
+  newest: string,
+): boolean {
+  const { before, pins } = published;
+  const wasNeverWritten = pin.routing === connectionOf(request.name, before).record.unwritten;
+  if (wasNeverWritten) return false;
+  // `--forget-previous` gives up older files, but only for a cluster that was seen.
+  if (request.forgets) return observed.installed === undefined;
+  // Flux or Argo CD can be paused for any time.
+  if (!observed.hasAccess) return true;
+  // The routing that the last sync replaced stays until the next change, because other API servers of the cluster may lag.
+  const last = pins.at(-1);
+  const isUnchanged = last !== undefined && urlRoutingOf(last) === newest;
+  const isInRecentFile = pin.exportedAt !== undefined && now - Date.parse(pin.exportedAt) < EXPORTED_MS;
+  return isUnchanged || isInRecentFile;
+}

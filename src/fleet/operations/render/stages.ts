@@ -1,0 +1,89 @@
+/**
+ * Changes that take two syncs in a cluster that the command cannot reach. The first one delivers what is safe now, and says what it waits
+ * for. Waiting is a state, not a failure.
+ */
+
+import type { FactsScope } from '#runtime/facts';
+import { holdsScope, isEmptyScope } from '#runtime/facts';
+import type { MadeRouting } from '../archive/routings.ts';
+import { FACTS } from '../export/folder.ts';
+import { providedScope } from '../facts/send.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import type { Connection } from '../stored/connection.ts';
+import { canDeploySender, connectionOf } from '../stored/connection.ts';
+import type { AcceptedCredentials } from './credentials.ts';
+import type { Observation, RenderInput } from './input.ts';
+
+export interface Stage {
+  /** Each completes "it waits for …". Empty when this sync finishes the change. */
+  readonly waitsFor: readonly string[];
+  /** The function does not have the facts of the new webhooks yet. */
+  readonly lacksFacts: boolean;
+  /** The webhooks of the last export stay until then. */
+  readonly keepsWebhooks: boolean;
+  /** Why no later sync can finish the change. The rest is delivered. */
+  readonly obstacle?: string | undefined;
+}
+
+const NEEDS_PROOF = 'it fails open until a probe has passed';
+
+export function stageOf(
+  input: RenderInput,
+  connection: Connection,
+  credentials: AcceptedCredentials,
+  { id, routing: { facts } }: MadeRouting,
+): Stage {
+  const { request, observed } = input;
+  const needed = providedScope([{ facts }], connection.secretParams);
+  const lacksFacts = !observed.hasAccess && !isEmptyScope(needed) && !isProvided(input, id, needed);
+  const lacksProof = request.settings.failClosed === true && !connection.failClosed;
+  const waitsFor = [
+    lacksFacts && factsText(input, connection, credentials),
+    lacksProof && connection.sender && `its sender's report, because ${NEEDS_PROOF}`,
+    credentials.waitsFor,
+  ];
+  return {
+    waitsFor: waitsFor.filter((text) => typeof text === 'string'),
+    lacksFacts,
+    keepsWebhooks: lacksFacts && arePresentWebhooksSafer(observed, needed),
+    obstacle:
+      lacksProof && !connection.sender
+        ? `${NEEDS_PROOF}, and nothing probes it: set \`sender: true\` or \`failClosedWithoutProof: true\``
+        : undefined,
+  };
+}
+
+/** Like "waits for its sender". */
+export function waitingText(waitsFor: readonly string[]): string {
+  return `waits for ${waitsFor.join(', and for ')}`;
+}
+
+function isProvided(
+  { request, published: { before }, observed: { facts } }: RenderInput,
+  routing: string,
+  needed: FactsScope,
+): boolean {
+  if (!facts || facts.isStale) return false;
+  // Only the function can tell whether the rights for live facts have arrived. So each sync after the first asks it.
+  const hasWrittenRights =
+    before?.facts?.source === 'live' && connectionOf(request.name, before).record.unwritten === routing;
+  return hasWrittenRights || holdsScope(facts.scope, needed);
+}
+
+/** Webhooks that need the same facts are no better off. So in an outage, when every snapshot grows stale, an exception still arrives. */
+function arePresentWebhooksSafer({ exported }: Observation, needed: FactsScope): boolean {
+  if (!exported || exported.installed.configurations.length === 0) return false;
+  return isSuspended(exported.installed) || !exported.routing || !holdsScope(exported.routing.facts, needed);
+}
+
+function factsText(
+  { request, project, published }: RenderInput,
+  { facts }: Connection,
+  { keys }: AcceptedCredentials,
+): string {
+  if (facts === 'live' && published.last?.facts?.source === 'live')
+    return `the rights in ${FACTS} to be applied, because the function lacks facts`;
+  return canDeploySender(project, keys !== undefined)
+    ? `its sender, which ${FACTS} deploys, because the function lacks facts`
+    : `\`postern facts watch ${request.name}\` to run where the cluster can be reached, because the function lacks facts`;
+}

@@ -1,0 +1,48 @@
+/** The result of `render`. */
+
+import type { CommentedDocument, WebhookAddress } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
+import type { Cluster, ClusterRouting } from '#runtime/bundle';
+import type { View } from '../archive/archive.ts';
+import type { WantedBackstop } from '../objects/backstop.ts';
+import type { Connection } from '../stored/connection.ts';
+import type { FactsSource } from './facts.ts';
+import type { Stage } from './stages.ts';
+
+export interface Wanted extends Stage {
+  /** The cluster's next document. It lists old objects too until they are deleted, so a run that is killed loses none. */
+  readonly document: Cluster;
+  /** Its field `connection`. */
+  readonly connection: Connection;
+  /** Routings that leave the document. */
+  readonly retired: readonly ClusterRouting[];
+  /** The cluster may have had routings that the store does not know. */
+  readonly hasLostRoutings: boolean;
+  /** What the cluster enforces once it has the webhooks. */
+  readonly served: { readonly routing: string; readonly revision: number } & Required<View>;
+  readonly address: WebhookAddress;
+  /** The objects come in this order: those for facts, the webhooks, the native policies. */
+  readonly facts: WantedFacts;
+  readonly configurations: readonly CommentedDocument[];
+  readonly backstop: WantedBackstop;
+  /** Bindings name Secrets, and the cluster does not allow that. */
+  readonly lacksSecrets: boolean;
+  readonly diagnostics: readonly Diagnostic[];
+}
+
+export interface WantedFacts {
+  readonly source: FactsSource;
+  /** Accounts, roles, the sender and the local copy. */
+  readonly objects: readonly JsonObject[];
+  readonly secrets: readonly JsonObject[];
+  /** Whether the objects have a sender. */
+  readonly hasSender: boolean;
+  /** False when the user must apply them: a sender without an `image`, or one for `connect`. */
+  readonly areDelivered: boolean;
+  /**
+   * Present when read rights are taken away: the same objects with the old rights too. Those must hold until the cluster's document stops
+   * promising the facts, because a backup can bring back any of its routings.
+   */
+  readonly interim?: readonly JsonObject[] | undefined;
+}

@@ -1,0 +1,50 @@
+/** The two ways in which operations try something again. */
+
+interface Retrying {
+  readonly attempts: number;
+  readonly isRetryable: (error: unknown) => boolean;
+  /** Runs between two attempts. */
+  readonly pause?: () => Promise<void>;
+}
+
+/** Runs `work` until it succeeds. Rejects with the error of the last attempt, or with the first one that is not retryable. */
+export async function retry<Result>(work: () => Promise<Result>, options: Retrying): Promise<Result> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await work();
+    } catch (error) {
+      if (attempt === options.attempts || !options.isRetryable(error)) throw error;
+    }
+    await options.pause?.();
+  }
+}
+
+interface Clock {
+  now(): number;
+  sleep(milliseconds: number): Promise<void>;
+}
+
+interface Polling<Result> {
+  /** How long to go on after this result, in milliseconds since the start. 0 ends the polling. */
+  readonly patienceMs: (result: Result) => number;
+  /** The pause doubles from 100 ms up to this. By default one second. */
+  readonly longestPauseMs?: number;
+  /** Runs before each pause. */
+  readonly onWait?: (result: Result) => unknown;
+}
+
+/** Calls `look` until the patience for its result has run out, and returns that result. */
+export async function poll<Result>(
+  { now, sleep }: Clock,
+  look: () => Promise<Result>,
+  { patienceMs, longestPauseMs = 1_000, onWait }: Polling<Result>,
+): Promise<Result> {
+  const started = now();
+  for (let [sleptMs, pauseMs] = [0, 100]; ; sleptMs += pauseMs, pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
+    const result = await look();
+    // The pauses count too, because the clock can be set back.
+    if (Math.max(sleptMs, now() - started) >= patienceMs(result)) return result;
+    await onWait?.(result);
+    await sleep(pauseMs);
+  }
+}

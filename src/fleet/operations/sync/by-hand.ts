@@ -1,0 +1,86 @@
+/** What a user does to one cluster by hand: connect it, or rotate its token. The user applies the webhooks. */
+
+import { InputError } from '#engine/diagnostics';
+import type { DeclaredCluster } from '#fleet/project';
+import type { Cluster } from '#runtime/bundle';
+import { type Prepared, prepareFunction } from '../deliver/prepare.ts';
+import { endRotation } from '../deliver/record.ts';
+import type { Fleet } from '../fleet.ts';
+import { membersOf } from '../move/members.ts';
+import { applyMove } from '../move/move.ts';
+import { planRelabel } from '../move/relabel.ts';
+import { installedIn } from '../objects/installed.ts';
+import { planCluster } from '../plan/plan.ts';
+import type { ClusterRequest } from '../render/input.ts';
+import { requirePublishedCommit } from '../revisions/published-commit.ts';
+import { existingChannel } from '../stored/channels.ts';
+import { existingCluster, readCluster } from '../stored/clusters.ts';
+import { connectionOf, contextOf, declarationOf, declaredIn, isJoined } from '../stored/connection.ts';
+import { formatForSettings, requireDeployed } from '../stored/deployed.ts';
+import { withLease } from '../stored/lease.ts';
+
+/** What `changes` does not say is as in postern.yaml, or else as it was. Throws `InputError`. */
+export function connectCluster(
+  fleet: Fleet,
+  name: string,
+  changes: DeclaredCluster,
+  options: Options = {},
+): Promise<Prepared> {
+  return withLease(fleet, 'connect', (held) => connect(held, name, changes, options));
+}
+
+type Options = Pick<ClusterRequest, 'rotates' | 'forgets'>;
+
+async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, options: Options): Promise<Prepared> {
+  const before = await readCluster(fleet.store, name);
+  const settings = {
+    ...(declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before))),
+    ...changes,
+  };
+  const isNewContext = changes.context !== undefined;
+  if (before && !options.rotates) await relabel(fleet, name, before, settings.channel ?? fleet.project.channel);
+  await requireDeployed(fleet, formatForSettings(fleet.project, settings));
+  const { channel } = await existingChannel(fleet.store, settings.channel ?? fleet.project.channel);
+  const plan = await planCluster(fleet, { name, settings, isByHand: true, ...options }, channel, { isNewContext });
+  const connected = await prepareFunction(fleet, plan);
+  await fleet.requireLease();
+  return connected;
+}
+
+/** Other labels in postern.yaml make a revision. */
+async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName: string): Promise<void> {
+  const { channel } = await existingChannel(fleet.store, channelName);
+  const members = membersOf(fleet.project, channelName, new Map([[name, cluster]])).filter((one) => one.name === name);
+  const { move, withheld } = await planRelabel(fleet, channelName, channel, members, {});
+  if (withheld !== undefined) fleet.notify(withheld);
+  if (!move) return;
+  await requirePublishedCommit(fleet, fleet.project.channel);
+  await applyMove(fleet, move);
+}
+
+/**
+ * The next step of a rotation. It begins with new webhooks, is `waiting` until the cluster has them, and has `ended` when the old
+ * token no longer counts. With `again` it begins anew. Throws `InputError`.
+ */
+export function rotateToken(
+  opened: Fleet,
+  name: string,
+  changes: Pick<DeclaredCluster, 'context'>,
+  again = false,
+): Promise<Prepared | 'waiting' | 'ended'> {
+  return withLease(opened, 'rotate', async (fleet) => {
+    const cluster = await existingCluster(fleet.store, name);
+    if (isJoined(declaredIn(fleet.project, name) ?? {}))
+      throw new InputError(`${name} makes its own token: run \`postern join ${name} --rotate\``);
+    const installed = await installedIn(
+      fleet.cluster(changes.context ?? contextOf(fleet.project, name, cluster)),
+      name,
+    );
+    if (!installed.tokenDigests.some((one) => cluster.tokens.includes(one)))
+      throw new InputError(
+        `the webhook configurations of ${name} have no valid token; \`postern connect ${name}\` writes new ones`,
+      );
+    if (again || !connectionOf(name, cluster).isRotating) return connect(fleet, name, changes, { rotates: true });
+    return (await endRotation(fleet, name, cluster, installed)) ? 'ended' : 'waiting';
+  });
+}

@@ -1,0 +1,122 @@
+/** Ends the use of the function by a cluster. */
+
+import { join } from 'node:path';
+import { ClusterError, type ObjectReference, referenceOf } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import type { Cluster } from '#runtime/bundle';
+import { record } from '../deliver/record.ts';
+import { removeExport } from '../export/folder.ts';
+import type { Fleet } from '../fleet.ts';
+import { exportFolder, leavingFix } from '../hints.ts';
+import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { changesFor, isOwn } from '../objects/objects.ts';
+import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
+import { whenUnbound } from '../objects/suspend.ts';
+import { senderKey } from '../pods/sender.ts';
+import { type Observed, observe, refuseOtherCluster } from '../proof/observe.ts';
+import { recentSender } from '../proof/witness.ts';
+import { changeCluster, existingCluster } from '../stored/clusters.ts';
+import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../stored/connection.ts';
+import { withLease } from '../stored/lease.ts';
+
+export interface Disconnection {
+  readonly isDone: boolean;
+  readonly context: string;
+  /** Before it is done: the webhook configurations to delete first. After: what postern made in the cluster. */
+  readonly left: readonly ObjectReference[];
+}
+
+/** Ends the tokens of a cluster, but not while it sends requests: it could refuse them all. Throws `InputError`. */
+export function disconnectCluster(
+  opened: Fleet,
+  name: string,
+  givenContext: string | undefined,
+  isGone: boolean,
+): Promise<Disconnection> {
+  return withLease(opened, 'disconnect', async (fleet) => {
+    const cluster = await existingCluster(fleet.store, name);
+    const context = givenContext ?? contextOf(fleet.project, name, cluster);
+    const { installed, uid } = isGone ? {} : await lookBeforeLeaving(fleet, name, cluster, context);
+    const webhooks = installed?.configurations ?? [];
+    if (webhooks.length > 0) {
+      // Once the user has deleted the webhooks, only the uid shows that the context is still this cluster.
+      if (uid) await record(fleet, name, cluster, { uid });
+      return { isDone: false, context, left: webhooks.map(asObject).map(referenceOf) };
+    }
+    await changeCluster(fleet.store, name, cluster, { removed: true });
+    const out = exportFolder(fleet.project, [[name, cluster]]);
+    if (out !== undefined && !declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name))))
+      fleet.notify(`removed ${join(out, name)}; commit that`);
+    const { native = [] } = connectionOf(name, cluster).record;
+    // A renamed cluster still uses these objects.
+    return {
+      isDone: true,
+      context,
+      left: isGone || installed?.otherName !== undefined ? [] : [...rightsOf(name, cluster), ...native].reverse(),
+    };
+  });
+}
+
+/** Deletes what postern made in a cluster, and returns it. The tokens end last, so a run that was killed can be repeated. */
+export function uninstallCluster(
+  opened: Fleet,
+  name: string,
+  givenContext?: string,
+): Promise<readonly ObjectReference[]> {
+  return withLease(opened, 'disconnect', async (fleet) => {
+    const cluster = await existingCluster(fleet.store, name);
+    const connection = {
+      ...connectionOf(name, cluster),
+      context: givenContext ?? contextOf(fleet.project, name, cluster),
+    };
+    const client = fleet.cluster(connection.context);
+    const observed = await observeSame(fleet, name, cluster, connection.context);
+    refuseOtherCluster(name, connection, observed);
+    const noted = observed.uid ? await record(fleet, name, cluster, { uid: observed.uid }) : cluster;
+    const native = (await nativeIn(client)).toReversed();
+    await client.delete(native);
+    const webhooks = observed.installed.configurations.map(asObject).map(referenceOf).toReversed();
+    const { prune: params } = await changesFor(client, [], connection.record.native);
+    const key = cluster.facts?.source === 'snapshot' || senderKeyOf(name, cluster) ? [referenceOf(senderKey(''))] : [];
+    const rest = (await client.get([PREFLIGHT_REFERENCE, ...rightsOf(name, cluster).toReversed(), ...key]))
+      .filter((one) => isOwn(one) || hasUnmarkedRights(name, cluster))
+      .map(referenceOf);
+    await whenUnbound(fleet.sleep, () => client.delete([...webhooks, ...params, ...rest]));
+    await changeCluster(fleet.store, name, noted, { removed: true });
+    return [...native, ...webhooks, ...params, ...rest];
+  });
+}
+
+/** A cluster that gets its files through Git may be out of reach, and its sender is deleted together with its webhooks. Throws `InputError`. */
+async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
+  try {
+    return await observeSame(fleet, name, cluster, context);
+  } catch (error) {
+    if (!(error instanceof ClusterError) || connectionOf(name, cluster).record.out === undefined) throw error;
+    const { installed, proof } = (await recentSender(fleet, name, cluster)) ?? {};
+    const seen =
+      proof && installed?.configurations.length ? `${name} still had its webhooks at ${proof.time}` : error.message;
+    throw new InputError(`${seen}. Remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`);
+  }
+}
+
+/**
+ * Looks at the cluster behind a context. Without webhooks of postern, any other cluster would look disconnected too, and the token would
+ * end while the real one still uses it. So its uid or its webhooks must show that it is the right one. Throws `InputError`.
+ */
+async function observeSame(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
+  const observed = await observe(fleet.cluster(context), name);
+  const { uid } = connectionOf(name, cluster).record;
+  if (uid === undefined ? observed.installed.configurations.length > 0 : uid === observed.uid) return observed;
+  const found =
+    uid === undefined
+      ? `nothing shows that the context \`${context}\` (${observed.server}) is ${name}`
+      : `the context \`${context}\` points to another cluster than before (${observed.server})`;
+  throw new InputError(
+    `${found}. Give the right one with --context, or add --force if ${name} is gone or no longer has postern's webhooks`,
+  );
+}
+
+function rightsOf(name: string, cluster: Cluster): readonly ObjectReference[] {
+  return connectionOf(name, cluster).record.rights ?? assumedRights(cluster);
+}

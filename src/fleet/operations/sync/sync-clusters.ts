@@ -1,0 +1,128 @@
+/** The two steps of a sync for its clusters. All are planned before anything is published, and each is delivered after that. */
+
+import pMap from 'p-map';
+import { hasCode } from '#authoring/cluster';
+import type { Diagnostic } from '#engine/diagnostics';
+import { InputError } from '#engine/diagnostics';
+import type { Channel } from '#runtime/bundle';
+import { BundleError, StoreError } from '#runtime/bundle';
+import { applyPlan } from '../deliver/apply.ts';
+import type { Delivered } from '../deliver/prepare.ts';
+import { writePlan } from '../deliver/write-files.ts';
+import { changeLines } from '../diff/diff.ts';
+import type { Fleet } from '../fleet.ts';
+import { IN_PARALLEL } from '../fleet.ts';
+import type { ClusterOutage } from '../objects/outage.ts';
+import { outageIn } from '../objects/outage.ts';
+import type { Plan } from '../plan/plan.ts';
+import { afterMove, planCluster } from '../plan/plan.ts';
+import type { ClusterRequest } from '../render/input.ts';
+import { waitingText } from '../render/stages.ts';
+import { without } from '../without.ts';
+
+export interface ClusterResult {
+  readonly name: string;
+  /** What was done, or would be: `apply ValidatingWebhookConfiguration postern`. */
+  readonly actions: readonly string[];
+  readonly diagnostics: readonly Diagnostic[];
+  /** The revision that a probe has proved. */
+  readonly enforcing?: number;
+  /** Once the cluster has its webhooks. */
+  readonly outage?: ClusterOutage;
+  /** What a later sync needs in order to finish the change, like "waits for its sender". It is no failure. */
+  readonly waiting?: string;
+  readonly failure?: string;
+}
+
+/** A cluster that has no plan. */
+export interface Unplanned extends ClusterResult {
+  /** The account of this machine lacks a right in the cluster. */
+  readonly lacksRight: boolean;
+}
+
+const ROLES_FIX = 'apply the output of `postern sync --roles sync` again, or for a dry run that of `--roles plan`';
+
+/** With `checksRights`, each change is tried as a dry run. A cluster that fails does not stop the others. */
+export function planClusters(
+  fleet: Fleet,
+  requests: readonly ClusterRequest[],
+  channelOf: (request: ClusterRequest) => Channel,
+  { isDryRun, checksRights }: Readonly<Record<'isDryRun' | 'checksRights', boolean>>,
+): Promise<readonly (Plan | Unplanned)[]> {
+  const namesByUid = new Map<string, string>();
+  const planOne = async (request: ClusterRequest): Promise<Plan> => {
+    fleet.progress(`planning ${request.name}`);
+    const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
+    const { observed, connection, changes } = plan;
+    if (!observed.hasAccess) return plan;
+    const uid = observed.uid || request.name;
+    if (namesByUid.has(uid))
+      throw new InputError(`its context points to the same cluster as that of \`${namesByUid.get(uid)}\``);
+    namesByUid.set(uid, request.name);
+    const objects = [changes.rights, changes.webhooks, changes.native].flatMap(({ apply }) => apply);
+    if (checksRights) await fleet.cluster(connection.context).checkRights(objects);
+    return plan;
+  };
+  return pMap(
+    requests,
+    (request) =>
+      planOne(request).catch((error: unknown) => ({
+        ...failed(request.name, error),
+        lacksRight: hasCode(error, 'forbidden'),
+      })),
+    IN_PARALLEL,
+  );
+}
+
+/** `channelOf` gives the channels as they were written. A dry run only describes the plans. */
+export function deliverClusters(
+  fleet: Fleet,
+  plans: readonly (Plan | Unplanned)[],
+  channelOf: (request: ClusterRequest) => Channel,
+  isDryRun: boolean,
+): Promise<readonly ClusterResult[]> {
+  const deliver = async (planned: Plan): Promise<Delivered> => {
+    if (isDryRun) return { plan: planned, actions: changeLines(planned.request, planned.changes) };
+    const plan = await afterMove(fleet, planned, channelOf(planned.request));
+    const { exported } = plan.present;
+    return exported ? writePlan(fleet, plan, exported) : applyPlan(fleet, plan);
+  };
+  let done = 0;
+  const deliverOne = async (plan: Plan | Unplanned): Promise<ClusterResult> => {
+    if ('lacksRight' in plan) return without(plan, 'lacksRight');
+    const { name } = plan.request;
+    fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);
+    const result = await deliver(plan)
+      .then((delivered) => resultOf(fleet, delivered))
+      .catch((error: unknown) => failed(name, error));
+    done += 1;
+    return result;
+  };
+  return pMap(plans, deliverOne, IN_PARALLEL);
+}
+
+async function resultOf(fleet: Fleet, { plan, actions, ...outcome }: Delivered): Promise<ClusterResult> {
+  const {
+    request: { name },
+    document,
+    served,
+    diagnostics,
+    waitsFor,
+    obstacle,
+  } = plan;
+  return {
+    name,
+    actions,
+    ...(await outageIn(fleet, name, document, served)),
+    diagnostics,
+    ...(waitsFor.length > 0 && { waiting: waitingText(waitsFor) }),
+    ...(obstacle !== undefined && { failure: obstacle }),
+    ...outcome,
+  };
+}
+
+function failed(name: string, error: unknown): ClusterResult {
+  if (!(error instanceof InputError || error instanceof StoreError || error instanceof BundleError)) throw error;
+  const failure = hasCode(error, 'forbidden') ? `${error.message}; ${ROLES_FIX}` : error.message;
+  return { name, actions: [], diagnostics: [], failure };
+}

@@ -1,0 +1,28 @@
+/** Where Flux or Argo CD finds the manifests that `sync` exports. */
+import { join, relative, resolve, sep } from 'node:path';
+import type { Io } from '#authoring/output';
+import { gitIn, repositoryOf } from './git.ts';
+import type { Project } from './project.ts';
+
+export interface ManifestSource {
+  /** As Git has it for the remote `origin`. */
+  readonly remote: string;
+  readonly branch: string;
+  /** The folder of one cluster, from the root of that branch. */
+  readonly path: string;
+}
+
+/** `undefined` for a project without `out`, or without a remote `origin`. */
+export async function manifestSourceOf(
+  { folder, out, branch }: Project,
+  cluster: string,
+  io: Io,
+): Promise<ManifestSource | undefined> {
+  const [git, repository] = [gitIn(folder, io), repositoryOf(folder)];
+  const remote = await git('config', '--get', 'remote.origin.url');
+  if (out === undefined || repository === undefined || remote === '') return undefined;
+  // A branch of its own has only the folder `out`, also when the project is a subfolder of the repository.
+  const path = relative(branch === undefined ? repository : folder, resolve(join(out, cluster)));
+  const main = (await git('symbolic-ref', '--short', 'refs/remotes/origin/HEAD')).replace(/^origin\//, '') || 'main';
+  return { remote, branch: branch ?? main, path: path.replaceAll(sep, '/') };
+}
