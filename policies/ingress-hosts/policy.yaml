@@ -41,9 +41,11 @@ spec:
   - name: violations
     # A domain that nobody lists is free. A wildcard takes the domains below it.
     expression: >-
-      variables.hosts.filter(host, !(host in variables.before) && variables.domains.exists(domain,
-        (host == domain || host.endsWith('.' + domain) || (host.startsWith('*') && domain.endsWith(host.substring(1)))) &&
-        !(request.namespace in variables.domains[domain].split('\n'))))
+      variables.hosts.filter(host, !(host in variables.before) && (
+        variables.domains.exists(domain, (host == domain || host.endsWith('.' + domain)) &&
+          !(request.namespace in variables.domains[domain].split('\n'))) ||
+        host.startsWith('*') && variables.domains.exists(domain, domain.endsWith(host.substring(1)) &&
+          !(request.namespace in variables.domains[domain].split('\n')))))
       .map(host, 'Ingress ' + object.metadata.name + ': the host ' + host + ' belongs to another namespace, write ' +
         'another one')
   validations:

@@ -1,5 +1,5 @@
 export { type Backstop, backstopOf, outside } from './backstop.ts';
-export { conditionOf, withRequestNames } from './exceptions.ts';
+export { conditionOf, regexOfNames, withRequestNames } from './exceptions.ts';
 export { exceededLimits } from './limits.ts';
 export { nativeFiles } from './native-files.ts';
 export { NOT_PROBE } from './own-requests.ts';

@@ -1,6 +1,6 @@
 /** The filter of one binding: for each case, when would it deny, warn, audit or patch? */
 
-import { KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
+import { DEFAULT_VERSION, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
 import { memo, OutOfWork } from '#engine/values';
 import type { Case } from './cases.ts';
 import { type Evaluator, evaluatorFor } from './constants.ts';
@@ -46,12 +46,13 @@ const evaluators = memo<Evaluator>(32);
 
 /** `cluster` is the minor version of the API server. Without it, the filter has only what the oldest one knows. */
 export function bindingFilter(subject: Subject, cluster: string | undefined): BindingFilter {
-  const version = cluster ?? subject.kubernetes;
-  const evaluator = {
-    ...evaluators(version, () => evaluatorFor(version)),
-    minor: minorOf(cluster ?? KNOWN_VERSIONS[0]),
-  };
-  return filters(`${subject.digest} ${cluster}`, () => compiled(subject, evaluator));
+  return filters(`${subject.digest} ${cluster}`, () => compiled(subject, evaluatorIn(cluster, subject.kubernetes)));
+}
+
+/** `fallback` is the version that evaluates constants where that of the cluster is not known. */
+export function evaluatorIn(cluster: string | undefined, fallback: string = DEFAULT_VERSION): Evaluator {
+  const version = cluster ?? fallback;
+  return { ...evaluators(version, () => evaluatorFor(version)), minor: minorOf(cluster ?? KNOWN_VERSIONS[0]) };
 }
 
 function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {

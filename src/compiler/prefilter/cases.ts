@@ -149,7 +149,7 @@ function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
     kind: optional(STRING),
     metadata: optional(orNull(METADATA)),
   });
-  return { ...place, family: '', roots: rootsOf(place.operation, object, {}, true) };
+  return { ...place, family: place.resource ? '' : '*', roots: rootsOf(place.operation, object, {}, true) };
 }
 
 const NAME: Shape = { ...STRING, isSmall: true };

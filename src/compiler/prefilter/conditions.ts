@@ -1,9 +1,11 @@
 /** Joins the tests of one webhook into its match conditions. */
 import { PER_CALL_LIMIT } from '#engine/policy';
-import { groupsOf } from '#engine/values';
+import { type Group, groupsOf } from '#engine/values';
 import type { Case } from './cases.ts';
-import { EXCEPTED } from './exceptions/marks.ts';
+import type { Evaluator } from './constants.ts';
+import type { LookUp } from './exceptions/lookup.ts';
 import { familyCondition, type IsCase, keysOf } from './family.ts';
+import { CASE, EXCEPTED } from './names.ts';
 import { CONDITION_PASSES, runPasses } from './passes/index.ts';
 import { joinChoices } from './passes/join-choices.ts';
 import { simplify } from './passes/simplify.ts';
@@ -11,7 +13,6 @@ import type { Test } from './tests.ts';
 import { and, not, or } from './tree/logic.ts';
 import { among, binding, constant, ident, type Node, select, source, TRUE } from './tree/node.ts';
 
-const CASE = ident('c');
 const CASE_KEY =
   "request.operation + ' ' + request.resource.group + '/' + request.resource.resource + '/' + request.?subResource.orValue('')";
 const OPERATION = select(ident('request'), 'operation');
@@ -19,11 +20,11 @@ const GROUP = select(ident('request'), 'resource', 'group');
 const RESOURCE = select(ident('request'), 'resource', 'resource');
 
 export interface ConditionOptions {
-  readonly failsClosed: boolean;
+  readonly evaluator: Evaluator;
   /** Further requests that the webhook gets. It never fails, and its cost is the same for any request. */
   readonly also: Node;
   /** The value of `EXCEPTED` for these tests. */
-  lookUp(tests: readonly Test[]): Node;
+  lookUp(tests: readonly Test[]): LookUp;
 }
 
 /**
@@ -31,10 +32,7 @@ export interface ConditionOptions {
  * compile a condition grows with the square of its length, because cel-go's checker copies its table of types at each call. So each
  * condition decides for some resources, and is true for the others. Throws `TooComplex`.
  */
-export function conditionsOf(
-  tests: readonly Test[],
-  { failsClosed, also, lookUp }: ConditionOptions,
-): readonly string[] {
+export function conditionsOf(tests: readonly Test[], { evaluator, also, lookUp }: ConditionOptions): readonly string[] {
   if (tests.length === 0) return also.value === false ? [] : [also.text];
   const wildcards = tests.filter((one) => resourceOf(one) === '');
   const sets = resourceSets(tests).map((resources) => {
@@ -48,10 +46,21 @@ export function conditionsOf(
     // The first condition decides all that the others leave, so only those can drop the wildcards of other API groups.
     const needed = index === 0 ? own : own.flatMap((one) => assuming(isInGroups, one));
     const isOther = index === 0 ? joinChoices(or(...sets.slice(1).map((set) => set.isOwn))) : not(isOwn);
-    const holds = runPasses(CONDITION_PASSES, someHolds(needed, failsClosed), undefined);
-    return or(isOther, also, binding(EXCEPTED.name, lookUp(needed), holds)).text;
+    const { marks, cost } = lookUp(needed);
+    const holds = runPasses(
+      CONDITION_PASSES,
+      someHolds(needed, PER_CALL_LIMIT - FRAME_COST - cost, evaluator),
+      undefined,
+    );
+    return or(isOther, also, binding(EXCEPTED.name, marks, holds)).text;
   });
 }
+
+/** For what stands around the families: the tests of the resource and the case, and the names of shared values. They need a few hundred. */
+const FRAME_COST = 20_000;
+
+/** Of the limit, for the rules with wildcards, where a request can be in another family too. They mostly read only the metadata. */
+const WILDCARD_SHARE = 0.3;
 
 /** The test for requests of which a fact is known; none if it cannot hold for them. */
 function assuming(fact: Node, test: Test): readonly Test[] {
@@ -82,7 +91,7 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
 }
 
 /** It looks up the case of the request once, as the number `c`. */
-function someHolds(tests: readonly Test[], failsClosed: boolean): Node {
+function someHolds(tests: readonly Test[], limit: number, evaluator: Evaluator): Node {
   const families = groupsOf(tests, ({ of }) => of.family);
   const casesOf = (some: readonly Test[]): readonly Case[] => some.map(({ of }) => of);
   const keys = keysOf(casesOf(families.flat().filter(resourceOf)));
@@ -96,11 +105,12 @@ function someHolds(tests: readonly Test[], failsClosed: boolean): Node {
       among(OPERATION, keysOf(cases.filter(({ resource }) => !resource)).toSorted()),
     );
   };
-  // A request is in one family, and maybe in that of the wildcards too.
-  const limit = families.length > 1 && !tests.every(resourceOf) ? PER_CALL_LIMIT / 2 : PER_CALL_LIMIT;
+  const isShared = families.length > 1 && !tests.every(resourceOf);
+  const limitOf = ([first]: Group<Test>): number =>
+    isShared ? limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE) : limit;
   const whole = or(
     ...families.map((family) =>
-      and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit, failsClosed })),
+      and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit: limitOf(family), evaluator })),
     ),
   );
   const table = constant(Object.fromEntries(keys.map((key, index) => [key, index])));

@@ -3,7 +3,7 @@
 import { compileExpression } from '#compiler/compile';
 import type { CompiledException } from '#engine/policy';
 import { memo } from '#engine/values';
-import { unfiltered } from './binding-filter.ts';
+import { evaluatorIn, unfiltered } from './binding-filter.ts';
 import { conditionsOf } from './conditions.ts';
 import { type Excepted, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
 import { ownWrites } from './own-writes.ts';
@@ -18,6 +18,13 @@ export interface EntryFilter<M> {
   readonly members: readonly M[];
   /** How far the closed conditions had to widen exceptions; absent where they are exact. */
   readonly widened: ReturnType<Excepted['widened']>;
+}
+
+/** Where the conditions go. */
+export interface Room {
+  readonly bytes: number;
+  /** The minor version of the API server, if it is known. */
+  readonly kubernetes: string | undefined;
 }
 
 /** Characters of one condition. k8s: the parser takes 100,000. */
@@ -35,19 +42,19 @@ export function jsonBytes(text: string): number {
 export function entryFilter<M extends Member>(
   all: readonly M[],
   exceptions: readonly CompiledException[],
-  bytes: number,
+  room: Room,
 ): EntryFilter<M> | undefined {
   const precisions = exceptions.length > 0 ? PRECISIONS : PRECISIONS.slice(0, 1);
   const finest = (members: readonly M[]): EntryFilter<M> | undefined => {
     for (const precision of precisions) {
-      const result = attempt(members, exceptions, precision, bytes);
+      const result = attempt(members, exceptions, precision, room);
       if (result) return result;
     }
     return undefined;
   };
   const fits = (members: readonly M[]): EntryFilter<M> | undefined =>
-    attempt(members, exceptions, precisions.at(-1) as Precision, bytes);
-  return finest(all) ?? finest(mostThatFit(all, fits, bytes));
+    attempt(members, exceptions, precisions.at(-1) as Precision, room);
+  return finest(all) ?? finest(mostThatFit(all, fits, room.bytes));
 }
 
 /** The members, of which as few as possible are unfiltered. */
@@ -75,7 +82,11 @@ function mostThatFit<M extends Member>(
   return first(low);
 }
 
-/** It does not even test the binding's selectors, so it takes no room. Only a wildcard keeps them: they leave out what nodes write. */
+/**
+ * The member with a filter that takes almost no room: it sends every request for the binding's resources, and does not even test the
+ * binding's selectors. A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
+ * `resources: ['*']` would send each lease that a kubelet renews.
+ */
 function without<M extends Member>(member: M, reason: string): M {
   const { cases, obstacle } = unfiltered(member.subject, unknown(reason));
   return {
@@ -88,18 +99,19 @@ function attempt<M extends Member>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
   precision: Precision,
-  bytes: number,
+  { bytes, kubernetes }: Room,
 ): EntryFilter<M> | undefined {
+  const evaluator = evaluatorIn(kubernetes);
   const closing = members.filter((one) => closedEffects(one).includes('actions')).map(({ subject }) => subject.policy);
   const excepted = exceptionsAt(precision, closing, exceptions);
   try {
     const closed = conditionsOf(closedTests(members, excepted.marks), {
-      failsClosed: true,
+      evaluator,
       also: FALSE,
       lookUp: excepted.closed,
     });
     const open = conditionsOf(openTests(members, excepted.marks), {
-      failsClosed: false,
+      evaluator,
       also: ownWrites(members),
       lookUp: excepted.open,
     });

@@ -1,10 +1,12 @@
 /** The condition for the cases of one family. A test that several cases, policies or revisions share is written once. */
 import { groupsOf } from '#engine/values';
 import { type Case, TEMPLATE_NAMES } from './cases.ts';
+import type { Evaluator } from './constants.ts';
 import { type Alternative, joinLoops } from './join-loops.ts';
+import { CASE, EXCEPTED } from './names.ts';
 import { factor } from './passes/factor.ts';
 import { FAMILY_PASSES, runPasses } from './passes/index.ts';
-import { NOTHING, oneOf, type Roots, type Shape } from './shapes.ts';
+import { NOTHING, oneOf, type Roots, type Shape, STRING, scalar } from './shapes.ts';
 import type { Test } from './tests.ts';
 import { AND, and, isExists, operands, or } from './tree/logic.ts';
 import {
@@ -12,16 +14,14 @@ import {
   binding,
   bodiesOf,
   call,
-  constant,
   dyn,
+  fieldOr,
   freshVariable,
   ident,
   loop,
-  method,
   type Node,
   NULL,
   readsAny,
-  select,
   TRUE,
 } from './tree/node.ts';
 
@@ -34,28 +34,19 @@ export interface FamilyOptions {
   readonly isAnyCase: IsCase;
   /** What the condition may cost. */
   readonly limit: number;
-  readonly failsClosed: boolean;
+  readonly evaluator: Evaluator;
 }
 
 /** For requests of the family: whether one of the tests holds. It never fails. Throws `TooComplex`. */
-export function familyCondition(tests: readonly Test[], { isAnyCase, limit, failsClosed }: FamilyOptions): Node {
+export function familyCondition(tests: readonly Test[], { isAnyCase, limit, evaluator }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
   const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
-  const context = { roots: rootsOf(cases), limit, failsClosed };
-  const [plain = [], ofTemplates = []] = [false, true].map((wanted) =>
-    alternatives.filter((one) => readsAny(one, 'pod', 'old') === wanted),
-  );
-  const passed = (some: readonly Node[], share: number): Node =>
-    runPasses(FAMILY_PASSES, or(...some), { ...context, limit: limit * share });
-  if (ofTemplates.length === 0) return passed(plain, 1);
-  return or(passed(plain, PLAIN_SHARE), withTemplates(cases, isCase, passed(ofTemplates, 1 - PLAIN_SHARE)));
+  const context = { roots: rootsOf(cases), limit, evaluator };
+  return withTemplates(cases, isCase, runPasses(FAMILY_PASSES, or(...alternatives), context));
 }
-
-/** Of the limit, for the tests of a workload that do not read its template. They are mostly few, and test the request or the labels. */
-const PLAIN_SHARE = 0.2;
 
 /** Each `objects` once, with the condition under which some binding asks for it. */
 function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternative[] {
@@ -71,8 +62,12 @@ function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternati
   });
 }
 
-/** `objects && last`, with `last` inside of the loop at its end. Loops over one list can then still become one loop (`factor`). */
+/**
+ * `objects && last`, with `last` inside of the loop at its end. Loops over one list can then still become one loop (`factor`). Nested
+ * loops are the expensive ones, so there `last` comes first: an exception then also saves their cost.
+ */
 function onlyIf(objects: Node, last: Node): Node {
+  if (objects.height > 1) return and(last, objects);
   const terms = operands(AND, objects);
   const end = terms.at(-1) as Node;
   if (last.value === true || !isExists(end)) return and(objects, last);
@@ -108,6 +103,8 @@ function rootsOf(cases: readonly Case[]): Roots {
       ),
     );
   return new Map([
+    [CASE.name, scalar('int')],
+    [EXCEPTED.name, STRING],
     ...['object', 'oldObject', 'request'].map((root) => [root, shape(root)] as const),
     ...TEMPLATE_NAMES.map(([root, name]) => [name, shape(root, (of) => of.template ?? [])] as const),
   ]);
@@ -118,8 +115,7 @@ function rootsOf(cases: readonly Case[]): Roots {
  * invalid, so no validating webhook ever sees it.
  */
 function withTemplates(cases: readonly Case[], isCase: IsCase, body: Node): Node {
-  const optionalAt = (root: Node, [first = '', ...rest]: readonly string[]): Node =>
-    method('orValue', select(call('_?._', root, constant(first)), ...rest), dyn(NULL));
+  const optionalAt = (root: Node, fields: readonly string[]): Node => fieldOr(root, fields, dyn(NULL));
   const places = groupsOf(cases, ({ template }) => String(template));
   return TEMPLATE_NAMES.reduceRight((inner, [root, name]) => {
     if (!readsAny(inner, name)) return inner;

@@ -4,7 +4,7 @@
  */
 export { bindingFilter, NEEDS_PATCH } from './binding-filter.ts';
 export { hasWildcard } from './cases.ts';
-export { type EntryFilter, entryFilter, jsonBytes } from './entry-filter.ts';
+export { type EntryFilter, entryFilter, jsonBytes, type Room } from './entry-filter.ts';
 export { IS_API_SERVER } from './own-writes.ts';
 export { type Subject, subjectOf } from './subject.ts';
 export { closedEffects, type Member } from './tests.ts';

@@ -1,5 +1,13 @@
 /** Gives the entries of a routing their prefilters. */
-import { closedEffects, type EntryFilter, entryFilter, jsonBytes, type Member, NEEDS_PATCH } from '#compiler/prefilter';
+import {
+  closedEffects,
+  type EntryFilter,
+  entryFilter,
+  jsonBytes,
+  type Member,
+  NEEDS_PATCH,
+  type Room,
+} from '#compiler/prefilter';
 import { type CompiledException, type CompiledPolicies, canDeny } from '#engine/policy';
 import { goJson, type Json, order } from '#engine/values';
 import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webhook';
@@ -21,22 +29,32 @@ const CONFIGURATION_BYTES = 240_000;
 /** For the URL and the certificates of one webhook. */
 const ADDRESS_BYTES = 4_000;
 
-/** The entries of one phase with their filters. An entry without room for any stays as it is. */
+/**
+ * The entries of one phase with their filters. An entry without room for any stays as it is. The entries with the fewest bindings go
+ * first, each with at most half of the room, so that the largest one gets all that they leave.
+ */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
   const fixed = entries.map(({ webhook }) => 2 * (jsonBytes(JSON.stringify(webhook)) + ADDRESS_BYTES));
   let bytes = fixed.reduce((rest, one) => rest - one, CONFIGURATION_BYTES);
-  return entries.map((entry, index) => {
+  const waiting = entries
+    .map((entry) => ({ entry, members: membersOf(entry, input) }))
+    .sort((a, b) => a.members.length - b.members.length);
+  const filtered = new Map<RoutingEntry, RoutingEntry>();
+  for (const [index, { entry, members }] of waiting.entries()) {
     const exceptions = entry.phase === 'validate' ? (input.main.activeExceptions ?? []) : [];
-    const made = entryFilter(membersOf(entry, input), exceptions, index < entries.length - 1 ? bytes / 2 : bytes);
-    if (!made) return entry;
+    const room = { bytes: index < waiting.length - 1 ? bytes / 2 : bytes, kubernetes: input.kubernetes };
+    const made = entryFilter(members, exceptions, room);
+    if (!made) continue;
     const used = jsonBytes([...made.closed, ...made.open].join(''));
     bytes -= used;
     const prefilter = recordOf(made, exceptions);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
     const pair = pairOf(entry, made, input.main);
     const parts = filteredParts(entry, made, isExact).map((one) => ({ ...one, ...(pair && { pair }) }));
-    return { ...entry, parts: [...parts, ...lateParts(entry, made, used)], prefilter };
-  });
+    const late = lateParts(entry, made, { ...room, bytes: used });
+    filtered.set(entry, { ...entry, parts: [...parts, ...late], prefilter });
+  }
+  return entries.map((entry) => filtered.get(entry) ?? entry);
 }
 
 /** The bindings of other views count only where their filters differ from those of the main one. */
@@ -117,7 +135,7 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
  * does, only a second configuration after all others can see that. It has the bindings whose filters ask whether anything is left to
  * patch. The others stay true after their patch: they would be called twice, and the API server reinvokes them anyway.
  */
-function lateParts(entry: RoutingEntry, { members }: EntryFilter<Member>, bytes: number): readonly Part[] {
+function lateParts(entry: RoutingEntry, { members }: EntryFilter<Member>, room: Room): readonly Part[] {
   if (entry.webhook.reinvocationPolicy !== 'IfNeeded') return [];
   const asksWhatIsLeft = ({ subject, filter }: Member): boolean =>
     filter.cases.some(({ matches, clauses }) =>
@@ -125,6 +143,6 @@ function lateParts(entry: RoutingEntry, { members }: EntryFilter<Member>, bytes:
         ? clauses.some(({ objects }) => objects.kind !== 'const')
         : matches.height > 0,
     );
-  const made = entryFilter(members.filter(asksWhatIsLeft), [], bytes);
+  const made = entryFilter(members.filter(asksWhatIsLeft), [], room);
   return made ? filteredParts(entry, made, false).map((one) => ({ ...one, isLate: true })) : [];
 }

@@ -1,9 +1,10 @@
 /** Each pass of the prefilter's compiler, as CEL before and after. */
 import { expect, it } from 'vitest';
 import { wholeLanguage } from '#compiler/compile/language-features.ts';
+import { evaluatorIn } from '#compiler/prefilter/binding-filter.ts';
 import { joinLoops } from '#compiler/prefilter/join-loops.ts';
 import { CLAUSE_PASSES, CONDITION_PASSES, FAMILY_PASSES } from '#compiler/prefilter/passes/index.ts';
-import { listOf, NOTHING, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
+import { BOOL, listOf, NOTHING, optional, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
 import { and, not, or } from '#compiler/prefilter/tree/logic.ts';
 import { constant, isCall, mapArgs, unknown } from '#compiler/prefilter/tree/node.ts';
 import { readTree } from '#compiler/prefilter/tree/read.ts';
@@ -12,8 +13,12 @@ import { types } from '#engine/cel';
 const PASSES = { ...CLAUSE_PASSES, ...FAMILY_PASSES, ...CONDITION_PASSES };
 const NAMES = ['a', 'b', 'c', 'fact', 'object', 'pod', 'old'];
 const ENV = { ...wholeLanguage(), variables: new Map(NAMES.map((name) => [name, types.DYN])) };
-const roots = new Map([['a', withFields(NOTHING, { items: required(listOf(() => STRING)) })]]);
-const OPEN = { roots, limit: 1_000_000, failsClosed: false };
+const ITEMS = withFields(NOTHING, { items: required(listOf(() => STRING)), more: optional(listOf(() => STRING)) });
+const roots = new Map([
+  ['object', ITEMS],
+  ['b', BOOL],
+]);
+const CONTEXT = { roots, limit: 1_000_000, evaluator: evaluatorIn('1.36') };
 const LONG = `[${Array.from({ length: 60 }, (_, index) => `'${index}/'`).join(', ')}]`;
 const ALL = 'pod.spec.containers + pod.spec.?initContainers.orValue(dyn([]))';
 
@@ -43,35 +48,47 @@ const ROWS = [
     "a && c.startsWith('a/long/shared/prefix') || b && c.startsWith('a/long/shared/prefix')",
     "(a || b) && c.startsWith('a/long/shared/prefix')",
   ],
+  [
+    'splitConstants',
+    "['a/', 'b', 'c/'].exists(p, a.startsWith(p) && (p.endsWith('/') || b))",
+    "['a/', 'c/'].exists(x0, a.startsWith(x0)) || b && ['b'].exists(x0, a.startsWith(x0))",
+  ],
   ['simplifyInOrder', 'c in [1, 2] && (a || c == 3)', 'c in [1, 2] && a'],
   ['simplify', '(!has(a.b) || a.b == c) && has(a.b)', 'a.b == c && has(a.b)'],
   ['simplifyInOrder', '(!has(a.b) || a.b == c) && has(a.b)', '(!has(a.b) || a.b == c) && has(a.b)'],
   ['joinChoices', 'c == 1 || a || c in [2, 3]', 'c in [1, 2, 3] || a'],
   ['joinChoices', "a.exists(i, i != 'x' && 'y' != i)", "a.exists(x0, !(x0 in ['x', 'y']))"],
   ['joinChoices', "c == 1 || c == 'x' || c != 2", "c == 1 || c == 'x' || c != 2"],
+  ['comparePrefixes', "a.exists(i, i.startsWith('ab'))", "a.exists(x0, x0 >= 'ab' && x0 < 'ac')"],
+  [
+    'hoist',
+    "object.items.exists(i, has(object.more) && !(i in object.more.map(m, m + 'a')))",
+    "[has(object.more) ? object.more.map(x0, x0 + 'a') : []].exists(x1, object.items.exists(x0, has(object.more) && !(x0 in x1)))",
+  ],
   ['shorten', 'has(a.b) && has(a.b.c)', 'has(a.?b.c)'],
   ['shorten', '(has(a.b) ? a.b : c) == 1', 'a.?b.orValue(c) == 1'],
   [
     'guardSizes',
-    "a.items.exists(i, i == 'b')",
-    "size(dyn(a).items) * 20 > 350000 || a.items.exists(x0, x0 == 'b')",
-    OPEN,
+    "object.items.exists(i, i == 'b')",
+    "size(object.items) * 60 > 9900000 || object.items.exists(x0, x0 == 'b')",
   ],
   [
     'guardSizes',
-    "b && a.items.exists(i, i == 'b')",
-    "[size(dyn(a).items) * 20 > 1000000].exists(large, b && (large || a.items.exists(x0, x0 == 'b')))",
-    { ...OPEN, failsClosed: true },
+    "b && object.items.exists(i, i.endsWith('b'))",
+    '(size(object.items) > 64 || object.items.exists(x0, size(x0) > 2048)) && ' +
+      '[size(object.items) * 150].exists(spent, spent > 9900000 || ' +
+      'spent + (size(object.items) * 60 + object.items.map(x0, size(x0)).sum()) > 9900000) ' +
+      "? b : b && object.items.exists(x0, x0.endsWith('b'))",
   ],
   [
     'shareContainers',
     `(${ALL}).exists(i, i.a) && (${ALL}).exists(i, i.b)`,
     '[pod.?spec.containers.orValue(dyn([])) + pod.?spec.initContainers.orValue(dyn([]))].exists(l0, l0.exists(x0, x0.a) && l0.exists(x0, x0.b))',
   ],
-  ['shareConstants', `a in ${LONG} || b in ${LONG}`, `[${LONG}].exists(k0, a in k0 || b in k0)`],
+  ['shareConstants', `a in ${LONG} || b in ${LONG}`, `[dyn(${LONG})].exists(k0, a in k0 || b in k0)`],
 ];
 
-it.each(ROWS)('%s: %s', (pass, before, after, context = undefined) => {
+it.each(ROWS)('%s: %s', (pass, before, after, context = CONTEXT) => {
   expect(PASSES[pass](treeOf(before), context).text).toBe(after);
 });
 

@@ -56,3 +56,38 @@ export function compliantTemplate(app, { containers = 1, volumes = 0, variables 
 
 /** The largest Pod that docs/reference/limits.md promises to admit in an outage. */
 export const LARGE = { containers: 50, volumes: 100, variables: 1_000 };
+
+const metadata = { name: 'shop', namespace: 'shop' };
+
+/** Each host has its own certificate. */
+export function compliantIngress(count) {
+  const hosts = times(count, (index) => `customer-${index}.shop.example.com`);
+  const backend = { service: { name: 'web', port: { number: 80 } } };
+  return {
+    ...{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata },
+    spec: {
+      rules: hosts.map((host) => ({ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } })),
+      tls: hosts.map((host, index) => ({ hosts: [host], secretName: `tls-${index}` })),
+    },
+  };
+}
+
+/** The objects with a param of `ingress-hosts` that gives so many domains to other namespaces. */
+export function withDomains(objects, count) {
+  const data = Object.fromEntries(times(count, (index) => [`team-${index}.example.com`, `team-${index}`]));
+  return objects.map((one) =>
+    one.kind === 'ConfigMap' && one.metadata.name === 'ingress-hosts' ? { ...one, data } : one,
+  );
+}
+
+/** As the provider of a cloud has it. Each twentieth rule is for the core group, which policies look into. */
+export function compliantRole(count) {
+  return {
+    ...{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'provider' } },
+    rules: times(count, (index) => ({
+      apiGroups: [index % 20 === 0 ? '' : `service${index}.cloud.example.com`],
+      resources: times(6, (at) => `things${index}-${at}`),
+      verbs: ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'],
+    })),
+  };
+}

@@ -1,48 +1,66 @@
 /**
- * For each function that a filter may call, upper bounds on the cost that grows with its arguments, and on its result. They hold for all Kubernetes versions
+ * For each function that a filter may call, upper bounds on its cost and on its result. They hold for all Kubernetes versions
  * (cel-go: interpreter/runtimecost.go; API server: pkg/cel/library/cost.go).
  */
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
-import { type Polynomial, plus, times } from './polynomial.ts';
+import { constantOf, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
-type Rule = (...args: readonly Extent[]) => readonly [cost: Polynomial | number, result: Extent];
+type Rule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
 
-const scan = ({ size }: Extent, factor = 0.1): Polynomial => plus(times(size, factor), 1);
-const search = (of: Extent, pattern: Extent): Polynomial => times(plus(scan(of), 0.1), scan(pattern, 0.25));
-const isFixed = ({ size }: Extent): boolean => [...size.keys()].every((product) => product === '');
+/** A share of the size, rounded up. A value without a size, such as a number or an error, counts as 1. */
+function scan({ size }: Extent, factor = 0.1): Polynomial {
+  return isConstant(size) ? plus(Math.ceil(Math.max(constantOf(size), 1) * factor)) : plus(times(size, factor), 1);
+}
+
+/** `scan` of a text that is one character longer, times a quarter of the pattern. */
+const search = (of: Extent, pattern: Extent): Polynomial => times(plus(times(of.size, 0.1), 1), scan(pattern, 0.25));
+
 /** By bytes, of which a character has up to four. */
 const walk = (of: Extent): Polynomial =>
   plus(
     scan(of, 0.4),
-    of.sum((_, item) => scan(item, 1)),
+    of.sum((item) => scan(item, 0.4)),
   );
 
+/** A comparison costs by its shorter side, so either side is a bound. */
+function compared(left: Extent, right: Extent): Polynomial {
+  const [a, b] = [scan(left), scan(right)];
+  if (isConstant(a) !== isConstant(b) && Math.min(typical(a), typical(b)) > 0) return isConstant(a) ? a : b;
+  return typical(a) <= typical(b) ? a : b;
+}
+
 const ROWS: Readonly<Record<string, Rule>> = {
-  '!_ -_ _-_ _*_ _/_ _%_ _&&_ _||_ size type int double bool isGreaterThan isLessThan compareTo': () => [0, EMPTY],
-  dyn: (of) => [0, of],
-  orValue: (of, other) => [0, of.isPresent ? of : of === EMPTY && other.path ? other : anyOf([of, other])],
-  '_?_:_': (_, yes, no) => [0, anyOf([yes, no])],
-  '_[_] _[?_] _?._': (of, key) => [0, of.at(key)],
-  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [scan(isFixed(right) ? right : left), EMPTY],
-  '@in': (_, among) => [among.isMap ? 0 : among.size, EMPTY],
-  '_+_': (left, right) => [plus(scan(left), scan(right)), inRow([left, right])],
-  'startsWith endsWith': (of, part) => [plus(scan(of), scan(part)), EMPTY],
+  '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
+  dyn: (of) => [1, of],
+  orValue: (of, other) => [0, anyOf([of, other])],
+  '_==_ _!=_ _<_ _<=_ _>_ _>=_': (left, right) => [compared(left, right), EMPTY],
+  '@in': (_, among) => [most([among.size, 1]), EMPTY],
+  '_+_': (left, right) => [scan(inRow([left, right])), inRow([left, right])],
+  // By the text up to Kubernetes 1.36, and by the prefix from then on.
+  'startsWith endsWith': (of, part) => [most([scan(of), scan(part)]), EMPTY],
   contains: (of, part) => [times(scan(of), scan(part)), EMPTY],
   'matches find': (of, pattern) => [search(of, pattern), text(of.size)],
   findAll: (of, pattern) => [search(of, pattern), pieces(of)],
   split: (of) => [scan(of, 0.2), pieces(of)],
   'lowerAscii upperAscii trim substring charAt': (of) => [scan(of), text(of.size)],
   'quantity isQuantity': (of) => [scan(of), EMPTY],
-  string: (of) => [scan(of), text(plus(of.size, 50))],
-  replace: (of, _, by) => [scan(of, 0.2), text(plus(of.size, times(plus(of.size, 1), by.size)))],
+  // The longest double has 24 characters.
+  string: (of) => [scan(of), text(most([of.size, 24]))],
+  replace: (of, _, by, limit) => {
+    const count = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : plus(of.size, 1);
+    return [scan(of, 0.2), text(plus(of.size, times(count, by.size)))];
+  },
   join: (of, separator = EMPTY) => {
     const result = text(of.sum((item) => plus(item.size, separator.size)));
     return [scan(result, 0.2), result];
   },
-  'indexOf lastIndexOf sum': (of) => [walk(of), anyOf([of.at()])],
-  'sets.contains sets.intersects sets.equivalent': (left, right) => [times(scan(left, 2), scan(right, 1)), EMPTY],
+  'indexOf lastIndexOf': (of) => [walk(of), EMPTY],
+  // Only a size test calls it, with numbers.
+  sum: (of) => [plus(of.size, 1), EMPTY],
+  'sets.contains sets.intersects': (left, right) => [plus(times(scan(left, 1), scan(right, 1)), 1), EMPTY],
+  'sets.equivalent': (left, right) => [plus(times(scan(left, 2), scan(right, 1)), 2), EMPTY],
   'slice reverse': (of) => [plus(of.size, 12), anyOf([of])],
-  distinct: (of) => [plus(times(times(of.size, of.size), 2.1), 12), anyOf([of])],
+  distinct: (of) => [plus(times(times(of.size, of.size), 2.1), 14), anyOf([of])],
 };
 
 const RULES = new Map(

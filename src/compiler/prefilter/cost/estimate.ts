@@ -1,72 +1,171 @@
-/** An upper bound on the CEL cost of a filter, for requests of any size. */
+/** An upper bound on the CEL cost of a filter, for requests of any size. The costs of nodes are those of cel-go (interpreter/runtimecost.go). */
+import { containerListsIn } from '../passes/share.ts';
 import type { Roots } from '../shapes.ts';
-import { type Node, TooComplex } from '../tree/node.ts';
+import { AND, and, junctionOf, not } from '../tree/logic.ts';
+import { arg, isCall, type Node, TooComplex } from '../tree/node.ts';
+import { isName } from '../tree/text.ts';
 import { callBound } from './calls.ts';
-import { anyOf, EMPTY, type Extent, extentAt, extentOfValue, literal } from './extent.ts';
-import { type Polynomial, plus } from './polynomial.ts';
+import { anyFor, anyOf, EMPTY, type Extent, extentAt, extentOfValue, literal } from './extent.ts';
+import type { Guards, Scope } from './guards.ts';
+import { rootPlace } from './place.ts';
+import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
 
-type Scope = ReadonlyMap<string, Extent>;
-type Costs = (Polynomial | number)[];
+interface Bound {
+  readonly cost: Operand;
+  readonly value: Extent;
+  /** Its static type is `dyn`. Such an operand leaves the overload of `in` and `+` open, and they then cost 1 for any size. */
+  readonly isDyn?: boolean | undefined;
+}
+
+interface Context extends Scope {
+  /** The names whose static type is `dyn`. */
+  readonly dynamic: ReadonlySet<string>;
+  /** Where this part is true, the whole filter is. So for a compliant request it is false, and no `||` in it ends early. */
+  readonly isDecisive: boolean;
+}
 
 /** Visits of nodes for one tree. A loop over a literal visits its body for each item, and nested ones multiply that. */
 const MOST_STEPS = 300_000;
 
-/**
- * At least what a node costs without its arguments (cel-go: common/cost.go). A field or a name costs 1, and 2 where it ends a chain of
- * them. A constant counts as a name, since `shareConstants` may make it one.
- */
-const OWN_COSTS: Readonly<Partial<Record<Node['kind'], number>>> = { list: 10, map: 30, loop: 4 };
-const USUAL_COST = 2;
+const LIST_COST = 10;
+const MAP_COST = 30;
 
-/** What one turn costs besides its body: `exists` reads and tests its result twice, and `map` also builds and appends a list. */
-export const TURN_COSTS = { exists: 4, map: 14 };
+/** What one turn costs besides its body: `exists` reads and tests its result twice, and `map` builds a list and appends it. */
+const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
 
-/** Throws `TooComplex`. */
-export function costBound(whole: Node, roots: Roots): Polynomial {
+/** `guards` says which operands count only where the ones before them let them be evaluated. Throws `TooComplex`. */
+export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomial {
   let steps = 0;
 
-  const measure = (tree: Node, scope: Scope): Polynomial => {
-    const costs: Costs = [];
-    visit(tree, scope, costs);
-    return plus(...costs);
-  };
-
-  /** Adds the costs of a tree to `costs`, and gives the bounds of its value. */
-  const visit = (tree: Node, scope: Scope, costs: Costs): Extent => {
+  const visit = (tree: Node, context: Context): Bound => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     const { kind, name, args } = tree;
-    costs.push(OWN_COSTS[kind] ?? USUAL_COST);
-    if (kind === 'const') return extentOfValue(tree.value ?? null);
-    // The other names are types, the number of the case and the list of exceptions. None of them grows with the object.
-    if (kind === 'ident') return scope.get(name) ?? EMPTY;
-    if (kind === 'loop') return visitLoop(tree, scope, costs);
-    const parts = args.map((part) => visit(part, scope, costs));
-    if (kind === 'has') return EMPTY;
-    if (kind === 'select') return (parts[0] ?? EMPTY).at(extentOfValue(name));
-    if (kind === 'list') return literal(parts.map((item) => [item, item]));
-    if (kind === 'map')
-      return literal(parts.flatMap((key, at) => (at % 2 ? [] : [[key, parts[at + 1] ?? EMPTY] as const])));
-    const [cost, result] = callBound(name, parts);
-    costs.push(cost);
-    return result;
+    if (kind === 'const') return { cost: costOfLiteral(tree), value: extentOfValue(tree.value ?? null) };
+    // The names without an extent are those of types.
+    if (kind === 'ident') return { cost: 1, value: context.names.get(name) ?? EMPTY, isDyn: context.dynamic.has(name) };
+    if (kind === 'loop') return visitLoop(tree, context);
+    if (junctionOf(tree)) return { cost: costOfChain(tree, context), value: EMPTY };
+    const inner = context.isDecisive ? { ...context, isDecisive: false } : context;
+    if (isCall(tree, '_?_:_')) return visitChoice(tree, inner);
+    const parts = args.map((part) => visit(part, inner));
+    const own = ownBound(tree, parts);
+    return { ...own, cost: total([own.cost, ...parts.map(({ cost }) => cost)]) };
+  };
+
+  /** From the last operand to the first. All operands before one decide together whether it is evaluated. */
+  const costOfChain = (tree: Node, context: Context): Operand => {
+    const { args } = tree;
+    const isAnd = junctionOf(tree) === AND;
+    const costs = args.map((operand, index) => {
+      const isDecisive = context.isDecisive && (!isAnd || index === args.length - 1);
+      return visit(operand, { ...context, isDecisive }).cost;
+    });
+    if (!guards || (context.isDecisive && !isAnd)) return total(costs);
+    const settled: Operand[] = [];
+    for (let index = args.length - 1; index > 0; index--) {
+      const before = args.slice(0, index);
+      const test = (): Node => and(...(isAnd ? before : before.map(not)));
+      const guarded = guards({ test, cost: total(costs.slice(0, index)), rest: total(costs.slice(index)) }, context);
+      if (!guarded) continue;
+      settled.push(guarded);
+      costs.length = index;
+    }
+    return total([...costs, ...settled]);
+  };
+
+  const visitChoice = ({ args }: Node, context: Context): Bound => {
+    const [test, yes, no] = args.map((part) => visit(part, context)) as [Bound, Bound, Bound];
+    const guarded = guards?.({ test: () => args[0] as Node, cost: test.cost, rest: yes.cost }, context);
+    const cost = guarded ? plus(guarded, no.cost) : most([yes.cost, no.cost]);
+    return { cost: plus(test.cost, cost), value: anyOf([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
   };
 
   /** A filter has only the loops `exists` and `map`, each with one variable. */
-  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, scope: Scope, costs: Costs): Extent => {
-    const range = visit(target as Node, scope, costs);
-    const inner = (item: Extent): Scope => new Map([...scope, [variables[0] ?? '', item]]);
+  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: Context): Bound => {
+    const [variable = ''] = variables;
+    const range = visit(target as Node, { ...context, isDecisive: false });
+    const dynamic = new Set(context.dynamic);
+    if (range.isDyn) dynamic.add(variable);
+    else dynamic.delete(variable);
+    const inner = (item: Extent): Context => ({
+      names: new Map([...context.names, [variable, item]]),
+      turns: context.turns * Math.max(1, typical(range.value.sum(() => plus(1)))),
+      dynamic,
+      isDecisive: context.isDecisive && name === 'exists',
+    });
     const turn = name === 'exists' ? TURN_COSTS.exists : TURN_COSTS.map;
-    costs.push(range.sum((item) => plus(turn, ...bodies.map((body) => measure(body, inner(item))))));
-    if (name === 'exists') return EMPTY;
-    const made = (item: Extent): Extent => visit(bodies.at(-1) as Node, inner(item), []);
-    const any = (): Extent => anyOf([made(range.key())]);
-    const sum: Extent['sum'] = (bound) =>
-      range.sum((item) => {
-        const result = made(item);
-        return bound(result, result);
-      });
-    return { size: range.size, sum, at: any, key: any };
+    const turns = range.value.sum((item) => plus(turn, ...bodies.map((body) => visit(body, inner(item)).cost)));
+    const cost = plus(range.cost, turns, 1);
+    if (name === 'exists') return { cost, value: EMPTY };
+    const made = (item: Extent): Extent => visit(bodies.at(-1) as Node, inner(item)).value;
+    const sum: Extent['sum'] = (bound) => range.value.sum((item) => bound(made(item)));
+    return { cost, value: { size: range.value.sum(() => plus(1)), sum, at: () => anyFor(range.value, made) } };
   };
 
-  return measure(whole, new Map([...roots].map(([name, shape]) => [name, extentAt(name, shape)])));
+  const names = new Map([...roots].map(([name, shape]) => [name, extentAt(rootPlace(name, shape))]));
+  const dynamic = new Set(['object', 'oldObject', 'pod', 'old']);
+  return plus(visit(whole, { names, turns: 1, dynamic, isDecisive: true }).cost);
+}
+
+/** Numbers stay numbers, since most nodes have a constant cost. */
+function total(costs: readonly Operand[]): Operand {
+  const constant = costs.reduce((sum: number, one) => (typeof one === 'number' ? sum + one : sum), 0);
+  const others = costs.filter((one) => typeof one !== 'number');
+  return others.length === 0 ? constant : plus(constant, ...others);
+}
+
+const STEPS = ['_[_]', '_[?_]', '_?._'];
+
+/** A chain of fields costs 1 for each, and 1 for its start. */
+function isChain(tree: Node): boolean {
+  return tree.kind === 'ident' || tree.kind === 'select' || STEPS.some((name) => isCall(tree, name));
+}
+
+/** The cost of a node without that of its arguments, and its value. */
+function ownBound(tree: Node, parts: readonly Bound[]): Bound {
+  const { kind, name } = tree;
+  const values = parts.map(({ value }) => value);
+  const [of = EMPTY, key] = values;
+  const [first, second] = parts;
+  const start = first && isChain(arg(tree)) ? 0 : 1;
+  if (kind === 'has') return { cost: isName(name) ? start : 1, value: EMPTY };
+  if (kind === 'select') return { cost: start + 1, value: of.at(extentOfValue(name)), isDyn: first?.isDyn };
+  if (STEPS.includes(name)) return { cost: start + 1, value: of.at(key), isDyn: first?.isDyn };
+  if (kind === 'list') return { cost: LIST_COST, value: literal(values.map((item) => [item, item])) };
+  if (kind === 'map')
+    return {
+      cost: MAP_COST,
+      value: literal(values.flatMap((one, at) => (at % 2 ? [] : [[one, values[at + 1] ?? EMPTY]]))),
+    };
+  if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };
+  if (name === '_+_' && hasEachContainerOnce(tree)) return { cost: 1, value: of, isDyn: true };
+  const [cost, value] = callBound(name, values);
+  if (name === '_+_' && first?.isDyn && second?.isDyn) return { cost: 1, value, isDyn: true };
+  const isDyn = name === 'dyn' || (name === 'orValue' && first?.isDyn && second?.isDyn);
+  return { cost: isConstantCost(cost) ? (cost.get('')?.weight ?? 0) : cost, value, isDyn };
+}
+
+function isConstantCost(cost: Operand): cost is Polynomial {
+  return typeof cost !== 'number' && cost.size === Number(cost.has(''));
+}
+
+/** `in` finds a key of a literal map, or an item of a literal list, by its hash. A list with `dyn` in it is no literal to the API server. */
+function isLookUp({ value, text }: Node): boolean {
+  if (!Array.isArray(value)) return typeof value === 'object';
+  return !text.includes('dyn(') && value.every((item) => typeof item !== 'object');
+}
+
+/** The extent of each of a Pod's lists is already that of all its containers (place.ts). */
+function hasEachContainerOnce(sum: Node): boolean {
+  const lists = containerListsIn(sum) ?? [];
+  return (
+    new Set(lists.map(({ root }) => root)).size === 1 && new Set(lists.map(({ list }) => list)).size === lists.length
+  );
+}
+
+/** A literal is built once, unless it has a call of `dyn`: then each evaluation builds its lists and maps. */
+function costOfLiteral({ value, text }: Node): number {
+  if (typeof value !== 'object' || !text.includes('dyn(')) return 0;
+  const count = (part: string): number => text.split(part).length - 1;
+  return count('dyn(') + count('[') * LIST_COST + count('{') * MAP_COST;
 }

@@ -1,35 +1,26 @@
 /** Upper bounds on the size of a value, and of the values in it. An optional counts as its content. */
 
 import { entriesOf } from '#compiler/cel-text';
-import { sizeOf, type Value } from '#engine/cel/runtime.ts';
+import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
 import { memo, once } from '#engine/values';
-import { keyShape, type Shape } from '../shapes.ts';
-import { mapPaths, most, type Polynomial, plus, sizeAt, summed, times, ZERO } from './polynomial.ts';
+import { STRING } from '../shapes.ts';
+import { freshVariable } from '../tree/node.ts';
+import { fieldOf, itemOf, onlyAs, type Place, rootPlace, valueUnder } from './place.ts';
+import { most, type Polynomial, plus, polynomialOf, sizeOf, summed, times, ZERO } from './polynomial.ts';
 
 export interface Extent {
   readonly size: Polynomial;
-  /** The sum of a bound over the keys of a map with their values, or over the items of a list, each as both. */
-  sum(bound: (key: Extent, value: Extent) => Polynomial): Polynomial;
+  /** The sum of a bound over the items of a list, or the keys of a map. */
+  sum(bound: (item: Extent) => Polynomial): Polynomial;
   /** The value under a key; without one, any value. */
   at(key?: Extent): Extent;
-  /** Any key of a map, or item of a list. */
-  key(): Extent;
   readonly constant?: Value;
-  /** Where it is in the request. */
-  readonly path?: string;
-  /** It is never an empty optional. */
-  readonly isPresent?: boolean;
-  /** It is never a list. */
-  readonly isMap?: boolean;
+  /** It is the value at this place, unless that is absent. */
+  readonly place?: Place | undefined;
 }
 
-export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY, key: () => EMPTY };
+export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
 export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
-
-/** A list or map of `count` values, whose keys and values are each at most `item`. */
-function repeated(count: Polynomial, item: () => Extent): Extent {
-  return { size: count, sum: (bound) => times(count, bound(item(), item())), at: item, key: item };
-}
 
 /** One of these values. */
 export const anyOf = (all: readonly Extent[]): Extent => combined(all, most);
@@ -37,21 +28,30 @@ export const anyOf = (all: readonly Extent[]): Extent => combined(all, most);
 export const inRow = (all: readonly Extent[]): Extent => combined(all, (parts) => plus(...parts));
 
 function combined(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
-  const parts = all.filter((one) => one !== EMPTY);
-  if (parts.length === 0) return EMPTY;
+  const parts = all.filter((one) => one.size.size > 0);
+  const [first = EMPTY, second] = parts;
+  // It can also be the empty one, so it is no longer a known value.
+  if (!second) return { size: first.size, sum: first.sum, at: first.at };
   return {
     size: combine(parts.map(({ size }) => size)),
     sum: (bound) => combine(parts.map((one) => one.sum(bound))),
     at: (key) => anyOf(parts.map((one) => one.at(key))),
-    isMap: parts.every((one) => one.isMap),
-    key: () => anyOf(parts.map((one) => one.key())),
+  };
+}
+
+/** Any of the values that a function gives for the items of a list. Their total bounds each of them. */
+export function anyFor(list: Pick<Extent, 'sum'>, of: (item: Extent) => Extent): Extent {
+  return {
+    size: list.sum((item) => of(item).size),
+    sum: (bound) => list.sum((item) => of(item).sum(bound)),
+    at: (key) => anyFor(list, (item) => of(item).at(key)),
   };
 }
 
 /** A longer literal counts as so many times its largest item, which saves the estimate a visit for each. */
 const MOST_SUMMED = 8;
 
-/** A literal with these keys and values. */
+/** A literal with these keys and values. A list has each item as both. */
 export function literal(entries: readonly (readonly [Extent, Extent])[]): Extent {
   const key = once(() => anyOf(entries.map(([one]) => one)));
   const value = once(() => anyOf(entries.map(([, one]) => one)));
@@ -60,11 +60,8 @@ export function literal(entries: readonly (readonly [Extent, Extent])[]): Extent
   return {
     size: plus(entries.length),
     sum: (bound) =>
-      entries.length > MOST_SUMMED
-        ? times(entries.length, bound(key(), value()))
-        : plus(...entries.map((one) => bound(...one))),
+      entries.length > MOST_SUMMED ? times(entries.length, bound(key())) : plus(...entries.map(([one]) => bound(one))),
     at: (wanted) => (typeof wanted?.constant === 'string' ? under(wanted.constant) : value()),
-    key,
   };
 }
 
@@ -78,43 +75,63 @@ function measured(value: Value): Extent {
   const entries = Array.isArray(value)
     ? value.map(extentOfValue).map((item) => [item, item] as const)
     : entriesOf(value)?.map(([key, item]) => [extentOfValue(key), extentOfValue(item)] as const);
-  return { ...(entries ? literal(entries) : text(plus(sizeOf(value)))), constant: value, isMap: !Array.isArray(value) };
+  if (entries) return { ...literal(entries), constant: value };
+  return { ...text(plus(typeof value === 'string' ? sizeOfValue(value) : 0)), constant: value };
 }
 
-/** The parts of a string, as of `split`. */
+/** The parts of a string, as of `split`. There is at most one for each character, and together they are not longer than the string. */
 export function pieces({ size }: Extent): Extent {
   const count = plus(size, 1);
-  const isLinear = [...size.keys()].every((product) => !product.includes(' '));
-  const piece = (turn: string): Extent => text(isLinear ? mapPaths(size, (path) => `${path}^${turn}`) : size);
+  const sum: Extent['sum'] = (bound) => {
+    const piece = sizeOf(rootPlace(freshVariable().name, STRING));
+    const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
+      const others = factors.filter(({ key }) => !piece.has(key));
+      const totals = others.length === factors.length ? [count] : factors.slice(others.length).map(() => size);
+      return totals.reduce(times, polynomialOf([{ weight, factors: others }]));
+    });
+    return plus(...terms);
+  };
+  return { size: count, sum, at: () => text(size) };
+}
+
+/** The keys of the places whose items are being summed. A loop inside of another one over the same place needs a variable of its own. */
+const visiting: string[] = [];
+
+/** At most so large is a value whose shape `isSmall`. */
+const SMALL = 253;
+
+/** A part of the request. */
+export function extentAt(place: Place): Extent {
+  const { shape } = place;
+  if (shape.constant !== undefined) return extentOfValue(shape.constant);
+  const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));
+  if (!isMap && !isList && !isString) return { ...EMPTY, place };
+  const overItems = (of: Place): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
+  const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
+  const under = (key: Place): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
   return {
-    ...repeated(count, () => text(size)),
-    sum: (bound) => summed(count, (turn) => bound(piece(turn), piece(turn))),
+    size: shape.isSmall ? plus(SMALL) : sizeOf(place),
+    place,
+    sum: (bound) => (isMap || isList ? sumOver(place, bound) : ZERO),
+    at: (key) => {
+      if (typeof key?.constant === 'string') return isMap ? extentAt(fieldOf(place, key.constant)) : EMPTY;
+      const own = key?.place && isItemOf(key.place, place) ? under(key.place) : undefined;
+      const value = own ?? (isMap ? anyFor(overItems(place), (one) => (one.place ? under(one.place) : EMPTY)) : EMPTY);
+      return isList ? anyOf([value, anyItem()]) : value;
+    },
   };
 }
 
-/** A part of the request. */
-export function extentAt(path: string, shape: Shape, isPresent = true): Extent {
-  if (shape.constant !== undefined) return extentOfValue(shape.constant);
-  const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));
-  if (!isMap && !isList && !isString) return EMPTY;
-  const size = shape.isSmall ? plus(253) : sizeAt(path);
-  const key = (turn = ''): Extent => extentAt(`${path}/#${turn}`, keyShape(shape), false);
-  const value = (turn = ''): Extent => (isMap ? extentAt(`${path}/@${turn}`, shape.item(), false) : key(turn));
-  return {
-    size,
-    path,
-    isPresent,
-    isMap: !isList,
-    key,
-    sum: (bound) => (isMap || isList ? summed(sizeAt(path), (turn) => bound(key(turn), value(turn))) : ZERO),
-    at: (wanted) => {
-      if (typeof wanted?.constant !== 'string') {
-        const [, of, turn] = /^(.*)\/#(\d+;)$/.exec(wanted?.path ?? '') ?? [];
-        return value(of === path && !isList ? turn : '');
-      }
-      const field = shape.field(wanted.constant);
-      const isSure = isPresent && field.isRequired && shape.types.length === 1;
-      return extentAt(`${path}/${encodeURIComponent(wanted.constant)}`, field.shape, isSure);
-    },
-  };
+function isItemOf({ key }: Place, list: Place): boolean {
+  return key.replace(/\d+$/, '0') === itemOf(list).key;
+}
+
+function sumOver(place: Place, bound: (item: Extent) => Polynomial): Polynomial {
+  const item = itemOf(place, visiting.filter((key) => key === place.key).length);
+  visiting.push(place.key);
+  try {
+    return summed(place, item, bound(extentAt(item)));
+  } finally {
+    visiting.pop();
+  }
 }

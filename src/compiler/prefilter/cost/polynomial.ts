@@ -1,71 +1,162 @@
 /**
- * Upper bounds as polynomials in sizes of the request. A size is a path: `object/spec/containers` counts containers, and
- * `object/spec/containers/#/image` the characters of all their images. `#` stands for all items or keys, `@` for all values of a map.
- * Inside a loop, `#7` and `@7` are those of one turn, and a trailing `^7` is one turn's share of a size.
+ * Upper bounds as polynomials in the sizes of a request. The loop `containers.exists(c, c.image.startsWith('a'))` costs at most
+ * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. measure.ts writes a polynomial as CEL.
  */
-import { TooComplex } from '../tree/node.ts';
+import { type Node, TooComplex } from '../tree/node.ts';
+import { ITEM, type Place } from './place.ts';
 
-/** Coefficients by product: sorted paths between spaces. The empty product is the constant. */
-export type Polynomial = ReadonlyMap<string, number>;
-type Operand = Polynomial | number;
+/** A number that depends on the request. */
+export type Factor = Size | Guard | Sum;
 
-/** It bounds the compiler's time. The shipped policies need fewer than 200. */
-const MOST_PRODUCTS = 2_000;
-
-export const ZERO: Polynomial = new Map();
-export const sizeAt = (path: string): Polynomial => new Map([[path, 1]]);
-export const pathsOf = (product: string): readonly string[] => (product === '' ? [] : product.split(' '));
-
-/** How many lists lie around the size: 0 for the containers, 1 for their variables. */
-export const depthOf = (path: string): number => path.split(/[#@]/).length - 1;
-/** Whether the size is of the items of a list, or of the keys of a map, or lies in them. */
-export const isInList = (path: string): boolean => path.split('/').includes('#');
-export const constantOf = (of: Polynomial): number => of.get('') ?? 0;
-/** Without the constant and without products. */
-export const linearPart = (of: Polynomial): Polynomial => new Map([...of].filter(([key]) => pathsOf(key).length === 1));
-
-function termsOf(operand: Operand): Iterable<readonly [string, number]> {
-  return typeof operand === 'number' ? [['', operand]] : operand;
+interface Identity {
+  /** Equal for equal factors. */
+  readonly key: string;
+  /** The variables of the loops around it that it depends on. */
+  readonly reads: readonly string[];
 }
 
-function merged(
-  operands: readonly Iterable<readonly [string, number]>[],
-  merge = (a: number, b: number) => a + b,
-): Polynomial {
-  const result = new Map<string, number>();
-  for (const terms of operands)
-    for (const [product, factor] of terms) if (factor > 0) result.set(product, merge(result.get(product) ?? 0, factor));
-  if (result.size > MOST_PRODUCTS) throw new TooComplex();
+/** The size of a value. `isCount`: a loop visits that many items, so the value is a list or a map. */
+interface Size extends Identity {
+  readonly kind: 'size';
+  readonly place: Place;
+  readonly isCount: boolean;
+}
+
+/** 1 where a condition holds, and 0 elsewhere. The condition never fails. */
+export interface Guard extends Identity {
+  readonly kind: 'guard';
+  readonly test: Node;
+}
+
+/** The sum of a product over the items of a list, or the keys of a map. */
+export interface Sum extends Identity {
+  readonly kind: 'sum';
+  readonly place: Place;
+  readonly item: Place;
+  readonly factors: readonly Factor[];
+}
+
+export interface Term {
+  readonly weight: number;
+  readonly factors: readonly Factor[];
+}
+
+/** Terms by the keys of their factors. The empty key is the constant. */
+export type Polynomial = ReadonlyMap<string, Term>;
+export type Operand = Polynomial | number;
+
+/** It bounds the compiler's time. The shipped policies need fewer than 200. */
+const MOST_TERMS = 2_000;
+
+export const ZERO: Polynomial = new Map();
+
+function keyOf(factors: readonly Factor[]): string {
+  return factors
+    .map(({ key }) => key)
+    .sort()
+    .join(' ');
+}
+
+/** Throws `TooComplex`. */
+export function polynomialOf(terms: readonly Term[]): Polynomial {
+  return plus(...terms.map((term) => new Map([[keyOf(term.factors), term]])));
+}
+
+const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
+
+export function sizeOf(place: Place, isCount = !place.shape.types.includes('string')): Polynomial {
+  return only({ kind: 'size', key: `${isCount ? 'n' : 's'}(${place.key})`, reads: place.node.reads, place, isCount });
+}
+
+export function whereTrue(test: Node): Polynomial {
+  return only({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
+}
+
+function merged(operands: readonly Operand[], merge: (a: number, b: number) => number): Polynomial {
+  const result = new Map<string, Term>();
+  const add = (key: string, term: Term): void => {
+    const known = result.get(key);
+    if (term.weight > 0) result.set(key, known ? { ...known, weight: merge(known.weight, term.weight) } : term);
+  };
+  for (const operand of operands) {
+    if (typeof operand === 'number') add('', { weight: operand, factors: [] });
+    else for (const [key, term] of operand) add(key, term);
+  }
+  if (result.size > MOST_TERMS) throw new TooComplex();
   return result;
 }
 
-export function plus(...operands: readonly Operand[]): Polynomial {
-  const constant = operands.reduce((sum: number, one) => (typeof one === 'number' ? sum + one : sum), 0);
-  return merged([termsOf(constant), ...operands.filter((one) => typeof one !== 'number')]);
-}
+export const plus = (...operands: readonly Operand[]): Polynomial => merged(operands, (a, b) => a + b);
 
 /** At least each of the operands. */
-export const most = (operands: readonly Polynomial[]): Polynomial => merged(operands, Math.max);
+export const most = (operands: readonly Operand[]): Polynomial => merged(operands, Math.max);
 
 export function times(left: Operand, right: Operand): Polynomial {
-  const product = (a: string, b: string): string => (a && b ? pathsOf(`${a} ${b}`).toSorted().join(' ') : a + b);
-  return merged(
-    [...termsOf(left)].map(([a, x]) => [...termsOf(right)].map(([b, y]) => [product(a, b), x * y] as const)),
+  const [lefts, rights] = [[...plus(left).values()], [...plus(right).values()]];
+  if (lefts.length * rights.length > MOST_TERMS) throw new TooComplex();
+  // A guard is 0 or 1, so once is enough.
+  const isRepeated = (factor: Factor, { factors }: Term): boolean =>
+    factor.kind === 'guard' && factors.some(({ key }) => key === factor.key);
+  return polynomialOf(
+    lefts.flatMap((a) =>
+      rights.map((b) => ({
+        weight: a.weight * b.weight,
+        factors: [...a.factors, ...b.factors.filter((one) => !isRepeated(one, a))],
+      })),
+    ),
   );
 }
 
-export function mapPaths(of: Polynomial, change: (path: string) => string): Polynomial {
-  return merged([[...of].map(([product, factor]) => [pathsOf(product).map(change).sort().join(' '), factor] as const)]);
+/** The sum of a polynomial over the items of a place. What does not depend on the item is paid for each of them. */
+export function summed(place: Place, item: Place, ofItem: Polynomial): Polynomial {
+  const variable = item.node.name;
+  const terms = [...ofItem.values()].flatMap(({ weight, factors: all }) => {
+    const factors = all.filter(({ reads }) => reads.includes(variable));
+    const reads = [...place.node.reads, ...factors.flatMap((one) => one.reads)].filter((name) => name !== variable);
+    const key = `sum(${item.key}: ${keyOf(factors)})`;
+    const sum = factors.length > 0 ? only({ kind: 'sum', key, reads, place, item, factors }) : sizeOf(place, true);
+    const others = all.filter((one) => !factors.includes(one));
+    return [...sum.values()].map((one) => ({ weight, factors: [...others, ...one.factors] }));
+  });
+  return polynomialOf(terms);
 }
 
-let lastTurn = 0;
+export const grows = ({ factors }: Term): boolean => factors.some(({ kind }) => kind !== 'guard');
 
-/** The sum over `count` turns. What belongs to a turn adds up to its total; the rest is paid in each turn. */
-export function summed(count: Polynomial, ofTurn: (turn: string) => Polynomial): Polynomial {
-  const turn = `${++lastTurn};`;
-  const total = (text: string): string =>
-    text.replaceAll(`#${turn}`, '#').replaceAll(`@${turn}`, '@').replaceAll(`^${turn}`, '');
-  const [own, shared] = [new Map<string, number>(), new Map<string, number>()];
-  for (const [product, factor] of ofTurn(turn)) (total(product) === product ? shared : own).set(product, factor);
-  return plus(mapPaths(own, total), times(count, shared));
+/** The most that it is for a request without any sizes. */
+export function constantOf(of: Polynomial): number {
+  return [...of.values()].reduce((sum, term) => (grows(term) ? sum : sum + term.weight), 0);
 }
+
+export const isConstant = (of: Polynomial): boolean => ![...of.values()].some(grows);
+
+/**
+ * How many sizes a product multiplies. A sum over the items of a list is one size: all its items have one object's room together.
+ * `onlyCounts` leaves out the lengths of strings.
+ */
+export function degreeOf(factors: readonly Factor[], onlyCounts = false): number {
+  const degrees = factors.map((factor) => {
+    if (factor.kind === 'sum') return Math.max(1, degreeOf(factor.factors, onlyCounts));
+    return factor.kind === 'size' && (factor.isCount || !onlyCounts) ? 1 : 0;
+  });
+  return degrees.reduce((sum, one) => sum + one, 0);
+}
+
+/** A size for each place. `isCount` tells a number of items from a number of characters. */
+export type Sizes = (place: Place, isCount: boolean) => number;
+
+/** Its value where every guard holds, and all values at a path have the same size. */
+export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {
+  const product = (factors: readonly Factor[]): number => factors.reduce((all, one) => all * factorAt(one), 1);
+  const factorAt = (factor: Factor): number => {
+    if (factor.kind === 'guard') return 1;
+    if (factor.kind === 'size') return sizes(factor.place, factor.isCount);
+    return sizes(factor.place, true) * product(factor.factors);
+  };
+  return [...terms].reduce((sum, { weight, factors }) => sum + weight * product(factors), 0);
+}
+
+/** Sizes of a large object, by which the compiler chooses between bounds that are all sound: a list, a list in its items, a string. */
+export const TYPICAL: Sizes = ({ path }, isCount) => (isCount ? (path.includes(ITEM) ? 10 : 100) : 40);
+
+export const typical = (of: Operand): number => valueAt(plus(of).values(), TYPICAL);

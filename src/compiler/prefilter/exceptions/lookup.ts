@@ -5,8 +5,26 @@
  */
 import { conditionOf, withRequestNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
-import { constant, type Node, source } from '../tree/node.ts';
+import { and, exists, or } from '../tree/logic.ts';
+import {
+  call,
+  constant,
+  dyn,
+  FALSE,
+  fieldOr,
+  freshVariable,
+  ident,
+  list,
+  loop,
+  method,
+  type Node,
+  NULL,
+  select,
+  source,
+  valueBinding,
+} from '../tree/node.ts';
 import { constantText } from '../tree/text.ts';
+import { costOfLookUp, MOST_OWNERS, NAME_LENGTH, OWNER_LENGTH } from './lookup-cost.ts';
 
 export interface Row {
   readonly exception: CompiledException;
@@ -18,16 +36,28 @@ export interface Row {
 /** In the table: any namespace, kind or name. */
 const ANY = '';
 
-/**
- * More owners or longer names than real objects have; k8s: a name has at most 253 characters. The look-up searches them with regular
- * expressions, so these limits bound its cost, to less than a tenth of the API server's limit without the rows that are tested one by one.
- */
-const IS_ODD =
-  "size(request.?name.orValue('')) > 253 || [dyn(object), dyn(oldObject)].exists(o, [dyn(o.?metadata.?ownerReferences.orValue(null))].exists(all, " +
-  'all != null && (size(all) > 100 || all.exists(r, size(r.name) + size(r.kind) > 512))))';
+export interface LookUp {
+  /** The string of marks. It never fails. */
+  readonly marks: Node;
+  /** The most that it costs. */
+  readonly cost: number;
+}
+
+const REQUEST = ident('request');
+const TABLE = ident('table');
+/** The part of the table for the request's namespace. */
+const OWN = ident('own');
+/** Of `withRequestNames`: the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an unknown controller. */
+const [IDS, TRUSTED] = [ident('ids'), ident('trusted')];
+
+const NONE = constant(0);
+const size = (value: Node): Node => call('size', value);
+const exceeds = (value: Node, most: number): Node => call('_>_', value, constant(most));
+const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false ? no : call('_?_:_', test, yes, no));
 
 /** `ifOdd` is the result for a request that is too large to look up. */
-export function lookUp(rows: readonly Row[], ifOdd: string): Node {
+export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
+  if (rows.length === 0) return { marks: constant(''), cost: 0 };
   const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
   const sets = [''];
   const numberOf = (marks: readonly string[]): number => {
@@ -35,31 +65,75 @@ export function lookUp(rows: readonly Row[], ifOdd: string): Node {
     return sets.includes(text) ? sets.indexOf(text) : sets.push(text) - 1;
   };
   const table = tableOf(listed);
-  const text = tableText(table, numberOf);
-  const numbers = [
-    ...(listed.some(({ exception }) => exception.objects && exception.namespaces) ? [found('own', 'trusted')] : []),
-    ...(table.has(ANY) && listed.some(({ exception }) => exception.objects) ? [found(`table['${ANY}']`, 'ids')] : []),
-    `[own[?'${ANY}'][?'${ANY}'].orValue(0), table[?'${ANY}'][?'${ANY}'][?'${ANY}'].orValue(0)]`,
-    ...(tested.length > 0
-      ? [`[${tested.map(({ exception, marks }) => `${conditionOf(exception)} ? ${numberOf(marks)} : 0`).join(', ')}]`]
-      : []),
-  ];
-  const exceptions = rows.map(({ exception }) => exception);
-  const marks = withRequestNames(
-    exceptions,
-    `(${numbers.join(' + ')}).map(n, n > 0, ${constantText(sets)}[n]).join()`,
-    'any',
+  const literal = source(tableText(table, numberOf));
+  const results = tested.map(({ exception, marks }) =>
+    choice(source(conditionOf(exception)), constant(numberOf(marks)), NONE),
   );
-  const guarded = exceptions.some(({ objects }) => objects) ? `${IS_ODD} ? ${constantText(ifOdd)} : ${marks}` : marks;
-  const isNeeded = tested.length > 0 || table.has(ANY) ? guarded : `size(own) == 0 ? '' : ${guarded}`;
+  const numbers = [...listedNumbers(listed, table), ...(results.length > 0 ? [list(...results)] : [])];
+  const exceptions = rows.map(({ exception }) => exception);
+  const { cost, mostCharacters } = costOfLookUp(
+    exceptions,
+    tested.map(({ exception }) => exception),
+  );
+  const hasLongNames = mostCharacters === undefined ? FALSE : exceeds(size(method('join', TRUSTED)), mostCharacters);
+  const found = choice(hasLongNames, constant(ifOdd), marksOf(numbers, sets));
+  const named = source(withRequestNames(exceptions, found.text, 'any'));
+  const guarded = choice(exceptions.some(({ objects }) => objects) ? isOdd() : FALSE, constant(ifOdd), named);
+  const isIdle = tested.length > 0 || table.has(ANY) ? FALSE : call('_==_', size(OWN), NONE);
   // The table comes first: cel-go's checker copies all that it has inferred for each entry of a literal.
-  const own = "request.?namespace.orValue('') != '' && request.namespace in table ? table[request.namespace] : {}";
-  return rows.length === 0 ? constant('') : source(`[${text}].map(table, [${own}].map(own, ${isNeeded})[0])[0]`);
+  const marks = valueBinding(
+    TABLE.name,
+    literal,
+    valueBinding(OWN.name, ownRows(), choice(isIdle, constant(''), guarded)),
+  );
+  return { marks, cost };
 }
 
-/** The numbers of the rows for the request's object and its workloads. `ids` has them as `<kind>/<name>`. */
-function found(table: string, ids: string): string {
-  return `${ids}.map(id, id.split('/', 2)).map(id, ${table}[?id[0]][?id[1]].orValue(0))`;
+/** More owners or longer names than real objects have. The look-up searches them with regular expressions, so this bounds its cost. */
+function isOdd(): Node {
+  const [object, owners, owner] = [freshVariable(), freshVariable(), freshVariable()];
+  const isLong = exceeds(call('_+_', size(select(owner, 'name')), size(select(owner, 'kind'))), OWNER_LENGTH);
+  const areOdd = and(call('_!=_', owners, NULL), or(exceeds(size(owners), MOST_OWNERS), exists(owners, owner, isLong)));
+  const hasOddOwners = exists(list(dyn(fieldOr(object, ['metadata', 'ownerReferences'], NULL))), owners, areOdd);
+  return or(
+    exceeds(size(fieldOr(REQUEST, ['name'], constant(''))), NAME_LENGTH),
+    exists(list(ident('object'), ident('oldObject')), object, hasOddOwners),
+  );
+}
+
+function ownRows(): Node {
+  const namespace = select(REQUEST, 'namespace');
+  const hasNamespace = call('_!=_', fieldOr(REQUEST, ['namespace'], constant('')), constant(''));
+  return choice(and(hasNamespace, call('@in', namespace, TABLE)), call('_[_]', TABLE, namespace), constant({}));
+}
+
+/** Lists with the numbers that the table has for a request: for its object and workloads, for its namespace, and for all requests. */
+function listedNumbers(listed: readonly Row[], table: Table): readonly Node[] {
+  const any = constant(ANY);
+  const ofObjects = listed.filter(({ exception }) => exception.objects);
+  return [
+    ...(ofObjects.some(({ exception }) => exception.namespaces) ? [numbersOf(TRUSTED, OWN)] : []),
+    ...(ofObjects.length > 0 && table.has(ANY) ? [numbersOf(IDS, call('_[_]', TABLE, any))] : []),
+    list(numberAt(OWN, any, any), numberAt(TABLE, any, any, any)),
+  ];
+}
+
+function numbersOf(ids: Node, rows: Node): Node {
+  const [id, pair] = [freshVariable(), freshVariable()];
+  const pairs = loop('map', ids, [id], method('split', id, constant('/'), constant(2)));
+  return loop('map', pairs, [pair], numberAt(rows, ...[0, 1].map((index) => call('_[_]', pair, constant(index)))));
+}
+
+function numberAt(rows: Node, ...keys: readonly Node[]): Node {
+  const row = keys.reduce((parent, key) => call('_[?_]', parent, key), rows);
+  return method('orValue', row, NONE);
+}
+
+/** Joins the sets of marks that have these numbers. */
+function marksOf(numbers: readonly Node[], sets: readonly string[]): Node {
+  const number = freshVariable();
+  const all = numbers.reduce((left, right) => call('_+_', left, right));
+  return method('join', loop('map', all, [number], exceeds(number, 0), call('_[_]', constant(sets), number)));
 }
 
 function isListed({ exception, needsNames }: Row): boolean {

@@ -15,6 +15,7 @@ import {
 } from '#engine/policy';
 import { groupBy } from '#engine/values';
 import type { Clause } from '../binding-filter.ts';
+import { EXCEPTED } from '../names.ts';
 import { containerListsIn } from '../passes/share.ts';
 import { and, isExists, junctionOf, mapTerms, not, or } from '../tree/logic.ts';
 import {
@@ -24,7 +25,6 @@ import {
   constant,
   findNode,
   freshVariable,
-  ident,
   isCall,
   loop,
   method,
@@ -33,7 +33,6 @@ import {
   TRUE,
 } from '../tree/node.ts';
 
-export const EXCEPTED: Node = ident('e');
 export const HAS_EXCEPTION: Node = call('_!=_', EXCEPTED, constant(''));
 
 export interface Marks {

@@ -3,8 +3,7 @@ import { type CompiledException, type CompiledValidatingPolicy, isPattern } from
 import { groupsOf } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import type { Test } from '../tests.ts';
-import type { Node } from '../tree/node.ts';
-import { lookUp, type Row } from './lookup.ts';
+import { type LookUp, lookUp, type Row } from './lookup.ts';
 import { type Marks, marksFor } from './marks.ts';
 
 /** What an exception keeps: all of it; its workloads, but not their containers; only its namespaces; only its policies and checks. */
@@ -28,8 +27,8 @@ export const PRECISIONS: readonly Precision[] = [
 export interface Excepted {
   readonly marks: Marks;
   /** The look-ups for the tests of one condition. */
-  closed(tests: readonly Test[]): Node;
-  open(tests: readonly Test[]): Node;
+  closed(tests: readonly Test[]): LookUp;
+  open(tests: readonly Test[]): LookUp;
   /** The widest thing that the closed conditions so far count as excepted though it is not. */
   widened(): 'containers' | 'namespaces' | 'policies' | undefined;
 }

@@ -1,80 +1,102 @@
 /**
  * The API server stops a condition that exceeds its cost limit, and no `||` absorbs that. The webhook that fails open is then skipped,
- * and the one that fails closed refuses the request. So each gets a size test that sends a large object to the function unseen.
+ * and the one that fails closed refuses the request. So a size test comes first, and sends a large object to the function unseen.
  */
-import { approximateSizeTest } from '../cost/approximate-test.ts';
+import type { Evaluator } from '../constants.ts';
 import { costBound } from '../cost/estimate.ts';
-import { constantOf, linearPart, type Polynomial, pathsOf, plus } from '../cost/polynomial.ts';
-import { costOfTest, productTest, sumTest } from '../cost/sound-test.ts';
+import { type Guards, guardsFor } from '../cost/guards.ts';
+import { measureOf, numbersFor } from '../cost/measure.ts';
+import { constantOf, grows, isConstant, type Polynomial } from '../cost/polynomial.ts';
+import { cheapQuestion } from '../cost/thresholds.ts';
+import { EXCEPTED } from '../names.ts';
 import type { Roots } from '../shapes.ts';
-import { mapTerms, or } from '../tree/logic.ts';
-import { binding, FALSE, ident, type Node, TooComplex } from '../tree/node.ts';
+import { unlessFalse } from '../translate/total.ts';
+import { and, isExists, mapTerms, OR, operands, or } from '../tree/logic.ts';
+import { binding, bodiesOf, call, freshVariable, ident, isOpen, type Node, TooComplex, TRUE } from '../tree/node.ts';
+import { joinChoices } from './join-choices.ts';
+import { shorten } from './shorten.ts';
+import { simplify } from './simplify.ts';
 
 export interface SizeContext {
+  /** The shapes of all names that the tree reads. */
   readonly roots: Roots;
-  /** What the tree may cost. */
+  /** What the tree may cost, with its size test. */
   readonly limit: number;
-  readonly failsClosed: boolean;
+  readonly evaluator: Evaluator;
 }
 
-/**
- * Shares of the limit: for what does not grow with the object, for what grows with single sizes, and for products of sizes. The first
- * is ten times what 400 small policies need. The rest, 0.15, is for what stands around the tree, most of all the look-up of exceptions.
- */
-const FIXED = 0.15;
-const SUMS = 0.35;
-const PRODUCTS = 0.35;
+/** Of the limit, for what does not grow with the object. It is ten times what 400 small policies need. */
+const FIXED_SHARE = 0.25;
 
-/** Throws `TooComplex` if the tree is too expensive for objects of any size. */
+/**
+ * Gives `cheap || (isLarge ? mayHold : rest)`, where `cheap` are the alternatives with a constant cost. Throws `TooComplex` if the tree is
+ * too expensive for objects of any size.
+ */
 export function guardSizes(tree: Node, context: SizeContext): Node {
-  const costs = new Map<string, Polynomial>();
-  const each: Polynomial[] = [];
-  mapTerms(tree, (term) => {
-    const cost = costs.get(term.text) ?? costBound(term, context.roots);
-    costs.set(term.text, cost);
-    each.push(cost);
-    return term;
-  });
-  if (constantOf(plus(...each)) > context.limit * FIXED) throw new TooComplex();
-  return context.failsClosed ? forClosed(tree, plus(...each), context) : forOpen(tree, costs, each, context);
+  const { roots, limit } = context;
+  const isCheap = (part: Node): boolean => part.height === 0 && isConstant(costBound(part, roots));
+  const alternatives = operands(OR, tree);
+  const cheap = alternatives.filter(isCheap);
+  const rest = or(...alternatives.filter((one) => !cheap.includes(one)));
+  const whole = costBound(rest, roots);
+  const whenLarge = isConstant(whole) ? TRUE : mayHold(rest, context);
+  const reserved = constantOf(costBound(or(...cheap), roots)) + constantOf(costBound(whenLarge, roots));
+  if (reserved + constantOf(whole) > limit * FIXED_SHARE) throw new TooComplex();
+  if (isConstant(whole)) return tree;
+  const isLarge = sizeTest(rest, whole, { ...context, limit: limit - reserved });
+  return whenLarge.value === true ? or(...cheap, isLarge, rest) : or(...cheap, call('_?_:_', isLarge, whenLarge, rest));
 }
 
 /**
- * An overrun never admits here, and a test that is true refuses in an outage. So the test is approximate, and it stands in front of the
- * loops only: a request that the bindings' plain conditions rule out, such as a new label on a Pod, passes at any size.
+ * What is left of a condition without the tests whose cost grows with the object. It is true wherever the condition is. So an object of
+ * any size passes if an exception covers it, if its namespace is exempt, or if an update leaves its Pod template as it was.
  */
-function forClosed(tree: Node, cost: Polynomial, { roots, limit }: SizeContext): Node {
-  const test = approximateSizeTest(cost, roots, limit);
-  if (test.value === false) return tree;
-  const isLarge = ident('large');
-  const guarded = mapTerms(tree, (term) => (term.height > 0 ? or(isLarge, term) : term));
-  return binding(isLarge.name, test, guarded);
+function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
+  const growing = new Map([...roots].filter(([name]) => name !== EXCEPTED.name));
+  const isCheap = (term: Node): boolean => term.height === 0 && !isOpen(term) && isConstant(costBound(term, growing));
+  const relaxed = (part: Node): Node =>
+    mapTerms(part, (term) => {
+      if (isExists(term)) return relaxed(bodiesOf(term, [freshVariable()])[0] as Node);
+      return isCheap(term) ? term : TRUE;
+    });
+  const total = unlessFalse(joinChoices(simplify(relaxed(tree))), roots, evaluator);
+  // A new guard can have a cost that grows. Without it, its neighbours could fail.
+  return isConstant(costBound(total, growing)) ? joinChoices(total) : TRUE;
 }
+
+/** In stages. Each has one level of loops less than the one after it. */
+const MOST_STAGES = 8;
+const SPENT = ident('spent');
 
 /**
- * An overrun would admit here, so no request that passes the tests can reach the limit. A term that compares two lists pair by pair gets
- * a test of its own, with much lower limits. That one stands where the term does, so it only counts for requests that get there.
+ * True if the cost of a tree can exceed the limit, together with the cost of this test. `whole` is its bound without guards. Measuring has
+ * a cost too: adding up the variables of all containers walks the containers. So there are stages, and each measures what the next one
+ * costs. The first has a constant cost.
  */
-function forOpen(
-  tree: Node,
-  costs: ReadonlyMap<string, Polynomial>,
-  each: readonly Polynomial[],
-  { roots, limit }: SizeContext,
-): Node {
-  const share = (limit * PRODUCTS) / each.reduce((sum, cost) => sum + claimOf(cost), 0);
-  const sums = each.map(linearPart);
-  const guarded = mapTerms(tree, (term) => {
-    const cost = costs.get(term.text) as Polynomial;
-    const test = claimOf(cost) > 0 ? productTest(cost, roots, share * claimOf(cost)) : FALSE;
-    sums.push(costOfTest(test, roots));
-    // INVARIANT: the test comes first, since `||` stops at the first operand that is true.
-    return or(test, term);
-  });
-  return or(sumTest(plus(...sums), roots, limit * SUMS), guarded);
+function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator }: SizeContext): Node {
+  const guards = (isFixed: boolean): Guards => guardsFor({ roots, evaluator, whole, isFixed });
+  const numbers = numbersFor(whole);
+  const stages: Node[] = [];
+  let next = costBound(tree, roots, guards(false));
+  let reserved = constantOf(next);
+  while (!isConstant(next)) {
+    if (stages.length === MOST_STAGES) throw new TooComplex();
+    const stage = shorten(measureOf([...next.values()].filter(grows), numbers));
+    stages.unshift(stage);
+    next = costBound(stage, roots, guards(true));
+    reserved += constantOf(next) + STAGE_COST;
+  }
+  const question = stages.length > 1 ? cheapQuestion(whole, roots, limit) : undefined;
+  const left = limit - reserved - (question?.cost ?? 0);
+  if (left < limit / 2) throw new TooComplex();
+  return and(question?.isBig ?? TRUE, exceeding(stages, numbers.cost(Math.floor(left / 10_000) * 10_000)));
 }
 
-/** A term's weight in the budget for products. Twice the budget allows lists that are 41% longer in two loops, but only 19% in four. */
-function claimOf(cost: Polynomial): number {
-  const degree = Math.max(0, ...[...cost.keys()].map((product) => pathsOf(product).length));
-  return degree < 2 ? 0 : 4 ** degree;
+/** For binding and comparing the result of a stage. */
+const STAGE_COST = 30;
+
+function exceeding([stage = SPENT, ...later]: readonly Node[], most: Node, before?: Node): Node {
+  const spent = before ? call('_+_', before, stage) : stage;
+  if (later.length === 0) return call('_>_', spent, most);
+  return binding(SPENT.name, spent, or(call('_>_', SPENT, most), exceeding(later, most, SPENT)));
 }

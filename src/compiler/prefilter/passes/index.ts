@@ -5,14 +5,17 @@
 import type { Case } from '../cases.ts';
 import type { Node } from '../tree/node.ts';
 import { cheapFirst } from './cheap-first.ts';
+import { comparePrefixes } from './compare-prefixes.ts';
 import { factor } from './factor.ts';
 import { guardSizes, type SizeContext } from './guard-sizes.ts';
+import { hoist } from './hoist.ts';
 import { joinChoices } from './join-choices.ts';
 import { nameTemplates } from './name-templates.ts';
 import { sendInDoubt } from './send-in-doubt.ts';
 import { shareConstants, shareContainers } from './share.ts';
 import { shorten } from './shorten.ts';
 import { simplify, simplifyInOrder } from './simplify.ts';
+import { splitConstants } from './split-constants.ts';
 
 type Passes<Context> = Readonly<Record<string, (tree: Node, context: Context) => Node>>;
 
@@ -27,8 +30,11 @@ export const CLAUSE_PASSES: Passes<Pick<Case, 'template'>> = {
 /** For the clauses of all bindings for one family of cases, joined by `||`. */
 export const FAMILY_PASSES: Passes<SizeContext> = {
   factor,
+  splitConstants,
   simplifyInOrder: (tree) => simplifyInOrder(tree),
   joinChoices,
+  comparePrefixes,
+  hoist,
   shorten,
   guardSizes,
   shareContainers,

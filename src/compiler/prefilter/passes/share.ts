@@ -2,7 +2,7 @@
 import { CONTAINER_LISTS } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import { TEMPLATE_NAMES } from '../cases.ts';
-import { arg, binding, call, constant, dyn, ident, isCall, mapArgs, method, type Node, select } from '../tree/node.ts';
+import { arg, binding, call, constant, dyn, fieldOr, ident, isCall, mapArgs, type Node, select } from '../tree/node.ts';
 import { withoutOptionals } from './shorten.ts';
 
 /** In characters. `in` finds an item of a literal list by a hash, and of a named one by a search, so short lists stay literals. */
@@ -10,11 +10,12 @@ const SHORTEST_SHARED = 300;
 
 /**
  * `[['a/', 'b/', …]].exists(k0, …)` for a list or map that stands in several places, as the prefixes of a param do. Strings stay where
- * they are: the API server compiles a regular expression in advance only if it is a literal.
+ * they are: the API server compiles a regular expression in advance only if it is a literal. With the type `dyn`, `in` costs
+ * 1 for a named list too, as the size test assumes.
  */
 export function shareConstants(tree: Node): Node {
   const isLong = ({ value, text }: Node): boolean => typeof value === 'object' && text.length >= SHORTEST_SHARED;
-  return shared(tree, 'k', isLong, (value) => value);
+  return shared(tree, 'k', isLong, dyn);
 }
 
 /**
@@ -22,11 +23,15 @@ export function shareConstants(tree: Node): Node {
  * named value is computed before any guard, so it is written in a form that cannot fail, also where `pod` or `old` is null.
  */
 export function shareContainers(tree: Node): Node {
-  const total = (sum: Node): Node =>
-    (containerListsIn(sum) ?? [])
-      .map(({ root, list }) => method('orValue', select(call('_?._', ident(root), constant('spec')), list), NO_ITEMS))
-      .reduce((left, right) => call('_+_', left, right));
+  const total = (sum: Node): Node => containersOf(containerListsIn(sum) ?? []);
   return shared(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, total);
+}
+
+/** The sum of these lists. It never fails. */
+export function containersOf(lists: readonly ContainerList[]): Node {
+  return lists
+    .map(({ root, list }) => fieldOr(ident(root), ['spec', list], NO_ITEMS))
+    .reduce((left, right) => call('_+_', left, right));
 }
 
 const NO_ITEMS = dyn(constant([]));
@@ -67,9 +72,14 @@ function shared(
   definition: (part: Node) => Node,
 ): Node {
   const outermost = (part: Node): readonly Node[] => (isCandidate(part) ? [part] : part.args.flatMap(outermost));
-  const repeated = groupsOf(outermost(tree), ({ text }) => text).flatMap(([first, second]) => (second ? [first] : []));
+  const repeated = groupsOf(outermost(tree), (part) => definition(part).text).filter((group) => group.length > 1);
   if (repeated.length === 0) return tree;
-  const names = new Map(repeated.map(({ text }, index) => [text, ident(`${prefix}${index}`)]));
+  const names = new Map(
+    repeated.flatMap((group, index) => group.map(({ text }) => [text, ident(`${prefix}${index}`)])),
+  );
   const named = (part: Node): Node => names.get(part.text) ?? (isCandidate(part) ? part : mapArgs(part, named));
-  return repeated.reduceRight((body, part, index) => binding(`${prefix}${index}`, definition(part), body), named(tree));
+  return repeated.reduceRight(
+    (body, [part], index) => binding(`${prefix}${index}`, definition(part), body),
+    named(tree),
+  );
 }

@@ -3,7 +3,7 @@ import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
 import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
-import { call, constant, dyn, FALSE, type Node, TRUE } from '../tree/node.ts';
+import { call, constant, dyn, FALSE, isOpen, type Node, TRUE } from '../tree/node.ts';
 import { hasValue, optionalIndex } from './access.ts';
 import { every, hasNoItems, isEmpty, isOfType, segmentsOf, some, within } from './lists.ts';
 import { isJson, materialized } from './materialize.ts';
@@ -20,6 +20,7 @@ import {
   literal,
   NONE,
   negation,
+  type Segment,
   type Symbolic,
   sure,
   type Translated,
@@ -127,10 +128,25 @@ function areComparable(a: Computed, b: Computed): Node {
   return and(...['list', 'map'].map((type) => or(not(isOfType(a, type)), isOfType(b, type, 'null_type'))));
 }
 
+/** `strict` without deciding a choice outside. */
+const undivided: typeof strict = (operands, operation) => {
+  const ok = and(...operands.map((one) => one.ok));
+  const values = operands.map(({ value }) => value);
+  return values.includes(NONE) ? { ok, value: NONE } : guarded(ok, operation(values));
+};
+
+/** A list of the request. Nothing is folded by looking for a constant in it, so one search for `a.?b.orValue('')` is better than two. */
+function isSearched(values: Symbolic): boolean {
+  return (
+    isOfType(values, 'list').value !== false &&
+    segmentsOf(values).some(({ steps }) => steps.some((one) => 'range' in one))
+  );
+}
+
 /** `item in collection` */
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
   return apply(collection, (values) =>
-    strict([item], ([value = NONE]) => {
+    (isSearched(values) ? undivided : strict)([item], ([value = NONE]) => {
       const wanted = materialized(value);
       if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
       const isString = isOfType(wanted, 'string');
@@ -145,11 +161,12 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
       if (isOfType(values, 'list').value === false) return guarded(isOfType(values, 'map'), inMap());
       const known = constantOf(values);
       const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
-      if (values.kind === 'computed' && !isFolded) {
-        const isList = isOfType(values, 'list');
-        const ok = or(isList, and(isOfType(values, 'map'), takesAnyKey ? TRUE : isString));
-        const isTyped = wanted.shape.types.join() === 'string' && values.shape.item().types.join() === 'string';
-        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), values.node);
+      const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
+      if (whole && !isFolded) {
+        const isList = isOfType(whole, 'list');
+        const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
+        const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
+        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), whole.node);
         return condition(ok, and(or(isList, isString), isIn));
       }
       const tested = segmentsOf(values).map((one) => ({
@@ -162,6 +179,24 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
       );
     }),
   );
+}
+
+/**
+ * The list itself, where a loop searches it for each of its items: `hoist` then builds it once, and `in` costs 1 for each item, where a
+ * loop with `==` costs about 10. `undefined` where one search is all, since that is cheaper than building the list.
+ */
+function searchedList(wanted: Computed, values: Symbolic): Computed | undefined {
+  if (values.kind !== 'list' || !isOpen(wanted.node)) return undefined;
+  const ranges = values.segments.map(({ steps }) => steps.filter((step) => 'range' in step).length);
+  const isPlain = ({ item }: Segment): boolean => item.kind === 'computed' || item.kind === 'choice';
+  if (Math.max(0, ...ranges) !== 1 || !values.segments.every(isPlain)) return undefined;
+  try {
+    const whole = materialized(values);
+    return isOpen(whole.node) || !isJson(whole.shape.item()) ? undefined : whole;
+  } catch (error) {
+    if (error instanceof Unsupported) return undefined;
+    throw error;
+  }
 }
 
 /** `left + right` if one of them can only be a list; otherwise `undefined`. */

@@ -35,7 +35,7 @@ type Scope = ReadonlyMap<string, Translated>;
 /** Nodes that one policy may take for one kind of request. Unrolled loops multiply them. */
 const MOST_STEPS = 30_000;
 
-const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
+export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
 
 /** `roots` are `object`, `oldObject` and `request`; `variables` are the policy's, by their whole names. It throws `TooComplex`. */
 export function translator(
@@ -122,8 +122,9 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
   }
   if (name === '_||_' || name === '_&&_') {
     const isOr = name === '_||_';
-    const left = test(arg(tree), isOr);
-    return signed(left.isTrue.value === true ? left : disjunction(left, test(arg(tree, 1), isOr)), isOr);
+    const joined = (left: Condition, right: Node): Condition =>
+      left.isTrue.value === true ? left : disjunction(left, test(right, isOr));
+    return signed(args.slice(1).reduce(joined, test(arg(tree), isOr)), isOr);
   }
   if (name === '_?_:_') {
     const { ok, value, isTrue, isFalse } = test(arg(tree));

@@ -234,3 +234,13 @@ export function binding(name: string, value: Node, body: Node): Node {
   if (!readsAny(body, name)) return body;
   return node({ kind: 'loop', name: 'exists', variables: [name], args: [list(value), body] });
 }
+
+/** `[value].map(name, body)[0]`: the same for a body that is no condition. */
+export function valueBinding(name: string, value: Node, body: Node): Node {
+  return call('_[_]', node({ kind: 'loop', name: 'map', variables: [name], args: [list(value), body] }), constant(0));
+}
+
+/** `of.?a.b.orValue(fallback)` */
+export function fieldOr(of: Node, [first = '', ...rest]: readonly string[], fallback: Node): Node {
+  return method('orValue', select(call('_?._', of, constant(first)), ...rest), fallback);
+}

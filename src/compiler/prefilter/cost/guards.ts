@@ -1,0 +1,139 @@
+/**
+ * Makes a bound tight. In `a && b`, most requests never pay for `b`: few rules of a role are for the core group, and few volumes have an
+ * image. So a size test evaluates `a` too, and counts `b` only where that can be reached. That takes text and cost, so it is only done
+ * where it pays. Leaving a guard out is always sound.
+ */
+import { memo } from '#engine/values';
+import type { Evaluator } from '../constants.ts';
+import { CASE, EXCEPTED } from '../names.ts';
+import { joinChoices } from '../passes/join-choices.ts';
+import { withoutOptionals } from '../passes/shorten.ts';
+import type { Roots } from '../shapes.ts';
+import { unlessFalse } from '../translate/total.ts';
+import { AND, mapTerms, operands } from '../tree/logic.ts';
+import { arg, ident, isOpen, type Node, readsAny, replaced, select, TRUE } from '../tree/node.ts';
+import { type Extent, extentOfValue } from './extent.ts';
+import { ITEM, type Place } from './place.ts';
+import {
+  degreeOf,
+  type Factor,
+  isConstant,
+  type Operand,
+  type Polynomial,
+  plus,
+  polynomialOf,
+  TYPICAL,
+  times,
+  typical,
+  valueAt,
+  whereTrue,
+} from './polynomial.ts';
+
+export interface Scope {
+  /** The roots, and the variables of the loops around a part. */
+  readonly names: ReadonlyMap<string, Extent>;
+  /** How often the part is evaluated for a large object. */
+  readonly turns: number;
+}
+
+/** `rest` is only paid where `test` is not false. */
+interface Candidate {
+  readonly test: () => Node;
+  readonly cost: Operand;
+  readonly rest: Operand;
+}
+
+/** Gives `rest` with the guard as a factor; `undefined` if the guard is not worth it. */
+export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
+
+/** What a guard must be able to save in a large object: as a share of the whole cost, and in multiples of its own cost. */
+const GAIN_SHARES = { inLoop: 0.015, outside: 0.05 };
+const GAIN_PER_COST = 1.2;
+/** In characters. A longer guard must save more in proportion. */
+const USUAL_LENGTH = 80;
+const NEARLY_ALL = 0.9;
+
+export interface GuardOptions {
+  readonly roots: Roots;
+  readonly evaluator: Evaluator;
+  /** The cost of the filter without any guards. */
+  readonly whole: Polynomial;
+  /** Allows only guards whose own cost is the same for any request. */
+  readonly isFixed: boolean;
+}
+
+export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): Guards {
+  const totals = memo<Node>(1_000);
+  const usual = linearCost(whole);
+  return ({ test, cost, rest }, { names, turns }) => {
+    const least = usual * GAIN_SHARES[turns > 1 ? 'inLoop' : 'outside'];
+    const isWorth = (gain: number, { text }: Node): boolean =>
+      gain * turns >= least * Math.max(1, text.length / USUAL_LENGTH) && gain >= GAIN_PER_COST * typical(cost);
+    if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
+    const items = new Map(
+      [...names].flatMap(([name, { place }]) => (place?.path.at(-1) === ITEM ? [[name, place] as const] : [])),
+    );
+    // Inside of a loop over pairs, a guard would make the size test walk the pairs too.
+    if ([...items.values()].filter(({ path }) => path.indexOf(ITEM) === path.length - 1).length > 1) return undefined;
+    const written = test();
+    // Outside of loops, the case and the exceptions say most. Other tests are mostly true, above all those around nearly everything.
+    const isByCase = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > usual * NEARLY_ALL);
+    const isReadable = (term: Node): boolean =>
+      term.reads.every((name) => roots.has(name) || items.has(name) || !names.has(name)) &&
+      !readsAny(term, 'old', 'oldObject') &&
+      (isByCase ? isOfCase(term) : turns > 1 || term.height === 0);
+    const usable = joinChoices(mapTerms(written, (term) => (isReadable(term) ? term : TRUE)));
+    const gain = gainOf(usable, plus(rest), names);
+    if (usable.kind === 'const' || !isWorth(gain, usable)) return undefined;
+    const named = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
+    const shapes = [...items.values()].map(({ node, shape }) => [node.name, shape] as const);
+    const total = totals(named.text, () => unlessFalse(named, new Map([...roots, ...shapes]), evaluator));
+    return total.kind !== 'const' && isWorth(gain, total) ? guarded(total, plus(rest), least / turns) : undefined;
+  };
+}
+
+const isOfCase = (test: Node): boolean => readsAny(test, CASE.name, EXCEPTED.name);
+
+/** For a large object, without the products of lists. Those would dwarf all else, though a compliant object mostly does not get to them. */
+function linearCost(cost: Polynomial): number {
+  return valueAt(
+    [...cost.values()].filter(({ factors }) => degreeOf(factors, true) < 2),
+    TYPICAL,
+  );
+}
+
+/** Of the least gain of a guard. Smaller terms stay outside of it, where they add up with their like and take no text. */
+const SMALL_TERM = 0.1;
+
+function guarded(test: Node, rest: Polynomial, least: number): Polynomial {
+  const terms = [...rest.values()];
+  const large = terms.filter((term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= least * SMALL_TERM);
+  const small = terms.filter((term) => !large.includes(term));
+  return plus(times(whereTrue(test), polynomialOf(large)), polynomialOf(small));
+}
+
+const hasGuard = (factor: Factor): boolean =>
+  factor.kind === 'guard' || (factor.kind === 'sum' && factor.factors.some(hasGuard));
+
+/**
+ * What a guard can save. One guard on an item is enough for a term. And `has(a.b)` saves nothing of what grows with `a.b`, whose size is 0
+ * where it is absent.
+ */
+function gainOf(test: Node, rest: Polynomial, names: Scope['names']): number {
+  const last = operands(AND, test).at(-1) as Node;
+  const key = last.kind === 'has' ? placeOf(select(withoutOptionals(arg(last)), last.name), names)?.key : undefined;
+  const isSaved = (factor: Factor): boolean => {
+    if (factor.kind === 'guard') return isOpen(factor.test);
+    return `${factor.place.key}/`.startsWith(`${key}/`) || (factor.kind === 'sum' && factor.factors.some(isSaved));
+  };
+  return valueAt(
+    [...rest.values()].filter(({ factors }) => isOfCase(test) || !factors.some(isSaved)),
+    TYPICAL,
+  );
+}
+
+function placeOf(path: Node, names: Scope['names']): Place | undefined {
+  const extentOf = (part: Node): Extent | undefined =>
+    part.kind === 'select' ? extentOf(arg(part))?.at(extentOfValue(part.name)) : names.get(part.name);
+  return extentOf(path)?.place;
+}

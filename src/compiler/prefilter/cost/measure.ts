@@ -1,0 +1,126 @@
+/** Writes a polynomial as CEL that computes it for a request, and never fails. */
+import { double, type Group, groupsOf } from '#engine/values';
+import { simplify } from '../passes/simplify.ts';
+import { and } from '../tree/logic.ts';
+import { arg, call, constant, isCall, loop, method, type Node, TRUE } from '../tree/node.ts';
+import { rangeAt, sizeAt } from './place.ts';
+import { degreeOf, type Factor, type Guard, type Polynomial, type Sum, type Term } from './polynomial.ts';
+
+/** The type in which a measure counts. */
+export interface Numbers {
+  readonly zero: Node;
+  /** A cost in the unit of the measure, rounded up. */
+  cost(value: number): Node;
+  /** A plain number, or the size of a value. */
+  count(int: Node): Node;
+}
+
+/** In tenths, which is what reading one character costs. */
+const INTS: Numbers = { zero: constant(0), cost: (value) => constant(roundedUp(value * 10)), count: (int) => int };
+const DOUBLES: Numbers = {
+  zero: constant(double(0)),
+  cost: (value) => constant(double(roundedUp(value * 10))),
+  count: (int) => call('double', int),
+};
+
+/** More than any size in a request: the API server takes bodies of 3 MiB, and webhooks can add to them. */
+const MOST_SIZE = 2 ** 23;
+
+/** Ints are shorter, but an overflow is an error. The measures of a measure have no higher degree, and smaller weights. */
+export function numbersFor(cost: Polynomial): Numbers {
+  const highest = [...cost.values()].reduce(
+    (sum, term) => sum + 10 * term.weight * MOST_SIZE ** degreeOf(term.factors),
+    0,
+  );
+  return highest < 2 ** 61 ? INTS : DOUBLES;
+}
+
+/** To two digits, so that a small edit of a policy mostly leaves the text as it is. */
+function roundedUp(value: number): number {
+  const unit = 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1);
+  return Math.ceil(Number((value / unit).toPrecision(12))) * unit;
+}
+
+export function measureOf(all: readonly Term[], numbers: Numbers): Node {
+  const { zero } = numbers;
+
+  /** `known` holds wherever the result is evaluated. `unit` writes the weights. */
+  const written = (terms: readonly Term[], known: Node, unit: Numbers['cost']): Node => {
+    const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
+    if (!guard) return total(byLoop(terms).map((group) => unguarded(group, known, unit)));
+    const guarded = terms.filter((term) => has(term, guard)).map((term) => without(term, guard));
+    const others = terms.filter((term) => !has(term, guard));
+    const value = written(guarded, and(known, guard.test), unit);
+    return total([only(simplify(guard.test, known), value), written(others, known, unit)]);
+  };
+
+  /** For one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
+  const unguarded = (terms: Group<Term>, known: Node, unit: Numbers['cost']): Node => {
+    const [first, ...others] = sumsOf(terms[0]);
+    if (!first) return ofSizes(terms, unit);
+    const inner = terms.map((term) => ({
+      weight: term.weight,
+      factors: [...(sumsOf(term)[0]?.factors ?? []), ...term.factors.filter(({ kind }) => kind === 'size')],
+    }));
+    const sum = method('sum', loop('map', rangeAt(first.place), [first.item.node], written(inner, known, unit)));
+    const plain = (one: Sum): Node => written([{ weight: 1, factors: [one] }], known, () => numbers.count(constant(1)));
+    return others.reduce((product, one) => call('_*_', product, plain(one)), sum);
+  };
+
+  /** For terms that have only sizes: `2ab + 3a + 4` is `a × (2b + 3) + 4`. */
+  const ofSizes = (terms: readonly Term[], unit: Numbers['cost']): Node => {
+    const size = commonest(terms, (factor) => factor.kind === 'size');
+    if (!size) return terms.length === 0 ? zero : unit(terms.reduce((sum, { weight }) => sum + weight, 0));
+    const value = numbers.count(sizeAt(size.place));
+    const [own, others] = [terms.filter((term) => has(term, size)), terms.filter((term) => !has(term, size))];
+    const factor = ofSizes(
+      own.map((term) => without(term, size)),
+      unit,
+    );
+    return total([factor.value === 1 ? value : call('_*_', value, factor), ofSizes(others, unit)]);
+  };
+
+  const only = (guard: Node, value: Node): Node => {
+    if (guard.kind === 'const') return guard.value ? value : zero;
+    return isCall(value, '_?_:_') ? only(and(guard, arg(value)), arg(value, 1)) : call('_?_:_', guard, value, zero);
+  };
+
+  /** Balanced, because the parser limits nesting. */
+  const total = (sums: readonly Node[]): Node => {
+    const parts = sums.flatMap(summands).filter((one) => one !== zero);
+    const half = Math.ceil(parts.length / 2);
+    return parts.length < 2 ? (parts[0] ?? zero) : call('_+_', total(parts.slice(0, half)), total(parts.slice(half)));
+  };
+
+  return written(all, TRUE, numbers.cost);
+}
+
+/** Groups the terms that one loop can add up: their first sums have one range, and their other sums are equal. */
+function byLoop(terms: readonly Term[]): readonly Group<Term>[] {
+  return groupsOf(terms, (term) => {
+    const [first, ...others] = sumsOf(term);
+    return first ? [first.item, ...others].map(({ key }) => key).join(' ') : '';
+  });
+}
+
+/** The longest sum comes first: it has the guards, which only one loop should evaluate. */
+function sumsOf({ factors }: Term): readonly Sum[] {
+  return factors.filter((one) => one.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
+}
+
+/** Of the factors that pass a test, the one in the most terms. */
+function commonest<F extends Factor>(terms: readonly Term[], test: (factor: Factor) => factor is F): F | undefined {
+  const all = terms.flatMap(({ factors }) => factors.filter(test));
+  return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
+}
+
+const has = ({ factors }: Term, { key }: Factor): boolean => factors.some((one) => one.key === key);
+
+function without({ weight, factors }: Term, { key }: Factor): Term {
+  const index = factors.findIndex((one) => one.key === key);
+  return { weight, factors: factors.toSpliced(index, 1) };
+}
+
+function summands(sum: Node): readonly Node[] {
+  return isCall(sum, '_+_') ? sum.args.flatMap(summands) : [sum];
+}

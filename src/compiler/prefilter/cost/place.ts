@@ -1,0 +1,113 @@
+/** Parts of a request, as CEL that can read them without failing. */
+import { CONTAINER_LISTS } from '#engine/policy';
+import { TEMPLATE_NAMES } from '../cases.ts';
+import { containersOf } from '../passes/share.ts';
+import { hasType, keyShape, listOf, oneOf, type Shape } from '../shapes.ts';
+import { hasField } from '../translate/access.ts';
+import { computed } from '../translate/values.ts';
+import { and, not } from '../tree/logic.ts';
+import { call, constant, dyn, ident, isCall, type Node, select, TRUE } from '../tree/node.ts';
+
+export interface Place {
+  /** The name of the root, and then the steps to here: `pod`, `.spec`, `*`, `#`, `.env`. */
+  readonly path: readonly string[];
+  /** Equal for the same value. Unlike the path, it tells the variables of two loops over one list apart. */
+  readonly key: string;
+  readonly node: Node;
+  /** Where this is false, `node` can fail. */
+  readonly isPresent: Node;
+  readonly shape: Shape;
+}
+
+/** Steps besides `.field`: to an item of a list or a key of a map; to the value under that key; from a Pod's spec to all its containers. */
+export const ITEM = '#';
+export const VALUE = '@';
+const CONTAINERS = '*';
+
+export function rootPlace(name: string, shape: Shape): Place {
+  return { path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape };
+}
+
+/** Policies treat a Pod's containers of all kinds alike, so one place stands for each of the three lists, and one loop measures them. */
+export function fieldOf(parent: Place, name: string): Place {
+  const { path, key, node, isPresent, shape } = parent;
+  if (CONTAINER_LISTS.includes(name) && TEMPLATE_NAMES.some(([, root]) => key === `${root}/.spec`))
+    return allContainers(parent);
+  return {
+    path: [...path, `.${name}`],
+    key: `${key}/.${encodeURIComponent(name)}`,
+    node: select(node, name),
+    isPresent: and(isPresent, not(hasType(node, shape, 'list')), hasField(computed(node, shape), name)),
+    shape: shape.field(name).shape,
+  };
+}
+
+function allContainers({ path, key, shape }: Place): Place {
+  return {
+    path: [...path, CONTAINERS],
+    key: `${key}/${CONTAINERS}`,
+    node: containersOf(CONTAINER_LISTS.map((list) => ({ root: path[0] ?? '', list }))),
+    isPresent: TRUE,
+    shape: listOf(() => oneOf(CONTAINER_LISTS.map((list) => shape.field(list).shape.item()))),
+  };
+}
+
+export const isAllContainers = ({ path }: Place): boolean => path.at(-1) === CONTAINERS;
+
+/** The same place, but absent unless it has this type. */
+export function onlyAs(place: Place, type: 'list' | 'map'): Place {
+  const { key, node, isPresent, shape } = place;
+  if (shape.types.join() === type) return place;
+  return {
+    ...place,
+    key: `${key}:${type}`,
+    isPresent: and(isPresent, hasType(node, shape, type)),
+    shape: { ...shape, types: shape.types.filter((one) => one === type) },
+  };
+}
+
+/**
+ * The variable of a loop over a place. `depth` counts the loops over the same place around it. Equal loops get equal variables, so that
+ * their costs add up to one loop. The name has the form of `freshVariable`.
+ */
+export function itemOf({ path, key, shape }: Place, depth = 0): Place {
+  const own = `${key}/${ITEM}${depth}`;
+  return { path: [...path, ITEM], key: own, node: ident(`«${own}»`), isPresent: TRUE, shape: keyShape(shape) };
+}
+
+/** The value under the key that a loop over the map visits. */
+export function valueUnder(map: Place, item: Place): Place {
+  return {
+    path: [...map.path, VALUE],
+    key: `${item.key}${VALUE}`,
+    node: call('_[_]', dyn(map.node), item.node),
+    isPresent: hasType(map.node, map.shape, 'map'),
+    shape: map.shape.item(),
+  };
+}
+
+export function placeAfter(place: Place, step: string): Place {
+  if (step === ITEM) return itemOf(place);
+  if (step === VALUE) return valueUnder(place, itemOf(place));
+  return step === CONTAINERS ? allContainers(place) : fieldOf(place, step.slice(1));
+}
+
+/** The condition that the place has a value of one of these types. */
+export function holds({ node, isPresent, shape }: Place, ...types: readonly string[]): Node {
+  return and(isPresent, hasType(node, shape, ...types));
+}
+
+/** The list or map at a place, and an empty list if there is none. */
+export function rangeAt(place: Place): Node {
+  return orElse(holds(place, 'list', 'map'), place.node, constant([]));
+}
+
+/** The size of the value at a place, and 0 if it has none. */
+export function sizeAt(place: Place): Node {
+  return call('size', orElse(holds(place, 'list', 'map', 'string'), place.node, constant('')));
+}
+
+function orElse(test: Node, value: Node, fallback: Node): Node {
+  if (test.kind === 'const') return test.value ? value : fallback;
+  return call('_?_:_', test, isCall(value, '_[_]') ? value : dyn(value), fallback);
+}

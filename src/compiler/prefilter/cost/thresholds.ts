@@ -1,0 +1,92 @@
+/**
+ * The cheap question that comes before measuring. Each list and string that a cost depends on gets a threshold, such that the cost is
+ * within its limit while none is exceeded. Asking only compares sizes, and computes no sum.
+ */
+import { groupsOf } from '#engine/values';
+import { shorten } from '../passes/shorten.ts';
+import { NOTHING, type Roots } from '../shapes.ts';
+import { and, exists, or } from '../tree/logic.ts';
+import { call, constant, type Node } from '../tree/node.ts';
+import { costBound } from './estimate.ts';
+import { holds, ITEM, itemOf, type Place, placeAfter, rootPlace, VALUE } from './place.ts';
+import { type Factor, type Polynomial, type Sizes, valueAt } from './polynomial.ts';
+
+interface Threshold {
+  readonly path: readonly string[];
+  size: number;
+}
+
+/** Where the thresholds start: for a list, a list in the items of another, and a string. Each then doubles in turn, as far as it can. */
+const FIRST = { outer: 2, inner: 8, string: 64 };
+const DOUBLINGS = 5;
+
+/** Of the limit, for asking. A large object pays that in vain. */
+const ASKING_SHARE = 0.05;
+
+export interface CheapQuestion {
+  /** Where it is false, the cost and that of asking are together within the limit. It never fails. */
+  readonly isBig: Node;
+  /** The most that asking costs. */
+  readonly cost: number;
+}
+
+/** `undefined` if the cost is too high even at the first thresholds. */
+export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): CheapQuestion | undefined {
+  const thresholds = new Map<string, Threshold>();
+  const add = (factor: Factor): void => {
+    if (factor.kind === 'guard') return;
+    const { path } = factor.place;
+    const isCount = factor.kind === 'sum' || factor.isCount;
+    const size = isCount ? FIRST[path.includes(ITEM) ? 'inner' : 'outer'] : FIRST.string;
+    thresholds.set(keyOf(path), { path, size: Math.min(size, thresholds.get(keyOf(path))?.size ?? size) });
+    if (factor.kind === 'sum') factor.factors.forEach(add);
+  };
+  for (const { factors } of cost.values()) factors.forEach(add);
+  const all = [...thresholds.values()];
+  // The question has a threshold for each list that it walks, so its cost depends on no other size.
+  const sizes: Sizes = ({ path }) => thresholds.get(keyOf(path))?.size ?? 0;
+  const asking = costBound(question(all, roots), roots);
+  const fits = (): boolean => {
+    const own = valueAt(asking.values(), sizes);
+    return own <= limit * ASKING_SHARE && own + valueAt(cost.values(), sizes) <= limit;
+  };
+  if (!fits()) return undefined;
+  for (let round = 0; round < DOUBLINGS; round++)
+    for (const threshold of all) {
+      threshold.size *= 2;
+      if (!fits()) threshold.size /= 2;
+    }
+  return { isBig: question(all, roots), cost: valueAt(asking.values(), sizes) };
+}
+
+const keyOf = (path: readonly string[]): string => path.join('\n');
+
+function question(all: readonly Threshold[], roots: Roots): Node {
+  const byRoot = groupsOf(all, ({ path: [root = ''] }) => root).map((group) => {
+    const [root = ''] = group[0].path;
+    return exceeds(rootPlace(root, roots.get(root) ?? NOTHING), group);
+  });
+  return shorten(or(...byRoot));
+}
+
+/** For the thresholds at a place and inside of it. INVARIANT: the size of a list is tested before a loop walks it. */
+function exceeds(place: Place, thresholds: readonly Threshold[]): Node {
+  const depth = place.path.length;
+  const steps = groupsOf(thresholds, ({ path }) => path[depth] ?? '');
+  const inside = (isWanted: (step: string) => boolean): Node[] =>
+    steps.flatMap((group) => {
+      const step = group[0].path[depth];
+      return step !== undefined && isWanted(step) ? exceeds(placeAfter(place, step), group) : [];
+    });
+  const isItem = (step: string): boolean => step === ITEM || step === VALUE;
+  const inItems = or(...inside(isItem));
+  const own = thresholds.flatMap(({ path, size }) =>
+    path.length === depth ? call('_>_', call('size', place.node), constant(size)) : [],
+  );
+  const walk = inItems.value === false ? [] : [exists(place.node, itemOf(place).node, inItems)];
+  const hasSize = holds(place, 'list', 'map', 'string');
+  const isRange = place.shape.types.includes('string') ? holds(place, 'list', 'map') : hasSize;
+  const tests =
+    isRange === hasSize ? [and(hasSize, or(...own, ...walk))] : [and(hasSize, or(...own)), and(isRange, or(...walk))];
+  return or(...tests, ...inside((step) => !isItem(step)));
+}

@@ -1,0 +1,78 @@
+/** An upper bound on the CEL cost of the look-up of exceptions (lookup.ts). The size tests leave that much of the limit to it. */
+import { regexOfNames } from '#compiler/native';
+import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
+
+/** A request beyond these has no exceptions in the closed webhook. k8s: a name has at most 253 characters. */
+export const NAME_LENGTH = 253;
+export const MOST_OWNERS = 100;
+/** Of an owner's kind and name together. */
+export const OWNER_LENGTH = 512;
+
+/** For finding the owners of a request that has that many, and reading the table. And for each kind that the exceptions name. */
+const BASE_COST = 20_000;
+const KIND_COST = 200;
+
+/** The `<kind>/<name>` of the object itself, and for it and the old object: two controllers and three workloads above them. */
+const MOST_IDS = 12;
+/** For a test that is no search: of a namespace, or of one id. */
+const TEST_COST = 12;
+/** k8s: a namespace has at most 63 characters. */
+const NAMESPACE_LENGTH = 63;
+
+/** Patterns may cost so much, or more if they need that for ids of `USUAL_CHARACTERS` in all. Long names of a Deployment's Pod have 200. */
+const PATTERN_BUDGET = 50_000;
+const USUAL_CHARACTERS = 300;
+
+export interface LookUpCost {
+  readonly cost: number;
+  /** Set if the cost only holds while all ids of a request have at most so many characters together. */
+  readonly mostCharacters?: number;
+}
+
+/** `tested` are those of the exceptions that the table cannot hold. */
+export function costOfLookUp(all: readonly CompiledException[], tested: readonly CompiledException[]): LookUpCost {
+  const kinds = new Set(all.flatMap(({ objects = [] }) => objects.map(({ kind }) => kind)));
+  const ofNamespaces = tested.reduce(
+    (sum, { namespaces = [] }) => sum + TEST_COST + searchCost(weightOf(namespaces), NAMESPACE_LENGTH, 1),
+    0,
+  );
+  const ofIds = inOneNamespace(tested, () => MOST_IDS * TEST_COST);
+  const plain = BASE_COST + kinds.size * KIND_COST + ofNamespaces + ofIds;
+  const weight = inOneNamespace(tested, weightOfNames);
+  const worst = searchCost(weight, MOST_IDS * (OWNER_LENGTH + 1), MOST_IDS);
+  const budget = Math.max(PATTERN_BUDGET, searchCost(weight, USUAL_CHARACTERS, MOST_IDS));
+  if (worst <= budget) return { cost: plain + worst };
+  return { cost: plain + budget, mostCharacters: Math.floor((budget / weight - MOST_IDS) * 10) };
+}
+
+/** cel-go: a search costs a tenth of the text, rounded up, times the weight of the pattern. */
+function searchCost(weight: number, characters: number, texts: number): number {
+  return weight * (characters / 10 + texts);
+}
+
+/** A quarter of the length of the regular expression for the patterns among these names. */
+function weightOf(names: readonly string[]): number {
+  const patterns = names.filter(isPattern);
+  return patterns.length === 0 ? 0 : Math.ceil(regexOfNames(patterns).length / 4);
+}
+
+function weightOfNames(exception: CompiledException): number {
+  const { objects } = exception;
+  if (!objects) return 0;
+  const generated = [...GENERATED_NAMES.values()].map((patternOf) =>
+    Math.ceil((patternOf(exception)?.length ?? 0) / 4),
+  );
+  return generated.reduce((sum, one) => sum + one, weightOf(objects.map(({ kind, name }) => `${kind}/${name}`)));
+}
+
+/** The highest sum for the exceptions that can hold in one namespace. Only those get as far as testing names. */
+function inOneNamespace(exceptions: readonly CompiledException[], of: (one: CompiledException) => number): number {
+  const sums = new Map<string, number>();
+  let everywhere = 0;
+  for (const exception of exceptions) {
+    const { namespaces } = exception;
+    if (!namespaces || namespaces.some(isPattern)) everywhere += of(exception);
+    else for (const namespace of namespaces) sums.set(namespace, (sums.get(namespace) ?? 0) + of(exception));
+  }
+  return everywhere + Math.max(0, ...sums.values());
+}

@@ -1,0 +1,23 @@
+/**
+ * `startsWith` costs by the length of its text, so a size test must add up the lengths of all strings in a list. For short strings, such as
+ * the verbs of a role, that costs twice as much as the test itself. A comparison costs by its shorter side, and needs no measuring.
+ */
+import { and, isExists, mapTerms, not } from '../tree/logic.ts';
+import { arg, call, constant, isCall, isOpen, mapArgs, type Node } from '../tree/node.ts';
+
+/** Short, and the successor of its last character is ASCII too. */
+const SHORT_PREFIX = /^[ -}]{1,10}$/;
+
+/** For an item of a list, `x.startsWith('ab')` becomes `x >= 'ab' && x < 'ac'`. */
+export function comparePrefixes(tree: Node): Node {
+  if (!tree.text.includes('.startsWith(')) return tree;
+  return mapTerms(tree, (term) => {
+    if (isCall(term, '!_')) return not(comparePrefixes(arg(term)));
+    if (isExists(term)) return mapArgs(term, comparePrefixes);
+    const [item, { value: prefix } = term] = term.name === 'startsWith' ? term.args : [];
+    if (item?.kind !== 'ident' || !isOpen(item) || typeof prefix !== 'string' || !SHORT_PREFIX.test(prefix))
+      return term;
+    const after = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
+    return and(call('_>=_', item, constant(prefix)), call('_<_', item, constant(after)));
+  });
+}

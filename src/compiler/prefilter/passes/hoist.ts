@@ -1,0 +1,106 @@
+/** Computes a value once before a loop, instead of in each turn. Inlining a policy's variables has put such values into loops. */
+import { groupsOf } from '#engine/values';
+import type { Evaluator } from '../constants.ts';
+import { oneOf, type Roots, type Shape } from '../shapes.ts';
+import { segmentsOf } from '../translate/lists.ts';
+import { translatedAgain } from '../translate/total.ts';
+import { TYPE_NAMES } from '../translate/translate.ts';
+import type { Symbolic } from '../translate/values.ts';
+import { isExists } from '../tree/logic.ts';
+import {
+  arg,
+  bodiesOf,
+  call,
+  constant,
+  freshVariable,
+  isCall,
+  isOpen,
+  list,
+  loop,
+  mapArgs,
+  type Node,
+  replaced,
+} from '../tree/node.ts';
+import { simplify } from './simplify.ts';
+
+export interface HoistContext {
+  /** The shapes of all names that the tree reads. */
+  readonly roots: Roots;
+  readonly evaluator: Evaluator;
+}
+
+/** Functions that build a string. Each costs by the length of its text. */
+const TEXT_FUNCTIONS = ['replace', 'substring', 'lowerAscii', 'upperAscii', 'trim', 'find'];
+
+/**
+ * `a.exists(x, x in b.map(y, y.name))` becomes `[b.map(y, y.name)].exists(names, a.exists(x, x in names))`. It moves the lists that `in`
+ * searches, and the strings that a function builds.
+ */
+export function hoist(tree: Node, context: HoistContext): Node {
+  if (tree.height === 0 || !hasCandidate(tree)) return tree;
+  if (tree.kind !== 'loop') return mapArgs(tree, (part) => hoist(part, context));
+  const { roots, evaluator } = context;
+  const [range, item] = [arg(tree), freshVariable()];
+  const bodies = bodiesOf(tree, [item]);
+  const values = isExists(tree) && range.kind !== 'list' ? invariantsOf(bodies, context) : [];
+  const shape =
+    range.reads.every((name) => isKnown(name, roots)) && itemShape(translatedAgain(range, roots, evaluator).value);
+  const inside = { roots: shape ? new Map([...roots, [item.name, shape]]) : roots, evaluator };
+  const named = (body: Node): Node =>
+    values.reduce((rest, { value, variable }) => replaced(rest, value, variable), body);
+  const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(named(body), inside)));
+  return values.reduce(
+    (whole, { total, variable }) =>
+      isOpen(whole, variable) ? loop('exists', list(hoist(total, context)), [variable], whole) : whole,
+    inner,
+  );
+}
+
+interface Invariant {
+  readonly value: Node;
+  /** The value with guards of its own, since it leaves those in the loop behind. Where they are false, no turn has used it. */
+  readonly total: Node;
+  readonly variable: Node;
+}
+
+/** The longest come first, since they can contain the others. */
+function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContext): readonly Invariant[] {
+  const found = bodies
+    .flatMap((body) => candidatesIn(body, roots))
+    .sort((a, b) => b.value.text.length - a.value.text.length);
+  return groupsOf(found, ({ value }) => value.text).flatMap(([{ value, fallback }]) => {
+    const ok = simplify(translatedAgain(value, roots, evaluator).ok);
+    const total = ok.value === true ? value : call('_?_:_', ok, value, fallback);
+    return ok.hasUnknown ? [] : [{ value, total, variable: freshVariable() }];
+  });
+}
+
+const isKnown = (name: string, roots: Roots): boolean => roots.has(name) || TYPE_NAMES.includes(name);
+
+interface Candidate {
+  readonly value: Node;
+  /** A value of the same type. */
+  readonly fallback: Node;
+}
+
+function candidateAt(tree: Node): Candidate | undefined {
+  if (isCall(tree, '@in') && arg(tree, 1).height > 0) return { value: arg(tree, 1), fallback: constant([]) };
+  const isText = tree.kind === 'method' && TEXT_FUNCTIONS.includes(tree.name);
+  return isText ? { value: tree, fallback: constant('') } : undefined;
+}
+
+const hasCandidate = (tree: Node): boolean => candidateAt(tree) !== undefined || tree.args.some(hasCandidate);
+
+/** The outermost ones that read only these names. */
+function candidatesIn(tree: Node, roots: Roots): readonly Candidate[] {
+  const own = candidateAt(tree);
+  const isInvariant = own?.value.reads.every((name) => isKnown(name, roots));
+  return own && isInvariant ? [own] : tree.args.flatMap((part) => candidatesIn(part, roots));
+}
+
+/** `undefined` unless each item is a plain value of a known shape. */
+function itemShape(range: Symbolic): Shape | undefined {
+  const items = segmentsOf(range).map(({ item }) => item);
+  const shapes = items.flatMap((item) => (item.kind === 'computed' ? item.shape : []));
+  return items.length > 0 && shapes.length === items.length ? oneOf(shapes) : undefined;
+}

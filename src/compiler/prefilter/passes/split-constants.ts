@@ -1,0 +1,54 @@
+/** Decides at compile time what a loop over a long constant asks about the items alone. A short constant is unrolled instead. */
+import { groupsOf, memo } from '#engine/values';
+import type { Evaluator } from '../constants.ts';
+import { exists, isExists, mapTerms, not, or } from '../tree/logic.ts';
+import { arg, bodiesOf, constant, freshVariable, isCall, loop, type Node, replaced } from '../tree/node.ts';
+import { simplify } from './simplify.ts';
+
+/** Each group repeats the body of the loop. */
+const MOST_GROUPS = 3;
+
+/**
+ * `prefixes.exists(p, image.startsWith(p) && (p.endsWith('/') || more))` becomes one loop over the prefixes that end with a slash, and
+ * one over the others. Mostly one of the two is empty.
+ */
+export function splitConstants(whole: Node, { evaluator }: { readonly evaluator: Evaluator }): Node {
+  const results = memo<unknown>(10_000);
+  const split = (tree: Node): Node =>
+    mapTerms(tree, (term) => {
+      if (isCall(term, '!_')) return not(split(arg(term)));
+      if (!isExists(term) || (term.height === 1 && arg(term).kind !== 'const')) return term;
+      const [range, item] = [arg(term), freshVariable()];
+      const body = split(bodiesOf(term, [item])[0] as Node);
+      const tests = Array.isArray(range.value) ? testsOf(item, body) : [];
+      const answersFor = (value: Node): readonly unknown[] =>
+        tests.map((test) => {
+          const closed = replaced(test, item, value);
+          return results(closed.text, () => evaluator.folded(closed).value);
+        });
+      const items = tests.length > 0 && Array.isArray(range.value) ? range.value : [];
+      const rows = items.map((value) => ({ value, answers: answersFor(constant(value)) }));
+      const groups = groupsOf(rows, ({ answers }) => String(answers));
+      const isDecided = rows.every(({ answers }) => answers.every((one) => typeof one === 'boolean'));
+      if (groups.length === 0 || groups.length > MOST_GROUPS || !isDecided) return loop('exists', range, [item], body);
+      const loops = groups.map((group) => {
+        const decided = tests.reduce(
+          (inner, test, at) => replaced(inner, test, constant(group[0].answers[at] === true)),
+          body,
+        );
+        return exists(constant(group.map(({ value }) => value)), item, simplify(decided));
+      });
+      return or(...loops);
+    });
+  return split(whole);
+}
+
+/** The operands of a condition that read nothing but the item. */
+function testsOf(item: Node, body: Node): readonly Node[] {
+  const found: Node[] = [];
+  mapTerms(body, (term) => {
+    if (term.height === 0 && term.reads.join() === item.name) found.push(term);
+    return term;
+  });
+  return found;
+}

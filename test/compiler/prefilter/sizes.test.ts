@@ -1,0 +1,183 @@
+/** The size tests. Sound: no condition reaches the cost limit. Tight: an outage admits large objects that comply. */
+import { describe, expect, it } from 'vitest';
+import { buildRequest, kindsOf } from '#authoring/simulate';
+import { PER_CALL_LIMIT } from '#engine/policy';
+import { once } from '#engine/values';
+import { NAMES } from '../../cluster/kyverno/policies.ts';
+import { importedCases, shippedCases } from '../../cluster/prefilter/cases.ts';
+import { exception } from '../../fleet/operations/manifests.ts';
+import { boundaryOf, fuzzSizes, growRandomly, metersOf } from '../../fuzz/prefilter-sizes.ts';
+import { random } from '../../fuzz/random.ts';
+import { NATIVE_POLICIES } from '../../policies/native.ts';
+import { compile, judgeOf, policy, rule } from './judge.ts';
+import { compliantIngress, compliantRole, compliantTemplate, LARGE, shippedDenying, withDomains } from './workloads.ts';
+
+const KINDS = kindsOf({});
+const times = (length, make) => Array.from({ length }, (_, index) => make(index));
+const create = (object) => buildRequest({ object }, KINDS);
+const update = (object, oldObject) => buildRequest({ operation: 'UPDATE', object, oldObject }, KINDS);
+const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'web', uid: '1', controller: true }];
+
+function podOf(sizes) {
+  const { metadata, spec } = compliantTemplate('web', sizes);
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'shop', ownerReferences, ...metadata },
+    spec,
+  };
+}
+
+const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(NATIVE_POLICIES, 200), 100))));
+
+describe('no condition overruns, however a request grows', () => {
+  it('under random policies', () => {
+    const { findings, growths, near } = fuzzSizes(1, 40);
+    expect(findings).toEqual([]);
+    expect(near).toBeGreaterThan(growths / 20);
+  });
+
+  it('under all shipped policies', () => {
+    const [source, result] = [random(1), { growths: 0, near: 0, findings: [] }];
+    const withImage = (pod) => ({
+      ...pod,
+      spec: { ...pod.spec, containers: podOf({ containers: 2 }).spec.containers },
+    });
+    const [meters, pod] = [metersOf(allShipped()), podOf({ volumes: 1, variables: 1 })];
+    const requests = [pod, compliantIngress(1), compliantRole(2)].flatMap((one) => [
+      create(one),
+      update(one === pod ? withImage(pod) : one, one),
+    ]);
+    for (const request of requests) growRandomly(source, meters, request, 3, result);
+    expect(result.findings).toEqual([]);
+    expect(result.near).toBeGreaterThan(result.growths / 20);
+  });
+
+  it.each([
+    ['each shipped policy', () => shippedCases()],
+    ['imported policies', () => importedCases(NAMES)],
+  ])('under %s', (_, casesOf) => {
+    const [source, result] = [random(1), { growths: 0, near: 0, findings: [] }];
+    for (const { objects, requests } of casesOf().filter((one) => one.requests.length > 0)) {
+      const meters = metersOf(judgeOf(compile(objects)));
+      const passing = requests.filter((one) => one.object && meters.every((meter) => !meter(one).isSent));
+      const [request] = passing.toSorted((a, b) => meters[0](b).cost - meters[0](a).cost);
+      if (request) growRandomly(source, meters, request, 1, result);
+    }
+    expect(result.findings).toEqual([]);
+    expect(result.near).toBeGreaterThan(0);
+  });
+});
+
+it('the look-up of many patterns stays within the limit for any name', () => {
+  const patterns = times(400, (index) => ({ kind: 'Job', name: `some-long-name-of-a-job-${index}-*` }));
+  const exceptions = patterns.map((one, index) =>
+    exception(`e${index}`, { expires: '2099-01-01', policies: ['p'], objects: [one] }),
+  );
+  const judge = judgeOf(compile([...policy('p', 'object.spec.containers.all(c, has(c.image))'), ...exceptions]));
+  const ownedBy = (name) => {
+    const owners = [{ ...ownerReferences[0], name }];
+    const pod = {
+      ...podOf(),
+      metadata: { name: 'a'.repeat(name.length / 2), namespace: 'shop', ownerReferences: owners },
+    };
+    return update({ ...pod, spec: { containers: [{ name: 'a' }] } }, pod);
+  };
+  expect(judge.outage.widened).toBeUndefined();
+  expect(judge.sent(ownedBy('some-long-name-of-a-job-399-a'))).toEqual({ calls: ['ignore'], errors: [] });
+  for (const length of [100, 250, 500]) expect(judge.sent(ownedBy('a'.repeat(length))).errors).toEqual([]);
+});
+
+describe('under all shipped policies, an outage admits', () => {
+  const deployment = (template) => ({
+    ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+    metadata: { name: 'web', namespace: 'shop', labels: template.metadata.labels },
+    spec: { replicas: 2, selector: { matchLabels: { app: 'web' } }, template },
+  });
+  const workload = (variables) => deployment(compliantTemplate('web', { ...LARGE, variables }));
+
+  it.each([
+    ['a Pod of 50 containers, 100 volumes and 1,000 variables', () => [podOf(LARGE), podOf({ ...LARGE, volumes: 99 })]],
+    ['its Deployment', () => [workload(1_000), workload(950)]],
+    ['a ClusterRole of 1,000 rules', () => [compliantRole(1_000), compliantRole(999)]],
+    ['an Ingress of 100 hosts', () => [compliantIngress(100), compliantIngress(99)]],
+  ])('%s', (_, make) => {
+    const [object, oldObject] = make();
+    for (const request of [create(object), update(object, oldObject)]) {
+      expect(allShipped().decided(request).isDenied).toBe(false);
+      const { calls, errors } = allShipped().sent(request);
+      expect([calls.includes('fail'), errors], request.operation).toEqual([false, []]);
+    }
+  });
+});
+
+const WIDGETS = { matchConstraints: { resourceRules: [rule('widgets', ['example.com'])] } };
+const pipeline = (count) => ({
+  ...{ uid: '1', operation: 'CREATE', name: 'a', namespace: 'shop', userInfo: { username: 'a' } },
+  kind: { group: 'example.com', version: 'v1', kind: 'Widget' },
+  resource: { group: 'example.com', version: 'v1', resource: 'widgets' },
+  object: {
+    ...{ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } },
+    spec: { tasks: times(count, (index) => ({ name: `task-${index}`, after: [`task-${count - 1 - index}`] })) },
+  },
+});
+const knownTasks = policy('tasks', 'object.spec.tasks.all(t, t.after.all(name, name in variables.names))', {
+  ...WIDGETS,
+  variables: [{ name: 'names', expression: 'object.spec.tasks.map(t, t.name)' }],
+});
+const noCredentials = times(8, (index) =>
+  policy(
+    `credential-${index}`,
+    `object.spec.containers.all(c, c.?env.orValue([]).all(e, !e.?value.orValue('').matches('(?i)(service${index}|vendor${index})[_-]?(access|secret)[_-]?key[=:] *[A-Z0-9]{20,}')))`,
+  ),
+).flat();
+
+function withValue(length) {
+  const pod = podOf({ variables: 1 });
+  pod.spec.containers[0].env[0].value = 'a'.repeat(length);
+  return create(pod);
+}
+
+describe.each([
+  [
+    'hosts and 400 domains',
+    () => withDomains(shippedDenying(['ingress-hosts']), 400),
+    (size) => create(compliantIngress(size)),
+    2_000,
+  ],
+  [
+    'hosts and certificates',
+    () => shippedDenying(['ingress-tls', 'ingress-hosts']),
+    (size) => create(compliantIngress(size)),
+    2_000,
+  ],
+  ['tasks that name each other', () => knownTasks, pipeline, 20_000],
+  ['a long variable and 8 patterns', () => noCredentials, withValue, 1_000_000],
+  [
+    'containers',
+    () => shippedDenying(['pod-security-restricted', 'image-registries', 'resource-limits'], 200),
+    (containers) => create(podOf({ containers })),
+    2_000,
+  ],
+  [
+    'rules of a role',
+    () => shippedDenying(['rbac-wildcards', 'rbac-secrets', 'rbac-cluster-control']),
+    (size) => create(compliantRole(size)),
+    10_000,
+  ],
+])('%s', (_, objectsOf, requestOf, most) => {
+  it('the size test comes before the limit, and after a quarter of it', () => {
+    const [meter] = metersOf(judgeOf(compile(objectsOf())), '1.36', 'Fail');
+    const { error, cost, size } = boundaryOf(meter, requestOf, most);
+    expect(error).toBeUndefined();
+    expect(cost, `at ${size}`).toBeGreaterThan(PER_CALL_LIMIT / 4);
+  });
+
+  it('an excepted object is never too large', () => {
+    const [objects, request] = [objectsOf(), requestOf(most)];
+    const policies = objects.flatMap(({ spec }) => spec?.policyName ?? []);
+    const scope = { policies, objects: [{ kind: request.kind.kind, name: request.name }] };
+    const judge = judgeOf(compile([...objects, exception('e', { expires: '2099-01-01', ...scope })]));
+    expect(judge.sent(request)).toEqual({ calls: ['ignore'], errors: [] });
+  });
+});
