@@ -14,7 +14,7 @@ import { comparison } from './translate/operators.ts';
 import { translator } from './translate/translate.ts';
 import { asCondition, literal, sure, type Translated } from './translate/values.ts';
 import { AND, and, junctionOf, not, OR, operands, or } from './tree/logic.ts';
-import { FALSE, findNode, ident, type Node, TooComplex, TRUE, unknown } from './tree/node.ts';
+import { FALSE, findNode, ident, type Node, readsAny, TooComplex, TRUE, unknown } from './tree/node.ts';
 
 export interface BindingFilter {
   readonly cases: readonly CaseFilter[];
@@ -69,6 +69,13 @@ function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
     if (!(error instanceof TooComplex || error instanceof OutOfWork)) throw error;
     return unfiltered(subject, unknown('its filter would be too large'));
   }
+}
+
+/** Whether a change of the object can change what the filter sends. */
+export function readsObject({ cases }: BindingFilter): boolean {
+  return cases
+    .flatMap(({ isSelected, matches, clauses }) => [isSelected, matches, ...clauses.map(({ objects }) => objects)])
+    .some((tree) => readsAny(tree, 'object', 'pod'));
 }
 
 /** Sends every request for the resources of a binding. */

@@ -2,7 +2,7 @@
  * Compiles policies into the match conditions of two webhooks: one that fails closed and gets exactly the violators, and one that fails
  * open and gets whatever else needs the function. docs/adr/0007-prefilter.md has the steps and the argument for them.
  */
-export { bindingFilter, NEEDS_PATCH } from './binding-filter.ts';
+export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
 export { hasWildcard } from './cases.ts';
 export { type EntryFilter, entryFilter, jsonBytes, type Room } from './entry-filter.ts';
 export { IS_API_SERVER } from './own-writes.ts';

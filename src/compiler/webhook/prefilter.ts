@@ -5,13 +5,13 @@ import {
   entryFilter,
   jsonBytes,
   type Member,
-  NEEDS_PATCH,
   type Room,
+  readsObject,
 } from '#compiler/prefilter';
 import { type CompiledException, type CompiledPolicies, canDeny } from '#engine/policy';
 import { goJson, type Json, order } from '#engine/values';
 import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webhook';
-import { filteredParts } from './parts.ts';
+import { type Conditions, filteredParts } from './parts.ts';
 import type { Part, Prefilter, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, filterIn, subjectsOf } from './subjects.ts';
 
@@ -36,26 +36,31 @@ const ADDRESS_BYTES = 4_000;
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
   const fixed = entries.map(({ webhook }) => 2 * (jsonBytes(JSON.stringify(webhook)) + ADDRESS_BYTES));
   let bytes = fixed.reduce((rest, one) => rest - one, CONFIGURATION_BYTES);
+  let lateBytes = bytes;
   const waiting = entries
     .map((entry) => ({ entry, members: membersOf(entry, input) }))
     .sort((a, b) => a.members.length - b.members.length);
   const filtered = new Map<RoutingEntry, RoutingEntry>();
   for (const [index, { entry, members }] of waiting.entries()) {
     const exceptions = entry.phase === 'validate' ? (input.main.activeExceptions ?? []) : [];
-    const room = { bytes: index < waiting.length - 1 ? bytes / 2 : bytes, kubernetes: input.kubernetes };
+    const share = index < waiting.length - 1 ? 0.5 : 1;
+    const room = { bytes: bytes * share, kubernetes: input.kubernetes };
     const made = entryFilter(members, exceptions, room);
     if (!made) continue;
-    const used = jsonBytes([...made.closed, ...made.open].join(''));
-    bytes -= used;
+    const late = lateFilter(entry, made.members, { ...room, bytes: lateBytes * share });
+    bytes -= bytesOf(made);
+    lateBytes -= late ? bytesOf(late) : 0;
     const prefilter = recordOf(made, exceptions);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
     const pair = pairOf(entry, made, input.main);
     const parts = filteredParts(entry, made, isExact).map((one) => ({ ...one, ...(pair && { pair }) }));
-    const late = lateParts(entry, made, { ...room, bytes: used });
-    filtered.set(entry, { ...entry, parts: [...parts, ...late], prefilter });
+    const lateParts = late ? filteredParts(entry, late, false).map((one): Part => ({ ...one, isLate: true })) : [];
+    filtered.set(entry, { ...entry, parts: [...parts, ...lateParts], prefilter });
   }
   return entries.map((entry) => filtered.get(entry) ?? entry);
 }
+
+const bytesOf = ({ closed, open }: Conditions): number => jsonBytes([...closed, ...open].join(''));
 
 /** The bindings of other views count only where their filters differ from those of the main one. */
 function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: PrefilterInput): readonly Member[] {
@@ -131,18 +136,12 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
 }
 
 /**
- * The API server does not reinvoke a webhook that it has skipped. So if a Pod needs no patch, and a later webhook adds a sidecar that
- * does, only a second configuration after all others can see that. It has the bindings whose filters ask whether anything is left to
- * patch. The others stay true after their patch: they would be called twice, and the API server reinvokes them anyway.
+ * The API server does not reinvoke a webhook that it has skipped. So if a Pod needs no patch, and a later webhook adds a sidecar or a label
+ * that does, only a second configuration after all others can see that. It has the bindings whose selectors or filters read the object.
+ * The others are called the first time or never, and the API server reinvokes them itself.
  */
-function lateParts(entry: RoutingEntry, { members }: EntryFilter<Member>, room: Room): readonly Part[] {
-  if (entry.webhook.reinvocationPolicy !== 'IfNeeded') return [];
-  const asksWhatIsLeft = ({ subject, filter }: Member): boolean =>
-    filter.cases.some(({ matches, clauses }) =>
-      subject.policy.variables.some(({ name }) => name === NEEDS_PATCH)
-        ? clauses.some(({ objects }) => objects.kind !== 'const')
-        : matches.height > 0,
-    );
-  const made = entryFilter(members.filter(asksWhatIsLeft), [], room);
-  return made ? filteredParts(entry, made, false).map((one) => ({ ...one, isLate: true })) : [];
+function lateFilter({ webhook }: RoutingEntry, members: readonly Member[], room: Room): Conditions | undefined {
+  if (webhook.reinvocationPolicy !== 'IfNeeded') return undefined;
+  const changing = members.filter(({ filter }) => webhook.objectSelector !== undefined || readsObject(filter));
+  return entryFilter(changing, [], room);
 }

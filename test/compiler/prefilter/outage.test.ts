@@ -144,6 +144,32 @@ it('a sidecar that a later webhook adds reaches the late webhook', () => {
   expect([tidy, injected].map((one) => callsOf(judge, { object: podOf(one) }, 'late'))).toEqual(['-', 'ignore']);
 });
 
+it.each([
+  [
+    'an annotation',
+    { matchConditions: [{ name: 'c', expression: 'has(object.metadata.annotations)' }] },
+    'annotations',
+  ],
+  [
+    'a label',
+    { matchConstraints: { resourceRules: [rule('pods')], objectSelector: { matchLabels: { a: 'b' } } } },
+    'labels',
+  ],
+])('%s that a later webhook adds reaches the late webhook', (_, spec, field) => {
+  const late = mutation('late', "'x'", { resources: ['pods'], spec: { ...spec, reinvocationPolicy: 'IfNeeded' } });
+  const judge = judgeOf(
+    compile([...shippedDenying(['default-resource-requests']), ...JSON.parse(JSON.stringify(late))]),
+  );
+  const tidy = { spec: compliantTemplate('web').spec };
+  const pods = [podOf(tidy), podOf(tidy, { [field]: { a: 'b' } })];
+  expect(pods.map((object) => callsOf(judge, { object }, 'late'))).toEqual(['-', 'ignore']);
+});
+
+it('a mutation that every request reaches is left to the reinvocation of the API server', () => {
+  const always = mutation('always', "'x'", { resources: ['pods'], spec: { reinvocationPolicy: 'IfNeeded' } });
+  expect(judgeOf(compile(JSON.parse(JSON.stringify(always)))).webhooks.late).toEqual([]);
+});
+
 it('under failClosed, a mutation of the previous revision fails open, and never causes a second call', () => {
   const only = (name) => ({
     resources: ['pods'],
