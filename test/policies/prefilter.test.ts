@@ -42,7 +42,7 @@ it.for(readdirSync('policies'))('%s calls exactly when it does something', (name
   }
 });
 
-it('a Pod with many volumes gets a label without a call; only a new image makes policies compare them in pairs', () => {
+it('a Pod with many volumes gets a label or a new image without a call', () => {
   const judge = judgeOf(compilePolicies(shippedDocuments(['pod-security-baseline', 'image-digests'])).compiled);
   const volumes = Array.from({ length: 60 }, (_, index) => ({ name: `v${index}`, emptyDir: {} }));
   const pod = (labels, digit = '0') => ({
@@ -51,5 +51,5 @@ it('a Pod with many volumes gets a label without a call; only a new image makes 
   });
   const callsFor = (object) =>
     judge.sent(buildRequest({ operation: 'UPDATE', object, oldObject: pod({}) }, kindsOf({}))).calls;
-  expect([pod({ a: 'b' }), pod({}, '1')].map(callsFor)).toEqual([[], ['ignore']]);
+  expect([pod({ a: 'b' }), pod({}, '1')].map(callsFor)).toEqual([[], []]);
 });
