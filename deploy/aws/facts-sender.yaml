@@ -26,6 +26,8 @@ Resources:
           - Fn::Sub: arn:aws:s3:::${Bucket}/${Prefix}facts/${Cluster}.json.gz
           - Fn::Sub: arn:aws:s3:::${Bucket}/${Prefix}probes/${Cluster}.json.gz
           - Fn::Sub: arn:aws:s3:::${Bucket}/${Prefix}audits/${Cluster}.json.gz
+          # The image of 0.3.0 tests conditional writes on this object before it stores an audit. Nothing reads it.
+          - Fn::Sub: arn:aws:s3:::${Bucket}/${Prefix}bundles/conditional-writes
         - Effect: Allow
           Action: s3:GetObject
           Resource:
