@@ -36,27 +36,11 @@ export async function gunzipText(bytes: Uint8Array<ArrayBuffer>, maxBytes: numbe
   return text + decoder.decode();
 }
 
-/**
- * The first characters of gzipped UTF-8. With `maxBytes` it also checks the rest, without keeping it; otherwise it stops after them.
- * Rejects with `BundleError`.
- */
-export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number, maxBytes?: number): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = '';
-  const keep = (chunk: Uint8Array): void => {
-    if (text.length < length) text += decoder.decode(chunk, { stream: true });
-  };
-  const isEnough = (): boolean => maxBytes === undefined && text.length >= length;
-  await inflate(bytes, maxBytes ?? Number.POSITIVE_INFINITY, keep, isEnough);
-  return text.slice(0, length);
-}
-
 /** Resolves to the number of unpacked bytes. */
 async function inflate(
   bytes: Uint8Array<ArrayBuffer>,
   maxBytes: number,
   onChunk: (chunk: Uint8Array) => void,
-  isEnough: () => boolean = () => false,
 ): Promise<number> {
   const { readable, writable } = new DecompressionStream('gzip');
   const writer = writable.getWriter();
@@ -75,10 +59,6 @@ async function inflate(
       throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
     }
     onChunk(value);
-    if (isEnough()) {
-      reader.cancel().catch(() => undefined);
-      return size;
-    }
   }
 }
 

@@ -42,7 +42,7 @@ export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, readFields, toBytes }
 export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
-export { gunzip, gunzipStart, gunzipText, gzip, unpackedSize } from './gzip.ts';
+export { gunzip, gunzipText, gzip, unpackedSize } from './gzip.ts';
 export { HEAD_SETTLE_MS, withHead } from './head.ts';
 export {
   auditKey,

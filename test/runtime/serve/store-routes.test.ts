@@ -233,8 +233,11 @@ describe.each([SNAPSHOT, 'probes/prod.json.gz', 'audits/prod.json.gz'])('%s', (k
     expect(await statusOf(key, { body: await bodyFor(key), headers: await replacing(key) })).toBe(204);
   });
 
-  const bomb = documentFor(key, START, { padding: 'x'.repeat(300_000) });
-  new DataView(bomb.buffer).setUint32(bomb.length - 4, 100, true);
+  const declaring = (size) => {
+    const document = documentFor(key, START, { padding: 'x'.repeat(300_000) });
+    new DataView(document.buffer).setUint32(document.length - 4, size, true);
+    return document;
+  };
   it.each([
     ['has no signature', () => documentFor(key, START), 400],
     ['another cluster has signed', () => bodyFor(key, START, dev), 400],
@@ -243,7 +246,8 @@ describe.each([SNAPSHOT, 'probes/prod.json.gz', 'audits/prod.json.gz'])('%s', (k
     ['is cut short', () => signedBy(prod, key, documentFor(key, START).slice(0, -9)), 400],
     ['is of another kind', () => signedBy(prod, key, gzip(toBytes('{"cluster":1}'))), 400],
     ['is dated in the future', () => bodyFor(key, START + 301_000), 400],
-    ['is larger than it says', () => signedBy(prod, key, bomb), 413],
+    ['is smaller than it says', () => signedBy(prod, key, declaring(400_000)), 400],
+    ['is larger than it says', () => signedBy(prod, key, declaring(100)), 413],
   ])('is not stored when it %s', async (_, body, status) => {
     expect(await statusOf(key, { body: await body(), headers: CREATE })).toBe(status);
     expect(await bucket.get(key)).toEqual({ kind: 'missing' });
@@ -312,7 +316,7 @@ describe('a flood', () => {
     const again = await signed(SNAPSHOT, { body: await signedBy(prod, SNAPSHOT, document), headers: CREATE });
     let count = 0;
     while ((await again()).status !== 429) count++;
-    expect(count).toBeLessThan(60);
+    expect(count).toBeLessThan(20);
   });
 
   it('has few requests under way at a time', async () => {

@@ -6,7 +6,6 @@ import {
   BundleError,
   type ClusterRight,
   decodeViolations,
-  gunzipStart,
   MAX_BUNDLE_BYTES,
   MAX_VIOLATIONS_BYTES,
   StoreError,
@@ -16,6 +15,7 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
+import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 
 /** The most that a cluster's clock may differ from the function's. S3 allows 15 minutes, and Kerberos 5. */
 export const MAX_SKEW_MS = 5 * 60_000;
@@ -50,14 +50,17 @@ export async function objectionTo(
     return await (upload.kind === 'violations' ? checkViolations : checkSigned)(upload, now, charge);
   } catch (error) {
     if (!(error instanceof BundleError || error instanceof StoreError)) throw error;
+    // A document that understates its size was charged too little.
+    if (error instanceof BundleError) charge(MAX_STEP_OUTPUT);
     return reject(error.code === 'too-large' ? 413 : 400, `the ${upload.kind} cannot be stored: ${error.message}`);
   }
 }
 
 const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replaced }, now, charge) => {
   const document = await verifiedDocument(key, bytes, keys);
-  // Unpacking stops at the size that the document declares, so it costs no more than was charged.
-  const size = Math.min(unpackedSize(document), MAX_BUNDLE_BYTES);
+  // Unpacking stops at the size that the document declares, which is what was charged.
+  const size = unpackedSize(document);
+  if (size > MAX_BUNDLE_BYTES) return reject(400, `the ${kind} is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`);
   charge(size);
   const time = timeIn(kind, await gunzipStart(document, BEGINNING_LENGTH, size));
   if (Number.isNaN(time)) return reject(400, `the ${kind} does not begin with its format and its time`);

@@ -4,12 +4,11 @@
  */
 import { timeSince } from '#engine/values';
 
-/** A request costs one token, and one more for so many bytes that it carries or that are unpacked for it. */
+/** A request costs one token, and one more for so many bytes that it carries. */
 const BYTES_PER_TOKEN = 1024 * 1024;
-/**
- * A sender that stores a snapshot of 12 MB each second uses about 20 tokens a second, and each local copy that waits for a newer snapshot
- * uses 5.
- */
+/** On Workers, unpacking runs on the thread of reviews, so it costs more. */
+const UNPACKED_BYTES_PER_TOKEN = 256 * 1024;
+/** A sender that stores a snapshot of 5 MB each second uses about 25 tokens a second. A local copy that waits for a newer one uses 5. */
 const TOKENS_PER_SECOND = 40;
 const MAX_TOKENS = 160;
 const MAX_RUNNING = 12;
@@ -19,6 +18,7 @@ const LONGEST_TURN_MS = 30_000;
 export interface Turn {
   /** The bucket can go into debt: the size of an object is known only after it was read. */
   charge(bytes: number): void;
+  chargeUnpacking(bytes: number): void;
   end(): void;
 }
 
@@ -46,6 +46,9 @@ export function createQuota(now: () => number): (cluster: string) => Turn | unde
     return {
       charge(bytes) {
         account.tokens -= bytes / BYTES_PER_TOKEN;
+      },
+      chargeUnpacking(bytes) {
+        account.tokens -= bytes / UNPACKED_BYTES_PER_TOKEN;
       },
       end: () => void account.running.delete(turn),
     };

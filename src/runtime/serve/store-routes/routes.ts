@@ -88,7 +88,7 @@ export function createStoreRoutes(
     const replaced = found?.kind === 'object' && found.etag === etag ? found.bytes : undefined;
     if (found && !replaced) return answer(412);
     const upload = { kind: right.kind, cluster: name, keys: cluster.keys ?? [], key, bytes, replaced };
-    const objection = await objectionTo(upload, now(), turn.charge);
+    const objection = await objectionTo(upload, now(), turn.chargeUnpacking);
     if (objection) return objection;
     const put = await (etag === undefined
       ? unverified.putIfAbsent(key, bytes)

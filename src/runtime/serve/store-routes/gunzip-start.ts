@@ -1,0 +1,56 @@
+/**
+ * Unpacks what a cluster has sent, in small steps. workerd's `DecompressionStream` unpacks each write at once, whether or not somebody reads,
+ * so there one write of 4 MB could take 4 GB of memory.
+ */
+import { BundleError } from '#runtime/bundle';
+
+const STEP_BYTES = 8 * 1024;
+/** What one step can unpack to: deflate's highest ratio is 1032 to 1. */
+export const MAX_STEP_OUTPUT = STEP_BYTES * 1032;
+
+/**
+ * The first characters of gzipped UTF-8. With `maxBytes` it also checks the rest, without keeping it; otherwise it stops after them.
+ * Rejects with `BundleError`.
+ */
+export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number, maxBytes?: number): Promise<string> {
+  const { readable, writable } = new DecompressionStream('gzip');
+  const [reader, writer, decoder] = [readable.getReader(), writable.getWriter(), new TextDecoder()];
+  let [text, size, hasStopped] = ['', 0, false];
+
+  const readerIsIdle = async (): Promise<void> => {
+    let before: number;
+    do {
+      before = size;
+      await new Promise((resolve) => setTimeout(resolve));
+    } while (size !== before);
+  };
+
+  /** Each step waits until the reader has taken the output of the one before, or has stopped. That also gives reviews their turns. */
+  const feed = async (): Promise<void> => {
+    for (let start = 0; start < bytes.byteLength; start += STEP_BYTES) {
+      if (start > 0) await readerIsIdle();
+      if (hasStopped) return;
+      await writer.write(bytes.subarray(start, start + STEP_BYTES));
+    }
+    await writer.close();
+  };
+
+  // The reader gets the same error.
+  feed().catch(() => undefined);
+
+  try {
+    while (maxBytes !== undefined || text.length < length) {
+      const { done, value } = await reader.read().catch((cause: unknown) => {
+        throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
+      });
+      if (done) break;
+      size += value.byteLength;
+      if (size > (maxBytes ?? size)) throw new BundleError('too-large', `more than ${maxBytes} bytes once unpacked`);
+      if (text.length < length) text += decoder.decode(value, { stream: true });
+    }
+    return text.slice(0, length);
+  } finally {
+    hasStopped = true;
+    reader.cancel().catch(() => undefined);
+  }
+}
