@@ -12,7 +12,7 @@ import {
   stringifyJson,
   valueAt,
 } from '#engine/values';
-import { collectionPath, projection, SNAPSHOT_LIMITS } from '#runtime/facts';
+import { collectionPath, projection } from '#runtime/facts';
 import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
 import { ClusterError, unavailableApisIn } from './cluster-error.ts';
 import { getObjects, kubectl } from './kubectl.ts';
@@ -109,6 +109,12 @@ export async function* pagesOf(read: ReadText, path: string): AsyncGenerator<Who
     yield page;
   } while (token !== undefined);
 }
+
+/**
+ * For all look-ups of a snapshot together; `length` is in characters of JSON. A Worker reads snapshots of up to 16 MB, which also hold
+ * namespaces and params.
+ */
+export const SNAPSHOT_LIMITS = { objects: Number.POSITIVE_INFINITY, length: 12_000_000 } as const;
 
 /** The objects of a query. Of a look-up, only one page is ever whole in memory. Throws `ClusterError` or `FactError`. */
 export async function keptObjects(read: ReadText, path: string, { lookup }: Query): Promise<readonly JsonObject[]> {

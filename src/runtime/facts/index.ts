@@ -3,7 +3,7 @@ export { type Cache, createCache, type SingleFlight, singleFlight } from './cach
 export { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts, unknownFact } from './fact-source.ts';
 export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
-export { projection, SNAPSHOT_LIMITS, tooLarge } from './projection.ts';
+export { projection, tooLarge } from './projection.ts';
 export { type RetryRule, withRetries } from './retry.ts';
 export {
   FACTS_SCOPE,

@@ -21,9 +21,6 @@ export interface ListLimits {
 /** For the result of one live look-up, which each review holds in memory. */
 const LIVE_LIMITS: ListLimits = { objects: 20_000, length: 4_000_000 };
 
-/** For all look-ups of a snapshot together. A Worker reads snapshots of up to 16 MB, which also hold namespaces and params. */
-export const SNAPSHOT_LIMITS: ListLimits = { objects: Number.POSITIVE_INFINITY, length: 12_000_000 };
-
 type Paths = CompiledLookup['fields'];
 
 const IDENTITY: Paths = [

@@ -1,7 +1,8 @@
 /** Collects the looked-up objects of a snapshot, within its size limit. */
+import { SNAPSHOT_LIMITS } from '#authoring/cluster';
 import type { CompiledLookup } from '#engine/policy';
 import { groupBy, type JsonObject, stringifyJson } from '#engine/values';
-import { FactError, projection, SNAPSHOT_LIMITS, tooLarge } from '#runtime/facts';
+import { FactError, projection, tooLarge } from '#runtime/facts';
 
 const MAX_LENGTH = SNAPSHOT_LIMITS.length;
 

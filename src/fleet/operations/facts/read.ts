@@ -6,20 +6,14 @@ import {
   type Query,
   referenceOf,
   referenceText,
+  SNAPSHOT_LIMITS,
   withoutManagedFields,
 } from '#authoring/cluster';
 import type { Provider } from '#compiler/webhook';
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own, stringAt } from '#engine/values';
-import {
-  type FactsScope,
-  OVERSIZED,
-  oversizedEntry,
-  type ParamScope,
-  projection,
-  SNAPSHOT_LIMITS,
-} from '#runtime/facts';
+import { type FactsScope, OVERSIZED, oversizedEntry, type ParamScope, projection } from '#runtime/facts';
 import { readLookups } from './read-lookups.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';

@@ -14,11 +14,12 @@ import {
   pathOf,
   type Query,
   readerOf,
+  SNAPSHOT_LIMITS,
   StatusError,
   type WatchEvent,
 } from '#authoring/cluster';
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
-import { FactError, SNAPSHOT_LIMITS, tooLarge } from '#runtime/facts';
+import { FactError, tooLarge } from '#runtime/facts';
 import { cutterFor } from '../facts/read.ts';
 
 export interface MirrorTimes {
