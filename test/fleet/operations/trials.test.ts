@@ -113,3 +113,54 @@ it('--allow-deletion lets a policy go, but not a Deny binding by a label, nor al
   world.project.clusters.test = { labels: { env: 'dev' } };
   await expect(world.sync([inDev], flags)).rejects.toThrow('dev would lose the Deny binding maps');
 });
+
+describe('a canary from a pull request', () => {
+  const OTHER = policy('other', NOT_BAD, { resources: ['services'] });
+  const idOf = (number) => String(number).repeat(40);
+  /** CI at the commit `number` of main. With `isDirty`, it has the policies of a pull request in its working tree. */
+  const ci = (number, isDirty) =>
+    world.fleet({
+      origin: async () => ({ commit: `${idOf(number)}${isDirty ? '-dirty' : ''}` }),
+      checkout: async () => ({
+        head: { id: idOf(number), time: number, ancestors: [], changes: [] },
+        has: async ({ time }) => time <= number,
+      }),
+    });
+  const syncAt = async (fleet, manifests, more) =>
+    syncFleet(fleet, { ...(await build(manifests)), allowRemoval: true, ...more });
+  const state = async () => [...(await verdicts()), await world.verdict('prod', 'Service', 'bad')];
+  const move = (kind) => makeMove(ci(2), { kind, channel: 'stable', from: 'stable' }).then(() => world.tick());
+
+  beforeEach(async () => {
+    await syncAt(ci(1), [MAPS]);
+    await syncAt(ci(1, true), TRIED, DEV);
+  });
+
+  it.each([
+    ['changes no policy', [MAPS], ['denied', 'admitted', 'admitted']],
+    ['changes another policy', [MAPS, OTHER], ['denied', 'admitted', 'denied']],
+    ['is its own, with more', [...TRIED, OTHER], ['denied', 'denied', 'denied']],
+    [
+      'changes the same policy',
+      [MAPS, policy('secrets', 'true', { resources: ['secrets'] })],
+      ['admitted', 'admitted', 'admitted'],
+    ],
+  ])('after two merges, of which the first %s', async (_, manifests, expected) => {
+    for (const number of [2, 3]) await syncAt(ci(number), manifests);
+    expect(await state()).toEqual(expected);
+  });
+
+  it('is not promoted over a later merge, and its rollback keeps that merge', async () => {
+    await syncAt(ci(2), [MAPS, OTHER]);
+    await expect(move('promote')).rejects.toThrow('a promotion would undo them');
+    await move('rollback');
+    expect(await state()).toEqual(['admitted', 'admitted', 'denied']);
+    expect((await syncAt(ci(3), [MAPS, OTHER])).withheld).toBeUndefined();
+  });
+
+  it('that was committed ends with its revert', async () => {
+    await syncAt(ci(2), TRIED, DEV);
+    await syncAt(ci(3), [MAPS]);
+    expect(await verdicts()).toEqual(['admitted', 'admitted']);
+  });
+});

@@ -31,13 +31,16 @@ const COMMANDS = [
 ];
 const WRITE = /^\w+ (put\w+ (?!notes|head)|apply|delete|writeFile)/;
 
-/** Runs one seed after the other until there were so many steps. Rejects at the first fault; returns how often each thing happened. */
-export async function simulate({ steps, seed, broken = {} }) {
+/**
+ * Runs one seed after the other until there were so many steps, or up to four times as many until each of `expected` has happened. Rejects at
+ * the first fault; returns how often each thing happened.
+ */
+export async function simulate({ steps, seed, expected = [], broken = {} }) {
   const counts = { steps: 0 };
   const count = (what) => {
     counts[what] = (counts[what] ?? 0) + 1;
   };
-  for (let next = seed; counts.steps < steps; next++) {
+  for (let next = seed; counts.steps < steps * (expected.every((what) => counts[what]) ? 1 : 4); next++) {
     const trace = [];
     await run(next, broken, count, trace).catch((cause) => {
       throw new Error(`seed ${next}: ${cause.message}\n${trace.slice(-60).join('\n')}`, { cause });

@@ -12,9 +12,7 @@ const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 beforeAll(controlThreads);
 
 it('the rule holds, exit 0 and status are true, and a sync converges', { timeout: 120_000 + 30 * steps }, async () => {
-  const counts = await simulate({ steps, seed });
-  console.log(JSON.stringify(counts));
-  for (const what of [
+  const expected = [
     'sync exits 0',
     'rollback exits 0',
     'status says enforcing',
@@ -28,8 +26,10 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'rotation ends',
     'kill',
     'stall',
-  ])
-    expect(counts[what], what).toBeGreaterThan(0);
+  ];
+  const counts = await simulate({ steps, seed, expected });
+  console.log(JSON.stringify(counts));
+  for (const what of expected) expect(counts[what], what).toBeGreaterThan(0);
 });
 
 it('a seed gives the same run again', async () => {

@@ -24,12 +24,12 @@ export function makeMove(fleet: Fleet, intent: Intent, { isDryRun, allowStale }:
   if (intent.kind === 'rollback') return isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
   const move = async (held: Fleet): Promise<MovePlan> => {
     const commit = intent.kind === 'publish' && (await requirePublishedCommit(held, intent.channel, allowStale));
+    if (intent.kind === 'promote' && intent.from === intent.channel && !allowStale)
+      await refuseStaleCandidate(held.store, intent.channel);
     const plan = await planMove(held, intent);
     // All that a promotion takes from the checkout is labels.
     if (intent.kind === 'promote' && intent.from !== intent.channel && plan.changesLabels)
       await requirePublishedCommit(held, held.project.channel, allowStale);
-    if (intent.kind === 'promote' && intent.from === intent.channel && !allowStale)
-      await refuseStaleCandidate(held.store, intent.channel);
     if (isDryRun) return plan;
     const { candidate, digest } = plan.content;
     if (commit) await (candidate ? commit.tried(candidate.digest) : commit.published());

@@ -1,0 +1,94 @@
+/** A fleet with one cluster, `prod`, whose commands reach no cluster. Files go through Git, and the sender reports through the function. */
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { selfSigned } from '#apps/cli/certificate.ts';
+import { fleetStatus, joinCluster, readCluster, sendFacts, sendProbe, syncFleet } from '#fleet/operations';
+import { secretField } from '#fleet/operations/objects/token-secret.ts';
+import { withDefaults } from '#fleet/project';
+import { readSigningKey, signedStore } from '#runtime/bundle';
+import { functionStore } from '#runtime/store/function.ts';
+import { NO_ACCESS } from './fake-cluster.ts';
+import { build } from './manifests.ts';
+import { createWorld } from './world.ts';
+
+const objectsIn = (text) => parseAllDocuments(text).flatMap((one) => one.toJS() ?? []);
+
+export async function exportedFleet(declared = {}) {
+  const world = await createWorld(declared);
+  const folder = await mkdtemp(join(tmpdir(), 'postern-exported-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const { project } = world;
+  const out = join(folder, 'out');
+  Object.assign(project, { folder, out, store: 's3://bundles', image: 'postern:1' });
+  const start = () => world.startFunction({ store: signedStore(world.bucket, { trusted: project.publicKeys }) });
+  world.app = start();
+  const prod = world.cluster('prod');
+  const ci = (changes) => world.fleet({ cluster: () => NO_ACCESS, ...changes });
+  const textOf = (file) => readFile(join(out, 'prod', file), 'utf8').catch(() => undefined);
+  const secret = (name) =>
+    [...prod.objects.values()].find((one) => one.kind === 'Secret' && one.metadata.name === name);
+  let applied = [];
+
+  const fleet = {
+    world,
+    prod,
+    out,
+    ci,
+    start,
+    textOf,
+    secret,
+    document: () => readCluster(world.store, 'prod'),
+    status: async () => (await fleetStatus(ci(), true)).clusters[0],
+    verdicts: () => Promise.all(['good', 'bad'].map((name) => world.verdict('prod', 'ConfigMap', name))),
+    declare: (settings) => Object.assign(project.clusters.prod, settings),
+    /** Also merges what it writes. */
+    async join(more = {}, name = 'prod') {
+      const request = { name, context: 'prod', certify: (hosts) => selfSigned(hosts, world.now()), ...more };
+      const joined = await joinCluster(project, prod.client, request);
+      Object.assign(project.clusters, withDefaults({ [name]: { ...project.clusters[name], ...joined.fields } }));
+      return joined;
+    },
+    async sync(manifests, more, changes) {
+      const { clusters } = await syncFleet(ci(changes), {
+        ...(await build(manifests)),
+        allowRemoval: true,
+        out,
+        ...more,
+      });
+      return clusters[0];
+    },
+    /** What a user of derived credentials delivers by hand. */
+    async deliverSecrets() {
+      const [{ stringData, ...ofToken }, ...others] = objectsIn(await textOf('../../.postern/clusters/prod.yaml'));
+      prod.put({ ...ofToken, data: { POSTERN_TOKEN: btoa(stringData.POSTERN_TOKEN) } }, ...others);
+    },
+    /** As Flux does, with pruning. */
+    async apply() {
+      const texts = await Promise.all(['facts', 'webhooks', 'native'].map((file) => textOf(`${file}.yaml`)));
+      const tokenOf = (_, variable) => secretField(secret('postern-token'), variable);
+      for (const key of applied) prod.objects.delete(key);
+      const others = new Set(prod.objects.keys());
+      prod.put(...objectsIn(texts.join('---\n').replace(/\$\{(POSTERN_TOKEN\w*)\}/g, tokenOf)));
+      applied = [...prod.objects.keys()].filter((key) => !others.has(key));
+      world.tick();
+    },
+    /** The sender, with the key in this field of its Secret, and the store that its ConfigMap names. */
+    async report(field = 'signing-key.pem') {
+      const signer = await readSigningKey(secretField(secret('postern-facts-key'), field));
+      const { store: address } = JSON.parse(prod.objects.get('ConfigMap postern/postern-facts').data['postern.yaml']);
+      const fetch = (url, init) => world.app.fetch(new Request(url, init));
+      const options = { url: address, cluster: 'prod', signers: async () => [signer], fetch, now: world.now };
+      const raw = address === project.url ? functionStore(options) : world.bucket;
+      const own = world.fleet({ signer, store: signedStore(raw, { trusted: project.publicKeys, signer }) });
+      await sendFacts(own, 'prod');
+      world.tick();
+      await sendProbe(own, 'prod');
+      world.tick();
+    },
+    deliver: () => fleet.apply().then(() => fleet.report()),
+  };
+  return fleet;
+}
