@@ -62,12 +62,7 @@ const products = [
   { file: 'node/sigstore.mjs', ...sigstore },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },
   { entry: 'src/apps/api/index.ts', file: 'library/index.mjs', ...node },
-  {
-    entry: 'src/apps/cli/main.ts',
-    file: 'postern.mjs',
-    ...node,
-    banner: { js: `#!/usr/bin/env node\n${node.banner.js}` },
-  },
+  { entry: 'src/apps/cli/main.ts', file: 'postern.mjs', ...node, banner: {}, make: makeCommand },
 ];
 
 const { STAMP, sourceDigest } = await importSource('scripts/freshness.ts');
@@ -76,9 +71,9 @@ const release = (await importSource('scripts/release.ts')).releaseOf(root);
 const dist = join(root, 'dist');
 await rm(dist, { recursive: true, force: true });
 await mkdir(join(dist, 'meta'), { recursive: true });
-for (const { entry, file, ...options } of products) {
+for (const { entry, file, make = build, ...options } of products) {
   const outfile = join(dist, file);
-  const { metafile } = await build({
+  const { metafile } = await make({
     absWorkingDir: root,
     entryPoints: [entry],
     outfile,
@@ -109,6 +104,12 @@ await copyFile(join(root, 'src/apps/api/api.d.ts'), join(dist, 'library/index.d.
 await chmod(join(dist, 'postern.mjs'), 0o755);
 (await importSource('scripts/notices.ts')).writeNotices(root);
 await writeFile(join(root, STAMP), digest);
+
+async function makeCommand({ outfile, ...options }) {
+  const { text, metafile } = await (await importSource('scripts/build-command.ts')).buildCommand(options);
+  await writeFile(outfile, text);
+  return { metafile };
+}
 
 function kilobytes(size) {
   return (size / 1000).toFixed(1);

@@ -1,8 +1,10 @@
 /** docs/reference/cli.md, from the tables that give `--help`. */
+import { HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
 import { EXIT_CODES, helpOf } from '#apps/cli/help.ts';
-import { VERBS } from '#apps/cli/postern.ts';
+import type { Verb } from '#apps/cli/verb.ts';
 
-export function cliPage(): string {
+export async function cliPage(): Promise<string> {
+  const [listed, hidden] = [await loadVerbs(TASKS), await loadVerbs(HIDDEN)];
   return [
     '# Commands',
     '',
@@ -10,10 +12,19 @@ export function cliPage(): string {
     '',
     EXIT_CODES,
     '',
+    ...tableOf(listed),
+    'Only `postern help --all` lists the others. Daily work needs none of them.',
+    '',
+    ...tableOf(hidden),
+    ...[...listed, ...hidden].map((verb) => `## ${verb.name}\n\n\`\`\`text\n${helpOf(verb, true)}\`\`\`\n`),
+  ].join('\n');
+}
+
+function tableOf(verbs: readonly Verb[]): readonly string[] {
+  return [
     '| command | what it does |',
     '|---|---|',
-    ...VERBS.map(({ name, summary }) => `| [${name}](#${name}) | ${summary} |`),
+    ...verbs.map(({ name, summary }) => `| [${name}](#${name}) | ${summary} |`),
     '',
-    ...VERBS.map((command) => `## ${command.name}\n\n\`\`\`text\n${helpOf(command)}\`\`\`\n`),
-  ].join('\n');
+  ];
 }

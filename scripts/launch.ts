@@ -23,6 +23,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     prefilter: { file: 'test/bench/prefilter.ts', about: 'its size, its compilation and an unchanged sync' },
     runtime: { file: 'test/bench/runtime.ts', about: 'bursts, reads of the store, memory and cost' },
     sender: { file: 'test/bench/sender.ts', about: "the sender's memory, with many Pods under a look-up and an audit" },
+    start: { file: 'test/bench/start.ts', about: 'the CPU time that the command needs to start' },
     sync: { file: 'test/bench/sync.ts', about: 'a sync of up to 300 simulated clusters' },
   },
   fuzz: {

@@ -9,7 +9,7 @@ const { policiesPage } = await importSource('src/authoring/catalog/page.ts');
 const built = pathToFileURL(join(root, 'dist/'));
 await writeFile(join(root, 'docs/reference/policies.md'), policiesPage(await readLibrary({ built })));
 const { cliPage } = await importSource('scripts/cli-page.ts');
-await writeFile(join(root, 'docs/reference/cli.md'), cliPage());
+await writeFile(join(root, 'docs/reference/cli.md'), await cliPage());
 const { SCHEMAS } = await importSource('scripts/schemas.ts');
 for (const [name, schema] of Object.entries(SCHEMAS))
   await writeFile(join(root, `docs/schemas/${name}.json`), `${JSON.stringify(schema, null, 2)}\n`);

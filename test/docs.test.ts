@@ -4,9 +4,11 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { VERBS } from '#apps/cli/postern.ts';
+import { loadVerbs } from '#apps/cli/commands.ts';
 import { DECLARED_CLUSTER, PROJECT_SCHEMA } from '#fleet/project/schema.ts';
 import { commandBlocks } from './documentation.ts';
+
+const VERBS = await loadVerbs();
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const PAGES = [
@@ -60,7 +62,11 @@ describe.each(PAGES)('%s', (page) => {
       const [, name, rest = ''] = /^postern ([a-z]\S*)([^#|]*)/.exec(code) ?? [];
       const verb = VERBS.find((one) => one.name === name);
       const flags = [...rest.matchAll(/ --([a-z][a-z-]*)/g)].map(([, flag = '']) => flag);
-      return name !== undefined && !(verb && flags.every((flag) => flag === 'help' || Object.hasOwn(verb.flags, flag)));
+      return (
+        name !== undefined &&
+        name !== 'help' &&
+        !(verb && flags.every((flag) => flag === 'help' || Object.hasOwn(verb.flags, flag)))
+      );
     });
     expect(wrong).toEqual([]);
   });

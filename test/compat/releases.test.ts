@@ -4,13 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { postern, VERBS } from '#apps/cli/postern.ts';
+import { withFormerNames } from '#apps/cli/arguments.ts';
+import { loadVerbs } from '#apps/cli/commands.ts';
+import { postern } from '#apps/cli/postern.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { loadProject, openProjectStore } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { fileStore } from '#runtime/store/fs.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
+
+const VERBS = await loadVerbs();
 
 async function copyOf(release) {
   const folder = await mkdtemp(join(tmpdir(), 'postern-compat-'));
@@ -113,7 +117,7 @@ describe.each(['b642035', 'format-2', 'ff4c1a5', 'ada7d13', 'a296064'])('%s', (r
   it('its commands and flags are all there', async () => {
     const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
     for (const [name, flags] of Object.entries(recorded)) {
-      const present = { help: { short: 'h' }, ...VERBS.find((verb) => verb.name === name).flags };
+      const present = { help: { short: 'h' }, ...withFormerNames(VERBS.find((verb) => verb.name === name).flags) };
       for (const [flag, choices] of Object.entries(flags)) {
         const [, short, long] = /^(?:-(\w), )?--(.+)$/.exec(flag);
         expect(present[long], `${name} ${flag}`).toMatchObject({

@@ -1,7 +1,7 @@
 /** Flags are data: one row gives the parsing, the help and the type of a value. */
 import { parseArgs } from 'node:util';
 import { InputError } from '#engine/diagnostics';
-import { nearest } from '#engine/kubernetes';
+import { nearest } from '#engine/kubernetes/near-name.ts';
 
 export interface Flag {
   /** One letter. */
@@ -12,6 +12,10 @@ export interface Flag {
   /** All allowed values. */
   readonly choices?: readonly string[];
   readonly help: string;
+  /** It only keeps older scripts working. */
+  readonly hidden?: boolean;
+  /** The name that a switch had in an earlier release. That still works. */
+  readonly formerly?: string;
 }
 
 /** A command line. `Name` is the flags that may be read, so a flag that the command lacks is a type error. */
@@ -28,7 +32,7 @@ export function readArguments(
   flags: Readonly<Record<string, Flag>>,
   warn: (text: string) => void,
 ): Arguments<string> {
-  const { values, positionals } = parse(args, flags, warn);
+  const { values, positionals } = parse(args, withFormerNames(flags), warn);
   for (const [name, { choices }] of Object.entries(flags)) {
     const value = values[name];
     if (choices && typeof value === 'string' && !choices.includes(value)) {
@@ -45,8 +49,16 @@ export function readArguments(
       const value = values[name];
       return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
     },
-    given: (name) => values[name] !== undefined,
+    given: (name) => (values[name] ?? values[flags[name]?.formerly ?? name]) !== undefined,
   };
+}
+
+/** With a hidden flag for each former name. */
+export function withFormerNames(flags: Readonly<Record<string, Flag>>): Readonly<Record<string, Flag>> {
+  const former = Object.entries(flags).flatMap(([name, { formerly }]) =>
+    formerly === undefined ? [] : [[formerly, { help: `the former name of --${name}`, hidden: true }] as const],
+  );
+  return { ...flags, ...Object.fromEntries(former) };
 }
 
 /** A suggestion for a name that is misspelt or cut short; `undefined` when no known name is similar. */
@@ -56,7 +68,8 @@ export function didYouMean(name: string, known: readonly string[], prefix = ''):
 }
 
 function unknownFlag(written: string, name: string, flags: Readonly<Record<string, Flag>>): InputError {
-  const hint = didYouMean(name, Object.keys(flags), '--') ?? '`--help` lists the flags';
+  const visible = Object.keys(flags).filter((one) => !flags[one]?.hidden);
+  const hint = didYouMean(name, visible, '--') ?? '`--help` lists the flags';
   return new InputError(`unknown flag \`${written}\`; ${hint}`);
 }
 

@@ -3,13 +3,13 @@
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Flag } from './arguments.ts';
-import { flagsOf } from './help.ts';
+import { visibleFlags } from './help.ts';
 import { defineVerb, type Verb } from './verb.ts';
 
 const SHELLS = new Map(Object.entries({ bash, zsh, fish }));
 
-/** `commands` is a function, because this command is one of them. */
-export function completion(commands: () => readonly Verb[]): Verb {
+/** `commands` loads those that it completes. */
+export function completion(commands: () => Promise<readonly Verb[]>): Verb {
   return defineVerb({
     name: 'completion',
     summary: 'print the completion script for bash, zsh or fish',
@@ -24,7 +24,7 @@ export function completion(commands: () => readonly Verb[]): Verb {
     async run({ paths }, io): Promise<ExitCode> {
       const script = SHELLS.get(paths.join(' '));
       if (!script) throw new InputError(`give one shell: ${[...SHELLS.keys()].join(', ')}`);
-      io.out(script(commands()));
+      io.out(script(await commands()));
       return 0;
     },
   });
@@ -41,7 +41,7 @@ function quoted(text: string): string {
 
 function bash(commands: readonly Verb[]): string {
   const cases = commands.flatMap((command) => {
-    const flags = Object.entries(flagsOf(command));
+    const flags = Object.entries(visibleFlags(command));
     const values = flags.flatMap(([name, flag]) => {
       const patterns = spellings(name, flag).map((spelling) => `${command.name},${spelling},*`);
       return flag.choices ? [`${patterns.join('|')}) words=${quoted(flag.choices.join(' '))} ;;`] : [];
@@ -71,7 +71,7 @@ function zsh(commands: readonly Verb[]): string {
   };
   const cases = commands.map(
     (command) =>
-      `${command.name}) _arguments ${Object.entries(flagsOf(command)).flatMap(specs).join(' ')} '*:file:_files' ;;`,
+      `${command.name}) _arguments ${Object.entries(visibleFlags(command)).flatMap(specs).join(' ')} '*:file:_files' ;;`,
   );
   return `_postern() {
   local -a names=(${commands.map(({ name, summary }) => quoted(`${name}:${summary}`)).join(' ')})
@@ -89,7 +89,7 @@ compdef _postern postern
 function fish(commands: readonly Verb[]): string {
   const lines = commands.flatMap((command) => [
     `-n __fish_use_subcommand -f -a ${command.name} -d ${quoted(command.summary)}`,
-    ...Object.entries(flagsOf(command)).map(([name, { short, value, choices, help }]) =>
+    ...Object.entries(visibleFlags(command)).map(([name, { short, value, choices, help }]) =>
       [
         `-n '__fish_seen_subcommand_from ${command.name}' -l ${name} -d ${quoted(help)}`,
         ...(short ? [`-s ${short}`] : []),

@@ -1,9 +1,9 @@
 /** Turns the errors of a verb into messages and exit codes. */
 
-import { reasonOf } from '#authoring/files';
+import { reasonOf } from '#authoring/files/file-fault.ts';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { BundleError, StoreError } from '#runtime/bundle';
+import { BundleError, StoreError } from '#runtime/bundle/errors.ts';
 
 /** The exit code of a run. Never rejects. */
 export async function exitCodeOf(run: () => Promise<ExitCode>, io: Io): Promise<ExitCode> {

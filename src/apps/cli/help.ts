@@ -1,6 +1,6 @@
 /** The text of `--help`. */
-import { COLUMNS, wrap } from '#authoring/output';
-import type { Flag } from './arguments.ts';
+import { COLUMNS, wrap } from '#authoring/output/layout.ts';
+import { type Flag, withFormerNames } from './arguments.ts';
 import type { Verb } from './verb.ts';
 
 export const EXIT_CODES =
@@ -11,7 +11,12 @@ export function flagsOf({ flags }: Pick<Verb, 'flags'>): Readonly<Record<string,
   return { ...flags, help: { short: 'h', help: 'show this help' } };
 }
 
-export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>): string {
+/** Those that help and completion offer. */
+export function visibleFlags(verb: Pick<Verb, 'flags'>): Readonly<Record<string, Flag>> {
+  return Object.fromEntries(Object.entries(flagsOf(verb)).filter(([, { hidden }]) => !hidden));
+}
+
+export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>, showsAll: boolean): string {
   const width =
     Math.max(
       ...Object.values(byTitle)
@@ -29,14 +34,18 @@ export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>): st
     'usage: postern <command> [flags] [paths]',
     '',
     ...groups,
-    '`postern <command> --help` shows all flags and examples.',
+    showsAll
+      ? '`postern help <command> --all` also shows the flags that keep older scripts working.'
+      : '`postern <command> --help` shows flags and examples. `postern help --all` lists rarer commands.',
     EXIT_CODES,
     '',
   ].join('\n');
 }
 
-export function helpOf({ name, usage, summary, description, flags, examples }: Verb): string {
-  const rows = Object.entries(flagsOf({ flags })).map(([flag, { short, value, choices, help }]) => {
+/** With `showsAll`, it has the hidden flags and the former names too. */
+export function helpOf({ name, usage, summary, description, flags, examples }: Verb, showsAll: boolean): string {
+  const shown = Object.entries(showsAll ? withFormerNames(flagsOf({ flags })) : visibleFlags({ flags }));
+  const rows = shown.map(([flag, { short, value, choices, help }]) => {
     const left = `${short ? `-${short}, ` : '    '}--${flag}${value === undefined ? '' : ` <${value}>`}`;
     return [left, choices ? `${help} (${choices.join(', ')})` : help] as const;
   });

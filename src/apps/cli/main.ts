@@ -1,10 +1,11 @@
-/** The command `postern`. */
+/** The command `postern`. The loader of scripts/build-command.ts calls `main`, also in each thread that the command starts. */
 import { isMainThread } from 'node:worker_threads';
-import { runJudgeThread } from '#authoring/check';
 import { postern } from './postern.ts';
 import { keepHeapSmall } from './small-heap.ts';
 import { terminal } from './terminal.ts';
 
-if (process.argv[2] === 'facts') keepHeapSmall();
-if (isMainThread) process.exitCode = await postern(process.argv.slice(2), terminal());
-else await runJudgeThread();
+export async function main(): Promise<void> {
+  if (process.argv[2] === 'facts') keepHeapSmall();
+  if (isMainThread) process.exitCode = await postern(process.argv.slice(2), terminal());
+  else await (await import('#authoring/check/threads.ts')).runJudgeThread();
+}

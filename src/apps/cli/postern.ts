@@ -1,84 +1,17 @@
-/** Runs a command line: finds the verb, shows help, and turns errors into messages and exit codes. */
+/**
+ * Runs a command line: finds the verb, shows help, and turns errors into messages and exit codes.
+ *
+ * Every command loads this file and its imports. So they import single files, because a folder's index would bring all of that folder.
+ */
 
-import { type ExitCode, type Io, withoutControls } from '#authoring/output';
+import type { ExitCode, Io } from '#authoring/output';
+import { withoutControls } from '#authoring/output/escape.ts';
 import { InputError } from '#engine/diagnostics';
 import { RELEASE } from '#runtime/serve/release.ts';
 import { didYouMean, readArguments } from './arguments.ts';
-import { check } from './check/check.ts';
-import { diff } from './check/diff.ts';
-import { upgradeCheck } from './check/upgrade-check.ts';
-import { compile } from './compile.ts';
-import { completion } from './completion.ts';
-import { clusters } from './connect/clusters.ts';
-import { connect } from './connect/connect.ts';
-import { disconnect } from './connect/disconnect.ts';
-import { doctor } from './connect/doctor.ts';
-import { webhooks } from './connect/explain.ts';
-import { facts } from './connect/facts.ts';
-import { joinFleet } from './connect/join.ts';
-import { rotate } from './connect/rotate.ts';
-import { lsp } from './editor/lsp.ts';
-import { evaluate } from './eval.ts';
+import { ALL, COMMANDS, loadVerbs, TASKS } from './commands.ts';
 import { exitCodeOf } from './exit-code.ts';
-import { history } from './fleet/history.ts';
-import { init } from './fleet/init.ts';
-import { promote } from './fleet/promote.ts';
-import { publish } from './fleet/publish.ts';
-import { pull } from './fleet/pull.ts';
-import { reserve } from './fleet/reserve.ts';
-import { rollback } from './fleet/rollback.ts';
-import { status } from './fleet/status.ts';
-import { suspend } from './fleet/suspend.ts';
-import { sync } from './fleet/sync.ts';
-import { verify } from './fleet/verify.ts';
 import { flagsOf, helpOf, overview } from './help.ts';
-import { inspect } from './inspect.ts';
-import { add } from './library/add.ts';
-import { catalog } from './library/catalog.ts';
-import { lint } from './lint.ts';
-import { exportPolicies } from './migrate/export.ts';
-import { importPolicies } from './migrate/import.ts';
-import { openConsole } from './pages/console.ts';
-import { playground } from './pages/playground.ts';
-import { report } from './report/report.ts';
-import { serve } from './serve/serve.ts';
-import { test } from './test.ts';
-import type { Verb } from './verb.ts';
-
-/** In the order of the overview. */
-const GROUPS: Readonly<Record<string, readonly Verb[]>> = {
-  'daily use': [init, joinFleet, add, test, lint, check, sync, status, doctor, report, rollback, suspend],
-  'now and then': [
-    catalog,
-    importPolicies,
-    exportPolicies,
-    diff,
-    upgradeCheck,
-    playground,
-    openConsole,
-    history,
-    promote,
-    serve,
-    reserve,
-    disconnect,
-    lsp,
-    completion(() => VERBS),
-  ],
-  'low-level, for scripts and for clusters that postern.yaml does not declare': [
-    publish,
-    connect,
-    rotate,
-    clusters,
-    facts,
-    webhooks,
-    verify,
-    pull,
-    compile,
-    inspect,
-    evaluate,
-  ],
-};
-export const VERBS: readonly Verb[] = Object.values(GROUPS).flat();
 
 /** Runs a command line. Never rejects. */
 export async function postern(args: readonly string[], io: Io): Promise<ExitCode> {
@@ -88,29 +21,36 @@ export async function postern(args: readonly string[], io: Io): Promise<ExitCode
 
 async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode> {
   if (name === undefined) {
-    io.err(overview(GROUPS));
+    io.err(await overviewText(false));
     return 2;
   }
   if (name === '--version' || name === '-V') {
     io.out(`${RELEASE}\n`);
     return 0;
   }
-  const asked = name === 'help' ? rest[0] : undefined;
-  if (name === '--help' || name === '-h' || (name === 'help' && asked === undefined)) {
-    io.out(overview(GROUPS));
+  const isHelp = ['help', '--help', '-h'].includes(name);
+  const showsAll = isHelp && rest.includes('--all');
+  const asked = name === 'help' ? rest.find((word) => word !== '--all') : undefined;
+  if (isHelp && asked === undefined) {
+    io.out(await overviewText(showsAll));
     return 0;
   }
-  const verb = VERBS.find((candidate) => candidate.name === (asked ?? name));
+  const verb = await COMMANDS.get(asked ?? name)?.();
   if (!verb) {
-    const names = VERBS.map((known) => known.name);
-    const hint = didYouMean(asked ?? name, names) ?? 'see `postern --help`';
+    const hint = didYouMean(asked ?? name, [...COMMANDS.keys()]) ?? 'see `postern --help`';
     throw new InputError(`unknown command \`${asked ?? name}\`; ${hint}`);
   }
-  const parsed =
-    asked === undefined ? readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`)) : undefined;
+  const parsed = isHelp ? undefined : readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`));
   if (!parsed || parsed.given('help')) {
-    io.out(helpOf(verb));
+    io.out(helpOf(verb, showsAll));
     return 0;
   }
   return verb.run(parsed, io);
+}
+
+async function overviewText(showsAll: boolean): Promise<string> {
+  const groups = Object.entries(showsAll ? ALL : TASKS).map(
+    async ([title, commands]) => [title, await loadVerbs({ commands })] as const,
+  );
+  return overview(Object.fromEntries(await Promise.all(groups)), showsAll);
 }

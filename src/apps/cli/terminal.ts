@@ -1,5 +1,5 @@
 /** The standard streams, environment and signals of this process. */
-import { readStream } from '#authoring/files';
+import { readStream } from '#authoring/files/read-text.ts';
 import type { Io } from '#authoring/output';
 
 const CLEAR_LINE = '\r\u001b[K';

@@ -22,5 +22,4 @@ export { REPORTS, reportsWith } from './reports.ts';
 export { openRepository } from './repository.ts';
 export { isSkipped, type Judged, type Result, resultOf, type Subject, skipped } from './results.ts';
 export { type LiveCluster, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';
-export { runJudgeThread } from './threads.ts';
 export { representatives, type Workload, workloadOf, workloadText } from './workloads.ts';

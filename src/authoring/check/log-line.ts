@@ -36,7 +36,7 @@ export async function readLogLine(given: string, io: Io): Promise<LoggedReview> 
   const resource = stringAt(record, 'resource');
   if (resource.includes('/'))
     throw new InputError(
-      `no cluster keeps the objects of \`${resource}\`; \`postern eval --explain\` takes a whole review`,
+      `no cluster keeps the objects of \`${resource}\`; write the request as a test, and run \`postern test\``,
     );
   if (!/^[a-z\d][a-z\d.-]*$/.test(resource))
     throw new InputError(oneLine(`--decision: \`${resource}\` is not the name of a resource`));

@@ -49,7 +49,7 @@ async function tokenOfAccount(io: Io, context: string, namespace: string, accoun
   const end = valueAt(parseJson(Buffer.from(payload, 'base64url').toString('utf8')), 'exp');
   if (typeof end !== 'number') throw new InputError('the cluster gave a token that cannot be read');
   io.err(
-    `the token of the service account ends at ${new Date(end * 1000).toISOString()}: before that, run \`postern sync\`, or \`postern connect\` for a cluster that postern.yaml does not declare\n`,
+    `the token of the service account ends at ${new Date(end * 1000).toISOString()}: before that, run \`postern sync\`\n`,
   );
   return token;
 }

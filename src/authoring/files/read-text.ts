@@ -101,7 +101,8 @@ export function decodeText(bytes: Uint8Array, name: string): string {
 
 function encodingOf(bytes: Uint8Array, name: string): string {
   const [mark] = MARKS.find(([, first]) => first.every((byte, index) => bytes[index] === byte)) ?? ['utf-8'];
-  if (mark === 'gzip') throw new InputError(`\`${name}\` is a bundle; \`postern inspect\` shows what is in it`);
+  if (mark === 'gzip')
+    throw new InputError(`\`${name}\` is a compiled bundle: give the YAML files that it was made from`);
   return mark;
 }
 

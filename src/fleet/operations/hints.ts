@@ -15,6 +15,12 @@ type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
 export const NO_ACCESS_FIX =
   'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
 
+/** For a cluster that is connected, and that postern.yaml lacks. */
+export const ADOPT_FIX = 'run `postern sync --adopt`';
+
+/** For a cluster in which postern runs no sender. */
+export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
+
 /** Where the manifests of these clusters go, from the working folder; `undefined` when `sync` applies them itself. */
 export function exportFolder(project: Project, clusters: Clusters): string | undefined {
   if (project.out !== undefined) return project.out;
@@ -39,9 +45,7 @@ export async function syncFix({ project, store }: Fleet, clusters: Clusters, isR
 /** The command that updates one cluster's webhooks. After a rollback it has `--no-publish`, because Git may still have the bad change. */
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRolledBack = false): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], isRolledBack);
-  return connectionOf(name, cluster).record.out === undefined
-    ? `run \`postern connect ${name}\` and apply the file`
-    : `declare it again, or ${leavingFix(name)}`;
+  return connectionOf(name, cluster).record.out === undefined ? ADOPT_FIX : `declare it again, or ${leavingFix(name)}`;
 }
 
 /** For a cluster that got its manifests through Git, and is no longer declared. */

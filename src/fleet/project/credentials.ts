@@ -41,5 +41,5 @@ export function publicKeyOf(text: string): string {
  * the files of the sync that has told the function about it.
  */
 export function tokenVariable({ generation = 1 }: Pick<ClusterCredential, 'generation'> = {}): string {
-  return generation === 1 ? 'POSTERN_TOKEN' : `POSTERN_TOKEN_${generation}`;
+  return `POSTERN_TOKEN${generation === 1 ? '' : `_${generation}`}`;
 }

@@ -52,10 +52,7 @@ export const CONNECTION_FIELDS = {
     described('Run a sender in the cluster that probes it, so that commands need no access to it.', v.boolean()),
   ),
   audit: v.exactOptional(
-    described(
-      'Let `postern facts` judge its stored objects, for `postern report`. By default as `sender`.',
-      v.boolean(),
-    ),
+    described('Let its sender judge its stored objects, for `postern report`. By default as `sender`.', v.boolean()),
   ),
   secretParams: v.exactOptional(
     described('Let the function read the Secrets that bindings name as params.', v.boolean()),

@@ -85,7 +85,7 @@ export function reviewSteps(
     }
     state = await clusters.through(cluster, routing, deadline - now());
     const serving = state.serving?.get(routing);
-    if (!serving) return { rejection: notServed(asked, state) };
+    if (!serving) return { rejection: notServed(state) };
     const served = servedAt(serving, now(), refreshSeconds * 1000);
     const refusal = refuseState(state);
     if (refusal) return { rejection: refusal, served };
@@ -164,13 +164,9 @@ export function isProbe({ routing, entry }: Caller): boolean {
   return routing !== undefined && entry === PROBE;
 }
 
-function notServed({ cluster }: Asked, state: ClusterState): Rejection {
+function notServed(state: ClusterState): Rejection {
   if (isFailing(state)) return reject(503, `the cluster has no bundle yet: ${state.failure.message}`, 1);
-  return reject(
-    503,
-    `this webhook configuration is unknown: run \`postern sync\`, or apply the one of \`postern connect ${cluster}\``,
-    1,
-  );
+  return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
 }
 
 function taskOf(

@@ -131,10 +131,15 @@ it.each([
   [['--all', '--draft-exceptions', 'soon'], 'YYYY-MM-DD'],
   [['--all', '-n', 'Shop'], 'not the name of a namespace'],
   [['-l', 'env=none'], 'no cluster of postern.yaml has labels'],
-  [['--context', 'dev', '--context', 'us'], '--context takes one value, but has `dev` and `us`'],
-  [['-l', 'env=dev', '--selector=env=prod'], '--selector takes one value'],
 ])('refuses %j', async (args, message) => {
   expect(await check(...args)).toMatchObject({ code: 2, err: expect.stringContaining(message) });
+});
+
+it('takes the last value of a flag that is given twice, and warns', async () => {
+  expect(await check('-l', 'env=none', '--selector=env=new')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('warning: --selector is given twice: `env=new` counts'),
+  });
 });
 
 it('takes a flag twice with the same value', async () => {

@@ -203,14 +203,14 @@ describe('a channel', () => {
     await write('one');
     await run('publish');
     await rm(at('policies', 'one.yaml'));
-    expect(await run('publish')).toMatchObject({ code: 2, err: expect.stringContaining('--allow-removal') });
+    expect(await run('publish')).toMatchObject({ code: 2, err: expect.stringContaining('--allow-any-loss') });
     await writeFile(at('policies', 'latest-tag', 'binding.yaml'), '');
     await rm(at('policies', 'latest-tag', 'test', 'tests.yaml'));
     expect(await run('publish')).toMatchObject({
       code: 2,
       err: expect.stringContaining('everything would be admitted'),
     });
-    expect((await run('publish', '--allow-removal')).code).toBe(0);
+    expect((await run('publish', '--allow-any-loss')).code).toBe(0);
   });
 
   it('does not get policies whose tests fail', async () => {

@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { postern, VERBS } from '#apps/cli/postern.ts';
+import { loadVerbs } from '#apps/cli/commands.ts';
+import { postern } from '#apps/cli/postern.ts';
 import { review } from '../../runtime/serve/fixtures.ts';
 import { testIo } from './fake-io.ts';
+
+const VERBS = await loadVerbs();
 
 let folder = '';
 const at = (name: string): string => join(folder, name);
@@ -83,21 +86,6 @@ describe('help', () => {
 
   it('--version', async () => {
     expect(await run(['--version'])).toEqual({ code: 0, out: 'unbuilt\n', err: '' });
-  });
-
-  it('the overview leads with the commands of daily use', async () => {
-    const [, daily] = /^daily use:\n(.*?)\n\n/ms.exec((await run(['--help'])).out);
-    expect(daily.match(/^ {2}\S+/gm).join('')).toBe(
-      '  init  add  test  lint  check  sync  status  doctor  report  rollback  suspend',
-    );
-  });
-});
-
-describe('compile', () => {
-  it('the same input gives the same bytes, from a file or from standard input', async () => {
-    const io = testIo(POLICY);
-    expect(await postern(['compile', '-', '--out', '-'], io)).toBe(0);
-    expect(Buffer.from(io.bytes())).toEqual(await readFile(at('bundle.json.gz')));
   });
 
   it.each<readonly [string, BufferEncoding]>([

@@ -110,6 +110,14 @@ const by =
  * The patterns match paths: `only` the fields that postern defines, `free` those that take any
  * text, and `names` those where another valid name is no slip that a reader could know. `patterns` are those that take `*`.
  */
+const POD = {
+  annotations: { note: 'text' },
+  labels: { team: 'platform' },
+  tolerations: [{ key: 'system', operator: 'Equal', value: 'true', effect: 'NoExecute', tolerationSeconds: 60 }],
+  imagePullSecrets: [{ name: 'mirror' }],
+  resources: { requests: { cpu: '10m' }, limits: { memory: '1Gi' } },
+};
+
 const DOCUMENTS = {
   Exception: {
     schema: EXCEPTION_SCHEMA,
@@ -174,6 +182,7 @@ const DOCUMENTS = {
       prefilter: true,
       timeoutSeconds: 5,
       out: 'clusters',
+      branch: 'manifests',
       clusterFolder: 'fleet',
       ownerLabel: 'team',
       clusterDefaults: {
@@ -193,6 +202,8 @@ const DOCUMENTS = {
         channel: 'late',
         kubernetes: '1.31',
         celCosts: '1.37',
+        localCopy: false,
+        pod: POD,
       },
       clusters: {
         prod: {
@@ -213,11 +224,15 @@ const DOCUMENTS = {
           channel: 'stable',
           kubernetes: '1.30',
           celCosts: '1.36',
+          credentials: [{ token: `sha256-${'0'.repeat(64)}`, key: `ed25519:${'A'.repeat(43)}`, generation: 2 }],
+          localCopy: true,
+          localCertificate: '-----BEGIN CERTIFICATE-----',
+          pod: POD,
         },
       },
     },
-    free: /^(store|policies|url|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\./,
-    names: /channel|prod$|service|excludedNamespaces|sourceRanges|kubernetes/,
+    free: /^(store|policies|url|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value))|localCertificate/,
+    names: /branch|credentials.*(token|key)|channel|prod$|service|excludedNamespaces|sourceRanges|kubernetes/,
     patterns: /excludedNamespaces/,
   },
   'tests.yaml': {

@@ -33,8 +33,8 @@ it.each([
   expect(io.errors()).toContain(message);
 });
 
-it('docs/reference/cli.md is up to date; `npm run docs` writes it', () => {
-  expect(readFileSync('docs/reference/cli.md', 'utf8')).toBe(cliPage());
+it('docs/reference/cli.md is up to date; `npm run docs` writes it', async () => {
+  expect(readFileSync('docs/reference/cli.md', 'utf8')).toBe(await cliPage());
 });
 
 async function inShell(shell, program, ...args) {

@@ -33,14 +33,14 @@ const TEXT = `$(echo ran)'";*`;
 
 it.each([
   [{}, [`${SYNC}|--allow-deletion`]],
-  [{ action: 'sync', 'allow-removal': true }, [`${SYNC}|--allow-removal`]],
+  [{ action: 'sync', 'allow-any-loss': true }, [`${SYNC}|--allow-any-loss`]],
   [{ action: 'canary', target: 'env in (a, b)' }, [`${SYNC}|--allow-deletion|--selector=env in (a, b)`]],
   [{ action: 'canary', target: TEXT }, [`${SYNC}|--allow-deletion|--selector=${TEXT}`]],
   [{ action: 'shadow' }, [`${SYNC}|--allow-deletion|--shadow`]],
   [{ action: 'promote' }, ['promote|--|stable', `${SYNC}|--no-publish`]],
   [
-    { action: 'promote', target: 'a b', 'allow-removal': true },
-    ['promote|--allow-removal|--|a|b', `${SYNC}|--no-publish`],
+    { action: 'promote', target: 'a b', 'allow-any-loss': true },
+    ['promote|--allow-any-loss|--|a|b', `${SYNC}|--no-publish`],
   ],
   [{ action: 'rollback' }, ['rollback|--', `${SYNC}|--no-publish`]],
   [{ action: 'suspend', target: 'a --all' }, ['suspend|--|a|--all']],

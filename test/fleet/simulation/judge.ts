@@ -130,7 +130,7 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count) {
           applies(one, last.labels) &&
           view.commit.policies[index].isBound &&
           !applies(view.commit.policies[index], view.labels);
-        ok(!isGuarded || !last.commit.policies.some(isLost), `${name} lost a Deny binding without --allow-removal`);
+        ok(!isGuarded || !last.commit.policies.some(isLost), `${name} lost a Deny binding without --allow-any-loss`);
       }
       if (!isChanged) return;
       if (actor.stalledUntil || scheduler.time - times.changed <= REFRESH_MS)

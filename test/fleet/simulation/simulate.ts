@@ -17,7 +17,7 @@ import { createScheduler } from './scheduler.ts';
 import { createSite, REFRESH_MS } from './site.ts';
 
 const ROUNDS = 12;
-const FLAGS = { '--allow-removal': 'allowRemoval', '--republish': 'republishes' };
+const FLAGS = { '--allow-any-loss': 'allowRemoval', '--republish': 'republishes' };
 const COMMANDS = [
   [9, { kind: 'sync' }],
   [2, { kind: 'sync', selector: parseSelectorText('ring=0') }],

@@ -2,7 +2,7 @@
 
 import type { ExitCode } from '#authoring/output';
 import { table } from '#authoring/output';
-import { clusterNames, connectionOf, readCluster } from '#fleet/operations';
+import { clusterNames, connectionSummary, readCluster } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -11,7 +11,7 @@ export const clusters: Verb = defineVerb({
   name: 'clusters',
   summary: 'list the connected clusters and how they are connected',
   usage: '[flags]',
-  description: 'Lists the clusters of the store. `postern status` also says what the function runs for them.',
+  description: 'Lists the clusters of the store. `postern status -o wide` has the same, and their state.',
   flags: {
     project: PROJECT_FLAG,
     output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'format of the report' },
@@ -23,9 +23,8 @@ export const clusters: Verb = defineVerb({
     for (const name of await clusterNames(store)) {
       const cluster = await readCluster(store, name);
       if (!cluster) continue;
-      const { facts: _, record: __, ...connection } = connectionOf(name, cluster);
       const { channel, kubernetes = '' } = cluster;
-      found.push({ name, channel, kubernetes, facts: cluster.facts?.source ?? 'none', ...connection });
+      found.push({ name, channel, kubernetes, ...connectionSummary(name, cluster) });
     }
     if (args.text('output') === 'json') {
       io.out(`${JSON.stringify(found, null, 2)}\n`);

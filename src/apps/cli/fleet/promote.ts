@@ -16,7 +16,10 @@ export const promote: Verb = defineVerb({
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,
-    'allow-removal': { help: 'promote although policies or bindings are gone, or a cluster loses a Deny binding' },
+    'allow-any-loss': {
+      help: 'promote although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
+      formerly: 'allow-removal',
+    },
     'allow-stale': STALE_FLAG,
     'allow-undecided': ALLOW_UNDECIDED,
   },
@@ -27,7 +30,7 @@ export const promote: Verb = defineVerb({
   async run(args, io): Promise<ExitCode> {
     const [from, to = from, ...more] = args.paths;
     if (from === undefined || to === undefined || more.length > 0) throw new InputError('give one or two channels');
-    const allowRemoval = args.given('allow-removal');
+    const allowRemoval = args.given('allow-any-loss');
     return runMove(
       await fleetOf(args, io),
       { kind: 'promote', from, channel: to, allowRemoval },

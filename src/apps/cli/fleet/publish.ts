@@ -30,7 +30,10 @@ export const publish: Verb = defineVerb({
     channel: { value: 'name', help: 'the channel; by default that of postern.yaml' },
     kubernetes: KUBERNETES_FLAG,
     exclude: EXCLUDE_FLAG,
-    'allow-removal': { help: 'publish although policies or bindings are gone, or a cluster loses a Deny binding' },
+    'allow-any-loss': {
+      help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
+      formerly: 'allow-removal',
+    },
     'allow-stale': STALE_FLAG,
     'allow-undecided': ALLOW_UNDECIDED,
     expires: { value: 'time', help: 'use the bundle no longer than this without a newer revision: 30d, 12h; or never' },
@@ -52,7 +55,7 @@ export const publish: Verb = defineVerb({
     const say = args.text('output') === 'json' ? io.err : io.out;
     const built = await buildBundle(project, args, say, io);
     if (!built) return 1;
-    const allowRemoval = args.given('allow-removal');
+    const allowRemoval = args.given('allow-any-loss');
     return runMove(
       fleet,
       { kind: 'publish', channel: name, bundle: built.bundle, candidate, expires, allowRemoval },

@@ -2,6 +2,7 @@
 
 import { type ExitCode, type Io, printDiagnostics, shortDigest, wrap } from '#authoring/output';
 import {
+  ADOPT_FIX,
   candidateText,
   declaredIn,
   type Fleet,
@@ -22,6 +23,7 @@ export const MOVE_FLAGS = {
 
 export const ALLOW_UNDECIDED: Flag = {
   help: 'has no effect: a cluster that lacks facts keeps its revision until it has them',
+  hidden: true,
 };
 
 export async function runMove(
@@ -107,13 +109,12 @@ export function clusterLines(
   { pending, unconfirmed, backstopDue, unreadable, sync }: MovePlan,
 ): readonly string[] {
   const byHand = pending.filter((name) => !declaredIn(project, name));
-  const connect = `postern connect ${byHand.length === 1 ? byHand : '<cluster>'}`;
   return [
     ...group(
       `pending until ${sync} gives them new webhooks`,
       pending.filter((name) => !byHand.includes(name)),
     ),
-    ...group(`pending until you apply the new webhooks of \`${connect}\``, byHand),
+    ...group(`pending, and not in postern.yaml: ${ADOPT_FIX}`, byHand),
     ...group('pending unless their last webhook file has been applied; `postern status` tells', unconfirmed),
     ...group(`native policies stay as they are until ${sync}`, backstopDue),
     ...[...unreadable].map(([name, why]) => `${name} keeps what it runs: ${why}`),

@@ -2,14 +2,14 @@
 
 import { age, type ExitCode, type Io, oneLine, shortDigest, someOf, table } from '#authoring/output';
 import { groupBy } from '#engine/values';
-import { candidateText, declaredIn, type FleetStatus, fleetStatus, openFleet } from '#fleet/operations';
+import { ADOPT_FIX, candidateText, declaredIn, type FleetStatus, fleetStatus, openFleet } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
 export const status: Verb = defineVerb({
   name: 'status',
-  summary: 'show channels and clusters, and what the function runs for them',
+  summary: 'show what each cluster enforces',
   usage: '[flags]',
   description: [
     'Lists the channels and probes each cluster through its API server. A cluster is enforcing a revision, pending, failing, or',
@@ -20,20 +20,30 @@ export const status: Verb = defineVerb({
   flags: {
     project: PROJECT_FLAG,
     'no-probe': { help: 'ask only the store and the function; no cluster is then verified' },
-    output: { short: 'o', value: 'format', choices: ['text', 'json'], help: 'format of the report' },
+    output: {
+      short: 'o',
+      value: 'format',
+      choices: ['text', 'wide', 'json'],
+      help: 'format of the report; `wide` adds how each cluster is connected',
+    },
   },
   examples: [['postern status', 'does everything run?']],
   async run(args, io): Promise<ExitCode> {
     const project = await readProject(args);
     const found = await fleetStatus(await openFleet(project, io), !args.given('no-probe'));
     if (args.text('output') === 'json') io.out(`${JSON.stringify(found, null, 2)}\n`);
-    else print(found, project, io);
+    else print(found, project, args.text('output') === 'wide', io);
     if (found.undecided) return 3;
     return found.healthy ? 0 : 1;
   },
 });
 
-function print({ channels, clusters, exceptions, warnings, fix }: FleetStatus, project: Project, io: Io): void {
+function print(
+  { channels, clusters, exceptions, warnings, fix }: FleetStatus,
+  project: Project,
+  isWide: boolean,
+  io: Io,
+): void {
   const now = io.now();
   if (Object.keys(channels).length === 0) io.out('no channel yet, or the store is gone; `postern sync` makes one\n');
   else {
@@ -53,21 +63,21 @@ function print({ channels, clusters, exceptions, warnings, fix }: FleetStatus, p
     channel,
     String(revision ?? '-'),
     kubernetes,
+    ...(isWide ? connectionCells(rest) : []),
     outageText(rest),
     `${stateText(rest, revision)}${senderText(rest, now)}`,
   ]);
-  if (clusters.length === 0) io.out('\nno cluster yet; declare one in postern.yaml and run `postern sync`\n');
-  else io.out(`\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', 'IN AN OUTAGE', 'STATE'], ...rows])}`);
+  if (clusters.length === 0) io.out('\nno cluster yet; add one with `postern join`\n');
+  else
+    io.out(
+      `\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', ...(isWide ? CONNECTION_TITLES : []), 'IN AN OUTAGE', 'STATE'], ...rows])}`,
+    );
   const notes = [
     ...reasonLines(clusters),
     ...outageLines(clusters),
     ...warnings,
     ...clusters.flatMap(({ name, tokens }) =>
-      tokens > 1
-        ? [
-            `${name} has two tokens: to end the old one, ${declaredIn(project, name) ? fix : `run \`postern rotate ${name}\``}`,
-          ]
-        : [],
+      tokens > 1 ? [`${name} has two tokens: to end the old one, ${declaredIn(project, name) ? fix : ADOPT_FIX}`] : [],
     ),
     ...exceptions.map(
       ({ name, channel, owner, expires }) =>
@@ -78,6 +88,13 @@ function print({ channels, clusters, exceptions, warnings, fix }: FleetStatus, p
 }
 
 type Cluster = FleetStatus['clusters'][number];
+
+const CONNECTION_TITLES = ['PROVIDER', 'FACTS', 'CALLS', 'CONTEXT'];
+
+function connectionCells({ connection }: Partial<Cluster>): readonly string[] {
+  if (!connection) return CONNECTION_TITLES.map(() => '-');
+  return [connection.provider, connection.facts, connection.service ?? 'url', connection.context];
+}
 
 /** A reason that several clusters have stands once. */
 function reasonLines(clusters: readonly Cluster[]): readonly string[] {

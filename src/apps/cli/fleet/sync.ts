@@ -65,7 +65,10 @@ export const sync: Verb = defineVerb({
     },
     adopt: { help: 'first add the clusters to postern.yaml that are connected already' },
     rotate: { help: 'give each cluster a new token' },
-    'allow-removal': { help: 'publish although policies or bindings are gone, or a cluster loses a Deny binding' },
+    'allow-any-loss': {
+      help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
+      formerly: 'allow-removal',
+    },
     'allow-deletion': {
       help: 'publish although policies or bindings are gone, but not if a label or selector takes one away',
     },
@@ -100,8 +103,8 @@ export const sync: Verb = defineVerb({
       throw new InputError('give only one of --shadow and --no-publish');
     if (args.given('impact') && !isDryRun && !args.given('shadow'))
       throw new InputError('--impact looks at a change before it is enforced: add --dry-run or --shadow');
-    if (args.given('applied') && !args.given('renew-certificate'))
-      throw new InputError('--applied is for --renew-certificate');
+    if (args.given('certificate-delivered') && !args.given('renew-certificate'))
+      throw new InputError('--certificate-delivered is for --renew-certificate');
     const extra = args.given('renew-certificate') && NOT_WITH_RENEWAL.find((flag) => args.given(flag));
     if (extra)
       throw new InputError(`--renew-certificate changes only the certificate, in all clusters: leave out --${extra}`);
@@ -117,7 +120,7 @@ export const sync: Verb = defineVerb({
         isDryRun,
         out: args.text('out') ?? fleet.project.out,
         rotates: args.given('rotate'),
-        allowRemoval: args.given('allow-removal'),
+        allowRemoval: args.given('allow-any-loss'),
         allowDeletion: args.given('allow-deletion'),
         isShadow: args.given('shadow'),
         keepsChannels: args.given('no-publish') || renews,
@@ -133,7 +136,10 @@ export const sync: Verb = defineVerb({
       return impact?.complete === false ? 3 : 0;
     };
     if (renews)
-      return renewCertificate({ open: () => fleetOf(args, io), sync: run, isApplied: args.given('applied') }, io);
+      return renewCertificate(
+        { open: () => fleetOf(args, io), sync: run, isApplied: args.given('certificate-delivered') },
+        io,
+      );
     return run(args.given('adopt') ? await adopt(opened, isDryRun, say) : opened);
   },
 });

@@ -38,7 +38,7 @@ const MAX_AGE_MS = 3 * AUDIT_INTERVAL_MS;
 /** An audit from further in the future would go on counting after its sender has stopped. */
 const MAX_SKEW_MS = 5 * 60_000;
 
-const LOGS = 'the log of `postern facts watch` says why';
+const LOGS = 'the log of its sender says why';
 const NOT_CONNECTED = 'it is not connected yet: run `postern sync`';
 
 /**

@@ -199,10 +199,7 @@ async function unverified(
     return { state: 'pending', reason: `revision ${channel.revision} needs new webhooks: ${fix}` };
   if (await isBackstopDue(fleet, name, cluster, wanted))
     return { state: 'pending', reason: `its native policies are out of date: ${fix}` };
-  const routing = cluster.routings?.at(-1)?.routing;
-  const changes = routing === undefined ? undefined : await compareCluster(fleet, { name, cluster, channel, routing });
-  const difference = changes?.settings.find(({ pending }) => pending)?.pending;
-  return difference ? { state: 'pending', reason: `${difference}: ${fix}` } : { state: 'not verified', reason };
+  return { state: 'not verified', reason };
 }
 
 async function judge(

@@ -2,6 +2,7 @@
 
 import pMap from 'p-map';
 import type { ClusterReader } from '#authoring/cluster';
+import { plural } from '#authoring/output/plural.ts';
 import { InputError } from '#engine/diagnostics';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
@@ -18,9 +19,12 @@ import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
 import { registryChecks } from './registry-checks.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
+import { verifyStore } from './verify.ts';
 
 export interface Diagnosis {
   readonly function: readonly Finding[];
+  /** Signatures, digests and bundles. Absent when only one cluster was asked for. */
+  readonly store?: readonly Finding[];
   readonly clusters: readonly { readonly name: string; readonly findings: readonly Finding[] }[];
 }
 
@@ -44,8 +48,16 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   };
   return {
     function: await runChecks(callsUrl ? functionChecks(fleet) : trustChecks(fleet), progress),
+    ...(name === undefined && { store: summarized(await verifyStore(fleet)) }),
     clusters: await pMap(names, examine, IN_PARALLEL),
   };
+}
+
+/** A large fleet has a finding for each cluster, so those that passed become one. */
+function summarized(findings: readonly Finding[]): readonly Finding[] {
+  const failed = findings.filter(({ result }) => result === 'failed');
+  const message = `${plural(findings.length, 'document')} and what they name can be used`;
+  return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
 }
 
 async function clusterChecks(fleet: Fleet, name: string, context: string | undefined): Promise<readonly Check[]> {

@@ -43,7 +43,7 @@ export function senderChecks(
       .catch((error: Error) => Promise.reject(hasCode(error, 'forbidden') ? new Skipped(error.message) : error));
     if (!deployment && image === undefined)
       throw new Skipped(
-        'none is deployed, since postern.yaml has no `image`: `postern facts watch` must run elsewhere',
+        'none is deployed, since postern.yaml has no `image`: it must run elsewhere (docs/guides/facts.md#snapshots)',
       );
     if (!deployment) throw new Error(`${DEPLOYMENT} is missing: ${fix}`);
     if (isReady(deployment)) return `${DEPLOYMENT} is ready`;

@@ -14,6 +14,8 @@ import { firstLabels, wantedView } from '../revisions/views.ts';
 import { channelNames } from '../stored/channels.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../stored/connection.ts';
+import type { ConnectionSummary } from '../stored/connection-summary.ts';
+import { connectionSummary } from '../stored/connection-summary.ts';
 import { type Health, healthOf, lastRouting } from './cluster-health.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
 
@@ -44,6 +46,8 @@ export interface ClusterStatus extends Health {
   /** How many bindings of its revision apply to it. */
   readonly bindings?: number;
   readonly labels?: Labels;
+  /** Absent for a cluster that is not connected. */
+  readonly connection?: ConnectionSummary;
   /** What `/status` said; absent when the instance that answered does not know the cluster. */
   readonly running?: Running | undefined;
   /** The `reason` of a cluster that is failing. */
@@ -110,6 +114,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       failClosed: found.failClosed ?? (await lastFailMode(fleet, name, cluster)),
       labels,
       ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
+      connection: connectionSummary(name, cluster),
       running,
       ...found,
       ...(problem === undefined ? probes && unanswered(fleet, name, cluster, found) : failing(problem)),

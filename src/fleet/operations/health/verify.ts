@@ -9,11 +9,11 @@ import { requiredSnapshot, withFactsInUse } from '../proof/store-problem.ts';
 import { presentPins } from '../revisions/pins.ts';
 import { channelNames, existingChannel, isExpired, iso } from '../stored/channels.ts';
 import { clusterNames, readCluster } from '../stored/clusters.ts';
-import { connectionOf, isAudited } from '../stored/connection.ts';
+import { connectionOf, hasLeft, isAudited } from '../stored/connection.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
 
 /** One finding for each channel and each cluster. */
-export async function verifyStore({ store, archive, now, progress }: Fleet): Promise<readonly Finding[]> {
+export async function verifyStore({ store, archive, now, progress, project }: Fleet): Promise<readonly Finding[]> {
   const decider = createDecider();
   const checked = new Set<string>();
   const channels = new Map<string, Channel>();
@@ -33,7 +33,7 @@ export async function verifyStore({ store, archive, now, progress }: Fleet): Pro
   };
   const checkCluster = async (name: string): Promise<string> => {
     const cluster = await readCluster(store, name);
-    if (!cluster) return 'removed';
+    if (!cluster || hasLeft(project, name, cluster)) return 'removed';
     const channel = channels.get(cluster.channel);
     if (!channel) throw new Error(`the channel \`${cluster.channel}\` is missing or cannot be used`);
     const pins = await presentPins(archive, channel, name, cluster);

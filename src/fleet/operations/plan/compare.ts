@@ -17,7 +17,6 @@ import { asObject, endpointOf, isLate } from '../objects/installed.ts';
 import { indexObjects, joinReferences, readObjects } from '../objects/objects.ts';
 import type { Wanted } from '../render/wanted.ts';
 import { declarationOf, declaredIn, isJoined } from '../stored/connection.ts';
-import { newerVersion } from './observation.ts';
 import { nativesIfListed } from './present.ts';
 import { readPublished } from './published.ts';
 
@@ -25,11 +24,10 @@ export interface Seen {
   readonly name: string;
   readonly cluster: Cluster;
   readonly channel: Channel;
-  /** That of its webhooks, or for a cluster that nobody sees the one that was last written. */
+  /** The one that answered its probe. */
   readonly routing: string;
-  /** Both are absent for a cluster that nobody sees. */
-  readonly installed?: Installed;
-  readonly reader?: ClusterReader;
+  readonly installed: Installed;
+  readonly reader: ClusterReader;
   readonly kubernetes?: string | undefined;
 }
 
@@ -40,23 +38,23 @@ export async function compareCluster(
 ): Promise<Pick<Changes, 'settings' | 'webhooks' | 'native'>> {
   const { name, cluster, channel, installed, reader } = seen;
   const routing = await fleet.archive.routing(seen.routing);
-  const endpoint = installed && endpointOf(installed.configurations);
+  const endpoint = endpointOf(installed.configurations);
   const request = {
     name,
     settings: declaredIn(fleet.project, name) ?? presentSettings(fleet.project, name, cluster),
     isByHand: true,
   };
-  const [token = ''] = installed?.tokens ?? [];
+  const [token = ''] = installed.tokens;
   const target = renderTarget({
     request,
     project: { url: endpoint?.address ?? '', ...fleet.project },
     // A machine without the file of the certificate cannot compare it.
     certificate: await fleet.certificate().catch(() => endpoint?.certificate),
-    published: await readPublished(fleet, request, { before: cluster, last: cluster }, channel, installed?.routings),
+    published: await readPublished(fleet, request, { before: cluster, last: cluster }, channel, installed.routings),
     observed: {
       hasAccess: true,
       installed,
-      kubernetes: seen.kubernetes ?? newerVersion(cluster.kubernetes, request.settings.kubernetes),
+      kubernetes: seen.kubernetes,
     },
     secrets: {
       token,
@@ -69,7 +67,6 @@ export async function compareCluster(
     now: fleet.now(),
     makeRouting: () => ({ id: seen.routing, routing, diagnostics: [], recipe: { routing: seen.routing, inputs: '' } }),
   });
-  if (!installed || !reader) return diff(target, { document: cluster, routing });
   const natives = await nativesIfListed(reader);
   const native = await readObjects(
     reader,

@@ -82,7 +82,7 @@ export async function routingOf(
   return id === undefined ? undefined : unlessLost(archive.routing(id));
 }
 
-export function newerVersion(one: string | undefined, other: string | undefined): string | undefined {
+function newerVersion(one: string | undefined, other: string | undefined): string | undefined {
   return one === undefined || (other !== undefined && minorOf(other) > minorOf(one)) ? other : one;
 }
 

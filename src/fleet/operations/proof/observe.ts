@@ -1,6 +1,5 @@
 /** Looks at the cluster behind a context, and makes sure that it is the one that is meant. */
 import { type ClusterClient, type ClusterInfo, providerByMarks } from '#authoring/cluster';
-import { shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import { allWebhooks, asObject, type Installed, installedAmong } from '../objects/installed.ts';
@@ -36,7 +35,7 @@ export function refuseOtherCluster(
   { context, record }: Connection,
   { uid, server, installed }: Observed,
 ): void {
-  const fix = `Fix the context; if it is right, run \`${shellCommand(['postern', 'connect', name, '--context', context])}\` and apply the file`;
+  const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and sync again`;
   if (record.uid !== undefined && record.uid !== uid)
     throw new InputError(`the context \`${context}\` points to another cluster than before (${server}). ${fix}`);
   if (installed.otherName !== undefined)

@@ -5,6 +5,7 @@ import { type BundleStore, type Channel, type Cluster, digestFor, factsKey, snap
 import type { Snapshot } from '#runtime/facts';
 import { decodeSnapshot } from '#runtime/serve';
 import type { Fleet } from '../fleet.ts';
+import { NO_SENDER_FIX } from '../hints.ts';
 import type { Installed } from '../objects/installed.ts';
 import { isExpired, iso } from '../stored/channels.ts';
 import { connectionOf } from '../stored/connection.ts';
@@ -58,5 +59,5 @@ export function withFactsInUse(name: string, cluster: Cluster, seen?: Installed)
 }
 
 function senderFix(name: string, cluster: Cluster): string {
-  return connectionOf(name, cluster).record.hasSender ? SENDER_LOGS : `run \`postern facts watch ${name}\``;
+  return connectionOf(name, cluster).record.hasSender ? SENDER_LOGS : NO_SENDER_FIX;
 }

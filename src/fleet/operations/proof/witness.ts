@@ -1,10 +1,12 @@
 /** Who tells a command what a cluster has: the cluster itself through kubectl, or else its sender through the store. */
+
 import { type ClusterClient, type ClusterReader, referenceOf, referenceText } from '#authoring/cluster';
 import { age } from '#authoring/output';
 import { type JsonObject, stringAt } from '#engine/values';
 import { BundleError, type Cluster, StoreError } from '#runtime/bundle';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
+import { NO_SENDER_FIX } from '../hints.ts';
 import { type Installed, installedIn } from '../objects/installed.ts';
 import { canDeploySender, connectionOf } from '../stored/connection.ts';
 import { type Probed, probeCluster } from './probe.ts';
@@ -87,9 +89,7 @@ async function senderWitness(
     return {
       silence: `the report of its sender cannot be used (${proof.message}): ${cluster.keys ? SENDER_LOGS : `give the sender its present key, from .postern/clusters/${name}.yaml`}`,
     };
-  const help = canDeploySender(project, cluster.keys !== undefined)
-    ? SENDER_LOGS
-    : `run \`postern facts watch ${name}\` where the cluster can be reached`;
+  const help = canDeploySender(project, cluster.keys !== undefined) ? SENDER_LOGS : NO_SENDER_FIX;
   if (!proof) return { silence: `its sender has not reported yet; once its files are applied, ${help}` };
   const { time, probed, objects } = proof;
   const ageMs = now() - Date.parse(time);

@@ -50,7 +50,9 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
   const { name, settings, isByHand } = request;
   if (!facts.params.some(isSecret) || (settings.secretParams && project.sealingKey !== undefined)) return false;
   if (settings.secretParams)
-    throw new InputError('Secrets as params need a `sealingKey` in postern.yaml: use a ConfigMap instead');
+    throw new InputError(
+      'Secrets as params need a `sealingKey` in postern.yaml: add one (docs/deploy/aws.md#the-unsealing-key), or use a ConfigMap instead',
+    );
   const { message, help } = secretsWarning(name);
   if (settings.failClosed || !isByHand) throw new InputError(`${message}: ${help}`);
   return true;
@@ -69,6 +71,7 @@ export function warningsOf(
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(observed.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
+    ...(request.settings.facts === 'live' && facts.source === 'snapshot' ? [noLiveFacts(input)] : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
     ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),
@@ -92,6 +95,18 @@ function secretsWarning(name: string): Diagnostic {
   };
 }
 
+function noLiveFacts({ project, request }: RenderInput): Diagnostic {
+  const reasons = [
+    [request.settings.localCopy, 'a local copy cannot use them'],
+    [
+      project.sealingKey === undefined,
+      'they need a `sealingKey` in postern.yaml: docs/deploy/aws.md#the-unsealing-key',
+    ],
+  ] as const;
+  const [, help = 'they need one sync with access to the cluster'] = reasons.find(([holds]) => holds) ?? [];
+  return { severity: 'warning', code: 'live-facts', message: 'it gets snapshots instead of live facts', help };
+}
+
 function notNative(why: string): Diagnostic {
   return { severity: 'warning', code: 'not-native', message: `only the function runs ${why}` };
 }
@@ -113,7 +128,7 @@ function senderWarning(
     {
       severity: 'warning',
       code: 'no-sender',
-      message: `${effect} unless \`postern facts watch\` runs`,
+      message: `${effect} without a sender`,
       help: `${needs.join(' and ')}, sync runs it in the cluster`,
     },
   ];

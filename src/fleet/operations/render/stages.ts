@@ -8,6 +8,7 @@ import { holdsScope, isEmptyScope } from '#runtime/facts';
 import type { MadeRouting } from '../archive/routings.ts';
 import { FACTS } from '../export/folder.ts';
 import { providedScope } from '../facts/send.ts';
+import { NO_SENDER_FIX } from '../hints.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { Connection } from '../stored/connection.ts';
 import { canDeploySender, connectionOf } from '../stored/connection.ts';
@@ -76,14 +77,10 @@ function arePresentWebhooksSafer({ exported }: Observation, needed: FactsScope):
   return isSuspended(exported.installed) || !exported.routing || !holdsScope(exported.routing.facts, needed);
 }
 
-function factsText(
-  { request, project, published }: RenderInput,
-  { facts }: Connection,
-  { keys }: AcceptedCredentials,
-): string {
+function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {
   if (facts === 'live' && published.last?.facts?.source === 'live')
     return `the rights in ${FACTS} to be applied, because the function lacks facts`;
   return canDeploySender(project, keys !== undefined)
     ? `its sender, which ${FACTS} deploys, because the function lacks facts`
-    : `\`postern facts watch ${request.name}\` to run where the cluster can be reached, because the function lacks facts`;
+    : `a snapshot, because the function lacks facts: ${NO_SENDER_FIX}`;
 }

@@ -83,8 +83,8 @@ export function refuseLoss(
 ): void {
   const decides = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
   if (!decides)
-    throw new InputError('no policy has a binding, so everything would be admitted; `--allow-removal` publishes that');
+    throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
   const removed = changes.filter((one) => one.sign === '-' && one.decides).map(({ object }) => object);
   if (removed.length > 0 && !allowDeletion)
-    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`--allow-removal\` publishes that`);
+    throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`--allow-any-loss\` publishes that`);
 }

@@ -97,7 +97,7 @@ export async function lostDenials(
 export function refuseLostDenials(cluster: string, { labels }: View, lost: readonly string[]): void {
   if (lost.length > 0)
     throw new InputError(
-      `${cluster} would lose the Deny binding ${someOf(lost, 'bindings')}: check its channel, its labels (${labelsText(labels)}) and \`postern/clusters\`, or publish that with --allow-removal`,
+      `${cluster} would lose the Deny binding ${someOf(lost, 'bindings')}: check its channel, its labels (${labelsText(labels)}) and \`postern/clusters\`, or publish that with --allow-any-loss`,
     );
 }
 

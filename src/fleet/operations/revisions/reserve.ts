@@ -76,6 +76,6 @@ export async function reserveWarnings(store: BundleStore): Promise<readonly stri
   );
   if (names.length === 0) return [];
   return [
-    `${someOf(names, 'clusters')}: the reserve of ${value.time} does not know the newest webhooks; run \`postern reserve\` and deploy the function`,
+    `${someOf(names, 'clusters')}: the reserve of ${value.time} does not know the newest webhooks; make a new one, and deploy the function (docs/operate/function.md#a-start-without-the-store)`,
   ];
 }

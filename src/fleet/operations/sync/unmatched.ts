@@ -39,7 +39,7 @@ export function refuseIdleBindings(before: CompiledPolicies, after: CompiledPoli
   const lost = idleBindings(after, clusters).flatMap(({ name }) => (used.has(name) ? [name] : []));
   if (lost.length > 0)
     throw new InputError(
-      `${someOf(lost, 'bindings')} would apply to no cluster: fix \`postern/clusters\`, or add --allow-removal`,
+      `${someOf(lost, 'bindings')} would apply to no cluster: fix \`postern/clusters\`, or add --allow-any-loss`,
     );
 }
 

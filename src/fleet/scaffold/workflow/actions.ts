@@ -32,7 +32,7 @@ export const BY_HAND: object = {
       type: 'string',
     },
     // A merge alone refuses this, because it is usually a typo.
-    'allow-removal': { description: 'Let a label or selector take a Deny binding from a cluster', type: 'boolean' },
+    'allow-any-loss': { description: 'Let a label or selector take a Deny binding from a cluster', type: 'boolean' },
   },
 };
 
@@ -62,12 +62,12 @@ export function actionStep(env: object, out: string | undefined): object {
       ...env,
       ACTION: expression("inputs.action || 'sync'"),
       TARGET: expression('inputs.target'),
-      ALLOW_REMOVAL: expression('inputs.allow-removal'),
+      ALLOW_REMOVAL: expression('inputs.allow-any-loss'),
     },
     run: `postern() { ${COMMAND} "$@" | tee -a "$GITHUB_STEP_SUMMARY"; }
 read -ra words <<< "$TARGET"
 allow=--allow-deletion removal=()
-if [ "$ALLOW_REMOVAL" = true ]; then allow=--allow-removal removal=(--allow-removal); fi
+if [ "$ALLOW_REMOVAL" = true ]; then allow=--allow-any-loss removal=(--allow-any-loss); fi
 case $ACTION in
 ${cases.join('')}esac
 `,

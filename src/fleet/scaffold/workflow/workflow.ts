@@ -135,7 +135,7 @@ function fleetJobs({ address, out, branch }: Values, deploy: readonly string[]):
       { if: SCHEDULED },
       { ...(manifests && { actions: 'write' }) },
       ...reading,
-      { run: `${COMMAND} doctor --all`, env: storeEnv },
+      { run: `${COMMAND} doctor`, env: storeEnv },
       manifests?.finishLater,
     ),
     // It has no checkout, so the project's folder is not there.

@@ -1,0 +1,58 @@
+/**
+ * Builds the command as one file that starts fast.
+ *
+ * A project commits a copy of the command, so it must be one file. But V8 parses all the code of a file before it runs any, and that takes
+ * several times as long as Node's own start. So esbuild splits the code into chunks, and the file holds each chunk as a string. A small
+ * loader compiles a chunk when a command first imports it.
+ */
+import { basename } from 'node:path';
+import { type BuildOptions, build, type Metafile, transform } from 'esbuild';
+
+const ENTRY = 'main.js';
+
+/** Each chunk is a CommonJS module. `posternUrl` takes the place of `import.meta.url`. */
+const LOADER = `const builtins = createRequire(import.meta.url);
+const loaded = new Map();
+
+function load(specifier) {
+  const name = specifier.replace('./', '');
+  if (!Object.hasOwn(CHUNKS, name)) return builtins(specifier);
+  if (!loaded.has(name)) {
+    const module = { exports: {} };
+    const run = compileFunction(CHUNKS[name](), ['module', 'require', 'posternUrl'], { filename: \`postern/\${name}\` });
+    run(module, load, import.meta.url);
+    loaded.set(name, module.exports);
+  }
+  return loaded.get(name);
+}
+
+await load('${ENTRY}').main();
+`;
+
+/** `options` must name one entry point, `main.ts`, which exports `main`. Resolves to the text of the file. */
+export async function buildCommand(
+  options: BuildOptions,
+): Promise<{ readonly text: string; readonly metafile: Metafile }> {
+  const { outputFiles, metafile } = await build({
+    ...options,
+    define: { ...options.define, 'import.meta.url': 'posternUrl' },
+    outdir: 'dist',
+    splitting: true,
+    write: false,
+    metafile: true,
+  });
+  const chunks = outputFiles.map(async ({ path, text }) => {
+    const { code } = await transform(text, { format: 'cjs', supported: { 'dynamic-import': false } });
+    return `  ${JSON.stringify(basename(path))}: () => ${JSON.stringify(`'use strict';${code}`)},\n`;
+  });
+  const text = [
+    '#!/usr/bin/env node',
+    "import { createRequire } from 'node:module';",
+    "import { compileFunction } from 'node:vm';",
+    '',
+    `const CHUNKS = {\n${(await Promise.all(chunks)).join('')}};`,
+    '',
+    LOADER,
+  ];
+  return { text: text.join('\n'), metafile };
+}

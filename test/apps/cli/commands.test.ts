@@ -1,0 +1,44 @@
+/** A newcomer sees one command for each job. The others work, and no hint leads to them. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { COMMANDS, HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
+import { postern } from '#apps/cli/postern.ts';
+import { testIo } from './fake-io.ts';
+
+const namesIn = (groups) => Object.values(groups).flatMap(Object.keys);
+
+async function printed(...args) {
+  let text = '';
+  await postern(args, {
+    ...testIo(),
+    out: (more) => {
+      text += more;
+    },
+  });
+  return text;
+}
+
+it('each command is listed under its own name', async () => {
+  expect((await loadVerbs()).map(({ name }) => name)).toEqual([...COMMANDS.keys()]);
+});
+
+it('--help lists at most 20 commands, and `help --all` every one', async () => {
+  const listed = async (...args) => (await printed(...args)).match(/(?<=^ {2})[a-z-]+/gm);
+  expect(await listed('--help')).toEqual(namesIn(TASKS));
+  expect(namesIn(TASKS).length).toBeLessThanOrEqual(20);
+  expect(await listed('help', '--all')).toEqual([...COMMANDS.keys()]);
+});
+
+it('the former name of a flag is only in the whole help', async () => {
+  expect(await printed('sync', '--help')).not.toContain('--allow-removal');
+  expect(await printed('help', 'sync', '--all')).toMatch(/--allow-removal +the former name of --allow-any-loss/);
+});
+
+it('only the messages of hidden commands name a hidden command', () => {
+  const ofHidden =
+    /apps\/cli\/((connect\/(connect|rotate|facts|clusters|explain|write-files|flags)|fleet\/(publish|pull|reserve|verify)|check\/(diff|upgrade-check)|migrate\/export|editor\/lsp|compile|inspect|eval|completion))\.ts|sync\/by-hand\.ts|scaffold\/files\.ts/;
+  const hint = new RegExp(`postern (${namesIn(HIDDEN).join('|')})\\b(?!-)`);
+  const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name) && !ofHidden.test(name));
+  const code = (name) => readFileSync(`src/${name}`, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '');
+  expect(files.filter((name) => hint.test(code(name)))).toEqual([]);
+});
