@@ -24,7 +24,7 @@ const { values } = parseArgs({
 const { clusterPrograms } = await importSource('test/cluster/programs.ts');
 const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
-const { measureCluster } = await importSource('test/bench/cluster.ts');
+const { FLOOR, measureCluster } = await importSource('test/bench/cluster.ts');
 const { shippedForPods } = await importSource('test/bench/shipped.ts');
 const { buildPeers } = await importSource('test/bench/run-peers.ts');
 const peers = values.peers ? await buildPeers(programs, console.error) : [];
@@ -61,11 +61,15 @@ const cells = [
       return `${number(latency)} / ${number(cpu)} (${Math.round(at(mode, pod).calls * 100) / 100})`;
     }),
   ]),
-  ...['prefilter', 'prefilter and failClosed'].map((mode) => [
-    `**${mode} ÷ native**`,
+  ...[
+    ['prefilter', 'native policies', 'native'],
+    ['prefilter and failClosed', 'native policies', 'native'],
+    ['prefilter', FLOOR, '`false`'],
+  ].map(([mode, other, label]) => [
+    `**${mode} ÷ ${label}**`,
     ...pods.map((pod) => {
-      const [ours, native] = [added(mode, pod), added('native policies', pod)];
-      return ['latency', 'cpu'].map((key) => (ours[key] / native[key]).toFixed(2)).join(' / ');
+      const [ours, theirs] = [added(mode, pod), added(other, pod)];
+      return ['latency', 'cpu'].map((key) => (ours[key] / theirs[key]).toFixed(2)).join(' / ');
     }),
   ]),
 ];

@@ -156,6 +156,7 @@ export async function measureCluster(programs: string, options: Options): Promis
     const floors: readonly Setting[] = [
       { mode: 'no policies', pid: 0, start: async () => {}, end: async () => {} },
       webhook(client, 'a webhook that does nothing', idle.pid, configurations(compiled, idle)),
+      webhook(client, FLOOR, 0, withFalseConditions(configurations(compiled, idle, PREFILTER))),
     ];
     const modes = [...floors, ...engines].map((setting) => ({ ...setting, runs: [] as Run[] }));
     const warm = new Set<number>();
@@ -205,6 +206,18 @@ function configurations(
 ): readonly WebhookConfiguration[] {
   const options = { url, caBundle: certificate, name: 'bench', kubernetes: DEFAULT_VERSION, ...failMode };
   return webhookConfigurations(compiled, options).documents.map(({ object }) => object);
+}
+
+/** The least that a prefilter can cost. */
+export const FLOOR = 'the same webhooks with `false`';
+
+/** Only `BAD` passes the conditions, since a mode must show that it is in force. That costs as little as `false`. */
+function withFalseConditions(all: readonly WebhookConfiguration[]): readonly WebhookConfiguration[] {
+  const matchConditions = [{ name: 'floor', expression: 'has(request.name)' }];
+  return all.map((one) => ({
+    ...one,
+    webhooks: (one.webhooks ?? []).map((webhook) => ({ ...webhook, matchConditions })),
+  }));
 }
 
 /** A mode in which the API server calls a webhook. */

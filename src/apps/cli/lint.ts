@@ -1,11 +1,12 @@
 /** `postern lint`: finds mistakes in policies and in webhook configurations, also in those of other tools. */
 
 import { readManifests } from '#authoring/files';
-import { correct, type Linted, lintAll } from '#authoring/lint';
+import { correct, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
 import { annotation, type ExitCode, placeOf, plain, plural, printDiagnostics } from '#authoring/output';
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
-import { DEFAULT_VERSION, KNOWN_VERSIONS } from '#engine/kubernetes';
+import { DEFAULT_VERSION } from '#engine/kubernetes';
+import { namespacesWithoutPolicies } from '#fleet/operations/stored/connection.ts';
 import { findProject } from '#fleet/project';
 import type { Arguments } from './arguments.ts';
 import { declaredClusters } from './cluster-flag.ts';
@@ -45,7 +46,7 @@ export const lint: Verb = defineVerb({
     if (args.given('fix') && paths.includes('-')) throw new InputError('--fix needs files, not standard input');
     const read = await readManifests(paths, io, args.texts('exclude'));
     const declared = await declaredClusters(args);
-    const filtering = await filteringVersion(args);
+    const filtering = await filteringClusters(args);
     const check = (sources: readonly Source[]): Linted =>
       lintAll(sources, args.text('kubernetes'), { declared, filtering, now: io.now() });
     const { sources, corrected } = args.given('fix') ? await correct(read, check) : { sources: read, corrected: 0 };
@@ -65,13 +66,20 @@ export const lint: Verb = defineVerb({
   },
 });
 
-/** The oldest version that gets a prefilter, as far as flags and postern.yaml say; `undefined` if none does. */
-async function filteringVersion(args: Arguments<'project' | 'prefilter' | 'kubernetes'>): Promise<string | undefined> {
+/** The clusters of postern.yaml that have a prefilter. If there is none, and a flag or the project asks for one, any cluster. */
+async function filteringClusters(
+  args: Arguments<'project' | 'prefilter' | 'kubernetes'>,
+): Promise<readonly FilteringCluster[]> {
   const project = (await findProject(args.text('project'))) === undefined ? undefined : await readProject(args);
-  const clusters = Object.values(project?.clusters ?? {}).filter(({ prefilter = project?.prefilter }) => prefilter);
-  if (!args.given('prefilter') && !project?.prefilter && clusters.length === 0) return undefined;
-  const oldest = KNOWN_VERSIONS.find((version) => clusters.some(({ kubernetes }) => kubernetes === version));
-  return args.text('kubernetes') ?? oldest ?? DEFAULT_VERSION;
+  const given = args.text('kubernetes');
+  const clusters = Object.entries(project?.clusters ?? {}).flatMap(([name, settings]) => {
+    const { prefilter = project?.prefilter, labels = {}, failClosed, kubernetes = DEFAULT_VERSION } = settings;
+    if (!project || !prefilter) return [];
+    const excludedNamespaces = namespacesWithoutPolicies(project, settings);
+    return [{ name, labels, failClosed, excludedNamespaces, kubernetes: given ?? kubernetes }];
+  });
+  if (clusters.length > 0) return clusters;
+  return args.given('prefilter') || project?.prefilter ? [{ kubernetes: given ?? DEFAULT_VERSION }] : [];
 }
 
 function annotationOf({ severity: level, code: title, message, help, span }: Diagnostic): string {

@@ -1,5 +1,6 @@
 /** Why an outage refuses an object that the function admits, and what to do about it. */
 import { someOf } from '#authoring/output';
+import { compileExpression } from '#compiler/compile';
 import { outageOf, type Routing } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Finding } from './results.ts';
@@ -28,10 +29,35 @@ export function closingForAll(routing: Routing, compiled: CompiledPolicies): Clo
   return { mutating: namesIn('mutate'), validating: namesIn('validate') };
 }
 
-/** `refusal` is that of a webhook, as a policy that is named after its phase. `violation` is what denies the object without patches. */
+/** What is known of a refused object. */
+export interface Evidence {
+  /** What denies it without patches. */
+  readonly violation: Finding | undefined;
+  /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
+  readonly applying: readonly string[];
+}
+
+/** The policies that fail closed, each reduced to a warning for every request that its bindings select. Exceptions do not count. */
+export function warningOfAll(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
+  const closing = new Set(outageOf(routing, compiled, []).refusesViolators);
+  const result = compileExpression('false', 'validation', { params: false, variables: [] });
+  if (!result.ok) throw new Error(result.error);
+  const validations = [{ expression: { source: 'false', code: result.code, type: result.typeText } }];
+  const validating = compiled.validating.map(({ name, matchConstraints = {}, failurePolicy, bindings }) => ({
+    ...{ name, matchConstraints, failurePolicy, validations, matchConditions: [], variables: [], auditAnnotations: [] },
+    bindings: bindings
+      .filter((binding) => closing.has(binding.name))
+      .map(({ paramRef: _, ...binding }) => ({ ...binding, validationActions: ['Warn' as const] })),
+  }));
+  return { ...compiled, validating, mutating: [], exceptions: [], activeExceptions: [] };
+}
+
+const TOO_LARGE = 'it is too large for the prefilter to judge';
+
+/** `refusal` is that of a webhook, as a policy that is named after its phase. */
 export function causeOf(
   refusal: Finding,
-  violation: Finding | undefined,
+  { violation, applying }: Evidence,
   { hasPrefilter, mutating, validating }: Closing & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)
@@ -48,14 +74,14 @@ export function causeOf(
     const reason = 'a mutating policy must see it, and `failClosed` is set';
     const fix =
       'write what the patch adds into the manifest (`postern check --explain` shows it), or unset `failClosed`';
-    if (mutating.length === 0) return { reason, fix };
+    if (mutating.length === 0) return { reason, fix: `${fix}. If there is no patch, ${TOO_LARGE}: make it smaller` };
     const names = someOf(mutating, 'bindings');
     return { reason, fix: `${fix}. Each request is sent for ${names}: see \`posternNeedsPatch\` and \`postern lint\`` };
   }
   if (validating.length === 0)
     return {
-      reason: 'it is too large for the prefilter to judge',
-      fix: 'make it smaller, or give the workload an exception',
+      reason: TOO_LARGE,
+      fix: `make it smaller, or give the workload an exception without \`checks\` or \`containers\` for these policies: ${applying.join(', ')}`,
     };
   return {
     reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(validating, 'bindings')}`,

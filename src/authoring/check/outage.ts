@@ -8,13 +8,22 @@ import {
   type WebhookConfiguration,
 } from '#compiler/webhook';
 import type { CompiledPolicies, Phase } from '#engine/policy';
-import { groupsOf } from '#engine/values';
+import { groupsOf, once } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import { failuresText, type InCluster } from './fleet-check.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge.ts';
-import { type Cause, causeOf, closingForAll, OLD_WEBHOOKS } from './outage-causes.ts';
+import { type Cause, causeOf, closingForAll, type Evidence, OLD_WEBHOOKS, warningOfAll } from './outage-causes.ts';
 import { json } from './reports.ts';
-import { exitCodeFor, type Finding, isSkipped, type Result, type Status, statusOf } from './results.ts';
+import {
+  exitCodeFor,
+  type Finding,
+  isSkipped,
+  type Result,
+  type Skipped,
+  type Status,
+  type Subject,
+  statusOf,
+} from './results.ts';
 import type { Targets } from './targets.ts';
 
 export interface OutageOptions extends Omit<RoutingOptions, 'service'> {
@@ -82,6 +91,15 @@ export async function findRefusals(
   const today = installed.length > 0 ? quietly(outageEngine(compiled, installed)) : undefined;
   const unpatched = quietly(loadEngine({ ...compiled, mutating: [] }));
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...closingForAll(routing, compiled) };
+  const selecting = once(() => quietly(loadEngine(warningOfAll(routing, compiled))));
+  const evidenceOf = async (subject: Subject | Skipped): Promise<Evidence> => {
+    const selected = await selecting()(subject);
+    const policies = isSkipped(selected) ? [] : selected.findings.map(({ policy }) => policy);
+    return {
+      violation: denialIn(await unpatched(subject)),
+      applying: [...new Set(policies)].filter(Boolean).sort(),
+    };
+  };
   const refusals: Refusal[] = [];
   const statuses = new Set<Status>();
   let count = 0;
@@ -107,7 +125,7 @@ export async function findRefusals(
     refusals.push({
       name: usual.name,
       ...(dependent && { dependent }),
-      ...(lasting ? causeOf(lasting, denialIn(await unpatched(subject)), closing) : OLD_WEBHOOKS),
+      ...(lasting ? causeOf(lasting, await evidenceOf(subject), closing) : OLD_WEBHOOKS),
     });
   }
   return { checked: count, refusals, statuses };

@@ -1,4 +1,5 @@
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, type Linted, lintAll } from './lint-sources.ts';
 export { findTraps } from './traps/index.ts';
+export type { FilteringCluster } from './unfiltered.ts';
 export { lintWebhooks } from './webhooks/lint.ts';

@@ -7,7 +7,7 @@ import type { Diagnostic, Source } from '#engine/diagnostics';
 import { expiredExceptions, fleetSlips } from './fleet-slips.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
-import { unfilteredBindings } from './unfiltered.ts';
+import { type FilteringCluster, unfilteredBindings } from './unfiltered.ts';
 import { lintWebhooks } from './webhooks/lint.ts';
 
 /** One correction can show the next mistake. */
@@ -36,11 +36,15 @@ export interface Linted {
   readonly objects: number;
 }
 
-/** `filtering` is the Kubernetes version for which a prefilter is wanted. */
+/** `filtering` are the clusters for which a prefilter is wanted. */
 export function lintAll(
   sources: readonly ManifestFile[],
   kubernetes: string | undefined,
-  { declared, now = 0, filtering }: Partial<ViewRequest> & { readonly filtering?: string | undefined } = {},
+  {
+    declared,
+    now = 0,
+    filtering = [],
+  }: Partial<ViewRequest> & { readonly filtering?: readonly FilteringCluster[] } = {},
 ): Linted {
   const { documents, diagnostics } = loadPolicyFiles(sources);
   const webhooks = documents.filter(({ kind }) => kind.endsWith('WebhookConfiguration'));
@@ -51,7 +55,7 @@ export function lintAll(
     ...lintWebhooks(webhooks),
     ...compiled.diagnostics,
     ...findTraps(others),
-    ...(filtering && compiled.compiled ? unfilteredBindings(others, compiled.compiled, filtering) : []),
+    ...(compiled.compiled ? unfilteredBindings(others, compiled.compiled, filtering, now) : []),
     ...fleetSlips(others, declared),
     ...staleRoots(others, compiled.compiled?.attestors ?? [], now),
     ...expiredExceptions(others, compiled.compiled?.exceptions ?? [], now),

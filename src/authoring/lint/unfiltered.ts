@@ -1,36 +1,70 @@
-/** Points at what keeps a binding from being filtered. */
+/** Points at what keeps a binding from being filtered. It compiles the prefilter as `sync` does, so the room counts too. */
 import { type PolicyDocument, placeOf } from '#compiler/compile';
-import { filterIn, planRouting, subjectsOf } from '#compiler/webhook';
+import { NO_ROOM } from '#compiler/prefilter';
+import { filterIn, PREFILTER_SINCE, planRouting, type RoutingOptions, subjectsOf } from '#compiler/webhook';
 import { at, type Diagnostic } from '#engine/diagnostics';
-import { fieldText } from '#engine/kubernetes';
-import { type CompiledPolicies, withoutGroups } from '#engine/policy';
+import { fieldText, minorOf } from '#engine/kubernetes';
+import { type CompiledPolicies, viewOf, withoutGroups } from '#engine/policy';
+import { groupsOf, stringifyJson } from '#engine/values';
 
-/** `kubernetes` is the version of the oldest cluster with a prefilter. */
+/** A cluster that gets a prefilter. Without `labels` it stands for any cluster, and has every binding. */
+export interface FilteringCluster extends Pick<RoutingOptions, 'failClosed' | 'excludedNamespaces'> {
+  readonly kubernetes: string;
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** Each finding stands once, however many clusters have it. `now` decides which exceptions hold. */
 export function unfilteredBindings(
   documents: readonly PolicyDocument[],
   compiled: CompiledPolicies,
-  kubernetes: string,
+  clusters: readonly FilteringCluster[],
+  now: number,
 ): readonly Diagnostic[] {
-  const whole = withoutGroups(compiled);
-  const { entries, excluded } = planRouting([whole], { kubernetes }).routing;
+  const plans = clusters.map(({ name = '', labels, ...options }) => ({
+    view: viewOf(labels ? compiled : withoutGroups(compiled), { cluster: name, labels: labels ?? {}, now }),
+    options,
+  }));
+  // A prefilter takes seconds to compile, and most clusters of a fleet have the same one.
+  const distinct = groupsOf(plans, ({ view, options }) => JSON.stringify([options, contentOf(view)]));
+  const found = distinct.flatMap(([{ view, options }]) => unfilteredIn(documents, view, options));
+  return groupsOf(found, ({ message }) => message).map(([first]) => first);
+}
+
+/** What tells two views of one bundle apart. */
+function contentOf({ validating, mutating, params, activeExceptions = [] }: CompiledPolicies): unknown {
+  const bindings = [...validating, ...mutating].flatMap((policy) => policy.bindings.map(({ name }) => name));
+  return [bindings, stringifyJson(params), activeExceptions.map(({ name }) => name)];
+}
+
+function unfilteredIn(
+  documents: readonly PolicyDocument[],
+  view: CompiledPolicies,
+  options: Omit<FilteringCluster, 'name' | 'labels'>,
+): readonly Diagnostic[] {
+  const { entries, excluded } = planRouting([view], { ...options, prefilter: true, splitsVersions: true }).routing;
+  // A cluster that is too old has no prefilter at all, and `sync` says that.
+  const withoutFilter = minorOf(options.kubernetes) < PREFILTER_SINCE ? undefined : NO_ROOM;
   return entries
-    .flatMap((entry) => subjectsOf(entry, whole, excluded).map((subject) => ({ entry, subject })))
+    .flatMap((entry) => subjectsOf(entry, view, excluded).map((subject) => ({ entry, subject })))
     .flatMap(({ entry, subject }): readonly Diagnostic[] => {
       const { policy, binding } = subject;
-      const { obstacle } = filterIn(entry, subject, whole, kubernetes);
+      const { obstacle } = filterIn(entry, subject, view, options.kubernetes);
+      const reason = obstacle?.name ?? (entry.prefilter ? entry.prefilter.unfiltered[subject.digest] : withoutFilter);
       const kind = `${'mutations' in policy ? 'Mutating' : 'Validating'}AdmissionPolicy`;
       const document = documents.find((one) => one.kind === kind && one.name === policy.name);
-      if (!obstacle || !document) return [];
-      const { path = ['metadata', 'name'], offset } = obstacle.place ?? {};
+      if (reason === undefined || !document) return [];
+      const { path = ['metadata', 'name'], offset } = obstacle?.place ?? {};
       const text = offset === undefined ? undefined : document.text(path);
       const { start, end } = placeOf(text?.text ?? '', offset);
       const hasOtherChecks = ('mutations' in policy ? policy.mutations : policy.validations).length > 1;
+      const advice = obstacle && hasOtherChecks ? '; move this check into a policy of its own' : '';
       return [
         {
           severity: 'warning',
           code: 'not-filtered',
-          message: `the binding \`${binding.name}\` is not filtered, because ${obstacle.name}`,
-          help: `compliant requests that get here call the function, and \`failClosed\` decides in an outage${hasOtherChecks ? '; move this check into a policy of its own' : ''}`,
+          message: `the binding \`${binding.name}\` is not filtered, because ${reason}`,
+          help: `compliant requests that get here call the function, and \`failClosed\` decides in an outage${advice}`,
           field: fieldText(path),
           span: text ? at(text, start, end) : document.span(path),
         },

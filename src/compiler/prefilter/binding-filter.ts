@@ -30,8 +30,8 @@ export interface CaseFilter extends Selected {
 
 export interface Clause {
   readonly objects: Node;
-  /** What follows: the binding's actions, a denial whatever they are, or an audit annotation. */
-  readonly effect: 'actions' | 'denial' | 'annotation';
+  /** What follows: the binding's actions, a denial whatever they are, an audit annotation, or that the function cannot decide. */
+  readonly effect: 'actions' | 'denial' | 'annotation' | 'undecided';
   /** The index of the validation that fails. Absent for what belongs to none, such as the error of a match condition. */
   readonly validation?: number;
 }
@@ -69,6 +69,24 @@ function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
     if (!(error instanceof TooComplex || error instanceof OutOfWork)) throw error;
     return unfiltered(subject, unknown('its filter would be too large'));
   }
+}
+
+/**
+ * The filter for an entry that fails open and gets objects in API versions that the function cannot convert. It denies none of those, so
+ * they go to the open webhook, and the closed one stays exact.
+ */
+export function withForeignUndecided(filter: BindingFilter): BindingFilter {
+  const cases = filter.cases.flatMap(({ isSelected, isForeign, ...rest }): readonly CaseFilter[] => [
+    { ...rest, isSelected: and(isSelected, not(isForeign)), isForeign: FALSE },
+    {
+      of: rest.of,
+      isSelected: and(isSelected, isForeign),
+      isForeign: FALSE,
+      matches: TRUE,
+      clauses: [{ objects: TRUE, effect: 'undecided' }],
+    },
+  ]);
+  return { ...filter, cases };
 }
 
 /** Whether a change of the object can change what the filter sends. */

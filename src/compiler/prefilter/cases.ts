@@ -154,7 +154,7 @@ function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
 
 const NAME: Shape = { ...STRING, isSmall: true };
 const names = (...fields: string[]): Shape =>
-  withFields(NOTHING, Object.fromEntries(fields.map((one) => [one, required(NAME)])));
+  withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((one) => [one, required(NAME)])));
 const KIND = names('group', 'version', 'kind');
 const RESOURCE = names('group', 'version', 'resource');
 const STRINGS = listOf(() => STRING);

@@ -2,10 +2,10 @@
 import { PER_CALL_LIMIT } from '#engine/policy';
 import { type Group, groupsOf } from '#engine/values';
 import type { Case } from './cases.ts';
-import type { Evaluator } from './constants.ts';
 import type { LookUp } from './exceptions/lookup.ts';
 import { familyCondition, type IsCase, keysOf } from './family.ts';
 import { CASE, EXCEPTED } from './names.ts';
+import type { SizeContext } from './passes/guard-sizes.ts';
 import { CONDITION_PASSES, runPasses } from './passes/index.ts';
 import { joinChoices } from './passes/join-choices.ts';
 import { simplify } from './passes/simplify.ts';
@@ -19,8 +19,7 @@ const OPERATION = select(ident('request'), 'operation');
 const GROUP = select(ident('request'), 'resource', 'group');
 const RESOURCE = select(ident('request'), 'resource', 'resource');
 
-export interface ConditionOptions {
-  readonly evaluator: Evaluator;
+export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
   /** Further requests that the webhook gets. It never fails, and its cost is the same for any request. */
   readonly also: Node;
   /** The value of `EXCEPTED` for these tests. */
@@ -32,7 +31,7 @@ export interface ConditionOptions {
  * compile a condition grows with the square of its length, because cel-go's checker copies its table of types at each call. So each
  * condition decides for some resources, and is true for the others. Throws `TooComplex`.
  */
-export function conditionsOf(tests: readonly Test[], { evaluator, also, lookUp }: ConditionOptions): readonly string[] {
+export function conditionsOf(tests: readonly Test[], { also, lookUp, ...sizes }: ConditionOptions): readonly string[] {
   if (tests.length === 0) return also.value === false ? [] : [also.text];
   const wildcards = tests.filter((one) => resourceOf(one) === '');
   const sets = resourceSets(tests).map((resources) => {
@@ -49,7 +48,7 @@ export function conditionsOf(tests: readonly Test[], { evaluator, also, lookUp }
     const { marks, cost } = lookUp(needed);
     const holds = runPasses(
       CONDITION_PASSES,
-      someHolds(needed, PER_CALL_LIMIT - FRAME_COST - cost, evaluator),
+      someHolds(needed, { ...sizes, limit: PER_CALL_LIMIT - FRAME_COST - cost }),
       undefined,
     );
     return or(isOther, also, binding(EXCEPTED.name, marks, holds)).text;
@@ -91,7 +90,7 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
 }
 
 /** It looks up the case of the request once, as the number `c`. */
-function someHolds(tests: readonly Test[], limit: number, evaluator: Evaluator): Node {
+function someHolds(tests: readonly Test[], { limit, ...sizes }: Omit<SizeContext, 'roots'>): Node {
   const families = groupsOf(tests, ({ of }) => of.family);
   const casesOf = (some: readonly Test[]): readonly Case[] => some.map(({ of }) => of);
   const keys = keysOf(casesOf(families.flat().filter(resourceOf)));
@@ -110,7 +109,7 @@ function someHolds(tests: readonly Test[], limit: number, evaluator: Evaluator):
     isShared ? limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE) : limit;
   const whole = or(
     ...families.map((family) =>
-      and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit: limitOf(family), evaluator })),
+      and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit: limitOf(family), ...sizes })),
     ),
   );
   const table = constant(Object.fromEntries(keys.map((key, index) => [key, index])));

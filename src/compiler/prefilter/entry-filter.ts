@@ -27,6 +27,9 @@ export interface Room {
   readonly kubernetes: string | undefined;
 }
 
+/** Completes "it is not filtered, because …". */
+export const NO_ROOM = 'the webhook configuration has no room left';
+
 /** Characters of one condition. k8s: the parser takes 100,000. */
 const MOST_CHARACTERS = 99_000;
 
@@ -35,9 +38,16 @@ export function jsonBytes(text: string): number {
   return JSON.stringify(text).replace(/[&<>]/g, '\\u0000').length;
 }
 
+/** How much text the conditions may spend on what no verdict depends on. */
+interface Detail {
+  readonly precision: Precision;
+  /** The open webhook does not measure large objects, and so gets more of them. */
+  readonly isTerse: boolean;
+}
+
 /**
- * The conditions have at most `bytes`. If they do not fit, the exceptions get coarser first, since that stops no workload. Then bindings
- * run unfiltered: warnings first, then large ones. `undefined` if not even that fits.
+ * The conditions have at most `bytes`. If they do not fit, the open webhook's size tests and then the exceptions get coarser, since that
+ * stops no workload. Then bindings run unfiltered: warnings first, then large ones. `undefined` if not even that fits.
  */
 export function entryFilter<M extends Member>(
   all: readonly M[],
@@ -45,15 +55,19 @@ export function entryFilter<M extends Member>(
   room: Room,
 ): EntryFilter<M> | undefined {
   const precisions = exceptions.length > 0 ? PRECISIONS : PRECISIONS.slice(0, 1);
+  const details: readonly Detail[] = [
+    ...precisions.slice(0, 1).map((precision) => ({ precision, isTerse: false })),
+    ...precisions.map((precision) => ({ precision, isTerse: true })),
+  ];
   const finest = (members: readonly M[]): EntryFilter<M> | undefined => {
-    for (const precision of precisions) {
-      const result = attempt(members, exceptions, precision, room);
+    for (const detail of details) {
+      const result = attempt(members, exceptions, detail, room);
       if (result) return result;
     }
     return undefined;
   };
   const fits = (members: readonly M[]): EntryFilter<M> | undefined =>
-    attempt(members, exceptions, precisions.at(-1) as Precision, room);
+    attempt(members, exceptions, details.at(-1) as Detail, room);
   return finest(all) ?? finest(mostThatFit(all, fits, room.bytes));
 }
 
@@ -67,11 +81,13 @@ function mostThatFit<M extends Member>(
     .map((member) => {
       const alone = fits([member]);
       const size = alone ? [...alone.closed, ...alone.open].join('').length : 0;
-      const rank = closedEffects(member).includes('actions') ? size : size + bytes;
+      // Denials first, then warnings. What cannot be filtered anyway only saves calls.
+      const tier = closedEffects(member).includes('actions') ? 0 : member.filter.obstacle ? 2 : 1;
+      const rank = size + tier * bytes;
       return { rank, kept: alone ? member : without(member, 'its filter would be too large, or does not compile') };
     })
     .sort((a, b) => a.rank - b.rank)
-    .map(({ kept }) => ({ kept, dropped: without(kept, 'the webhook configuration has no room left') }));
+    .map(({ kept }) => ({ kept, dropped: without(kept, NO_ROOM) }));
   const first = (count: number): readonly M[] =>
     ranked.map(({ kept, dropped }, index) => (index < count ? kept : dropped));
   let [low, high] = [0, ranked.length];
@@ -88,7 +104,8 @@ function mostThatFit<M extends Member>(
  * `resources: ['*']` would send each lease that a kubelet renews.
  */
 function without<M extends Member>(member: M, reason: string): M {
-  const { cases, obstacle } = unfiltered(member.subject, unknown(reason));
+  // A binding that needs facts, for example, would not be filtered with more room either.
+  const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
   return {
     ...member,
     filter: { obstacle, cases: cases.map((one) => (one.of.resource ? { ...one, isSelected: TRUE } : one)) },
@@ -98,7 +115,7 @@ function without<M extends Member>(member: M, reason: string): M {
 function attempt<M extends Member>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
-  precision: Precision,
+  { precision, isTerse }: Detail,
   { bytes, kubernetes }: Room,
 ): EntryFilter<M> | undefined {
   const evaluator = evaluatorIn(kubernetes);
@@ -112,6 +129,7 @@ function attempt<M extends Member>(
     });
     const open = conditionsOf(openTests(members, excepted.marks), {
       evaluator,
+      isTerse,
       also: ownWrites(members),
       lookUp: excepted.open,
     });

@@ -1,10 +1,10 @@
 /** The condition for the cases of one family. A test that several cases, policies or revisions share is written once. */
 import { groupsOf } from '#engine/values';
 import { type Case, TEMPLATE_NAMES } from './cases.ts';
-import type { Evaluator } from './constants.ts';
 import { type Alternative, joinLoops } from './join-loops.ts';
 import { CASE, EXCEPTED } from './names.ts';
 import { factor } from './passes/factor.ts';
+import type { SizeContext } from './passes/guard-sizes.ts';
 import { FAMILY_PASSES, runPasses } from './passes/index.ts';
 import { NOTHING, oneOf, type Roots, type Shape, STRING, scalar } from './shapes.ts';
 import type { Test } from './tests.ts';
@@ -30,21 +30,18 @@ export type IsCase = (cases: readonly Case[]) => Node;
 
 export const keysOf = (cases: readonly Case[]): readonly string[] => [...new Set(cases.map(({ key }) => key))];
 
-export interface FamilyOptions {
+export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
   readonly isAnyCase: IsCase;
-  /** What the condition may cost. */
-  readonly limit: number;
-  readonly evaluator: Evaluator;
 }
 
 /** For requests of the family: whether one of the tests holds. It never fails. Throws `TooComplex`. */
-export function familyCondition(tests: readonly Test[], { isAnyCase, limit, evaluator }: FamilyOptions): Node {
+export function familyCondition(tests: readonly Test[], { isAnyCase, ...sizes }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
   const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
-  const context = { roots: rootsOf(cases), limit, evaluator };
+  const context = { roots: rootsOf(cases), ...sizes };
   return withTemplates(cases, isCase, runPasses(FAMILY_PASSES, or(...alternatives), context));
 }
 

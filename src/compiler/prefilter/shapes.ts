@@ -21,6 +21,8 @@ export interface Shape {
   readonly isQuantity?: boolean;
   /** An int of 32 bits, or a string or struct whose size is at most 253. */
   readonly isSmall?: boolean;
+  /** A double that arithmetic has made. Those of JSON are finite. */
+  readonly mayBeInfinite?: boolean;
   /** Never held as a Go type, which Kubernetes 1.37 refuses to compare with other types. */
   readonly isPlain?: boolean;
 }
@@ -73,6 +75,7 @@ export function oneOf(all: readonly Shape[]): Shape {
     item: once(() => oneOf(shapes.map((shape) => shape.item()))),
     isQuantity: having('string').every((shape) => shape.isQuantity),
     isSmall: having('string', 'int', 'double', 'list', 'map').every((shape) => shape.isSmall),
+    mayBeInfinite: shapes.some((shape) => shape.mayBeInfinite),
     isPlain: having('list', 'map').every((shape) => shape.isPlain),
   };
 }

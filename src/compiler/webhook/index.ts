@@ -14,6 +14,7 @@ export {
   type WebhookOptions,
   webhookConfigurations,
 } from './generate.ts';
+export { PREFILTER_SINCE } from './generation-warnings.ts';
 export { type Outage, outageOf, WIDENED } from './outage.ts';
 export { keptConditions, part } from './parts.ts';
 export { PROBE_WEBHOOK, type ProbeKind, probeObject, probeWebhook } from './probe-entry.ts';

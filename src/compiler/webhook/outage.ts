@@ -1,5 +1,5 @@
 /** What a cluster admits and refuses while the function does not answer. */
-import { NEEDS_PATCH, type Subject } from '#compiler/prefilter';
+import { NEEDS_PATCH, NO_ROOM, type Subject } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { exceptionDigests } from './prefilter.ts';
@@ -149,9 +149,7 @@ export function unfilteredWarnings({ entries, excluded }: Routing, compiled: Com
   const names = new Map<string, string[]>();
   for (const entry of entries) {
     for (const { digest, binding } of subjectsOf(entry, compiled, excluded)) {
-      const reason = entry.prefilter
-        ? entry.prefilter.unfiltered[digest]
-        : 'the webhook configuration has no room left';
+      const reason = entry.prefilter ? entry.prefilter.unfiltered[digest] : NO_ROOM;
       if (reason !== undefined) names.set(reason, [...(names.get(reason) ?? []), binding.name]);
     }
   }

@@ -1,5 +1,15 @@
 /** The bindings of an entry, as the prefilter's compiler takes them. */
-import { bindingFilter, hasWildcard, type Member, type Subject, subjectOf, versionObstacle } from '#compiler/prefilter';
+import {
+  bindingFilter,
+  hasWildcard,
+  isUnconvertible,
+  type Member,
+  MIXED_VERSIONS,
+  type Subject,
+  subjectOf,
+  versionObstacle,
+  withForeignUndecided,
+} from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectText, ruleText } from './condition-text.ts';
@@ -40,7 +50,12 @@ export function filterIn(
 ): Member['filter'] {
   const filter = bindingFilter(subject, kubernetes);
   const sent = (webhook.rules ?? []).map((rule) => ({ scope: '*', ...rule }));
-  return { ...filter, obstacle: filter.obstacle ?? versionObstacle(subject, sent, customResources) };
+  const obstacle = filter.obstacle ?? versionObstacle(subject, sent, customResources);
+  const isHarmless =
+    obstacle?.name === MIXED_VERSIONS &&
+    webhook.failurePolicy === 'Ignore' &&
+    isUnconvertible(subject, customResources);
+  return isHarmless ? withForeignUndecided(filter) : { ...filter, obstacle };
 }
 
 /** Denials of policies with `failurePolicy: Fail` fail closed if they are filtered. Warnings never do. The rest follows the entry. */

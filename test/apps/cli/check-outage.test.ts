@@ -122,6 +122,22 @@ it.each([
   expect(out).toContain(cause);
 });
 
+it('for an object that is too large, --outage names the policies whose exception makes it pass', async () => {
+  const policies = [
+    ...policy('patterns', `object.spec.containers.all(c, !c.image.matches('${'(a|b)'.repeat(100)}'))`),
+    ...policy('names', "object.spec.containers.all(c, c.name != 'bad')"),
+    ...policy('maps', 'has(object.data)', { matchConstraints: { resourceRules: [rule('configmaps')] } }),
+    ...policy('warns', "object.spec.containers.all(c, c.name != 'bad')", {}, { validationActions: ['Warn'] }),
+  ];
+  const large = { ...pod('web'), spec: { containers: [{ name: 'app', image: 'x'.repeat(79_000) }] } };
+  const check = async (more) =>
+    run(['check', '-', '-f', await folderWith([...policies, ...more]), '--outage'], [large]);
+  const { code, out } = await check([]);
+  expect([code, out]).toEqual([1, expect.stringMatching(/too large.*\n.*for these policies: names, patterns\n/)]);
+  const scope = { policies: ['names', 'patterns'], objects: [{ kind: 'Pod', name: 'web' }] };
+  expect((await check([exception('e', { expires: '2099-01-01', ...scope })])).code).toBe(0);
+});
+
 it.for([
   ['false', 1],
   [`!(${HAS_TEAM})`, 0],

@@ -193,6 +193,10 @@ describe('a binding is filtered only if its filter is exact', () => {
     ['int(object.spec.a) + int(object.spec.b) < 5', true],
     ['int(object.spec.a) * 1024 < 5', true],
     ['int(object.spec.a) * int(object.spec.b) < 5', false],
+    ['double(object.spec.a) * 1000.0 < 5.0', true],
+    ['double(object.spec.a) * double(object.spec.b) * double(object.spec.c) < 5.0', false],
+    ["'%f'.format([object.spec.a]) != ''", false],
+    ['object.spec.a.indexOf(1) < 0', false],
     ["duration(object.spec.a) < duration('1h')", false],
     ["url(object.spec.a).getHost() == 'a'", false],
   ])('%s: %s', (expression, isFiltered) => {
@@ -225,6 +229,24 @@ describe('a binding is filtered only if its filter is exact', () => {
       ...policy('jobs', 'has(object.spec)', matching('jobs', ['batch'])),
     ];
     expect(judgeOf(compile(objects), { splitsVersions: false }).outage.skips).toEqual(skips);
+  });
+
+  it('a rule for all of an unknown group is, and other versions of it follow `failClosed`', () => {
+    const matching = (...args) => ({ matchConstraints: { resourceRules: [rule(...args)] } });
+    const objects = [
+      ...policy('group', 'has(object.spec)', matching('*', ['example.com'], ['CREATE'], ['v1'])),
+      ...policy('any', 'has(object.metadata)', matching('*', ['*'], ['CREATE'], ['*'])),
+    ];
+    const request = (version) => ({
+      ...{ uid: '1', operation: 'CREATE', userInfo: { username: 'a' } },
+      kind: { group: 'example.com', version, kind: 'Widget' },
+      resource: { group: 'example.com', version, resource: 'widgets' },
+      object: { apiVersion: `example.com/${version}`, kind: 'Widget', metadata: { name: 'a' } },
+    });
+    const [open, closed] = [false, true].map((failClosed) => judgeOf(compile(objects), { failClosed }));
+    expect([open.outage.refusesViolators, closed.outage.refusesAll]).toEqual([['any', 'group'], ['group']]);
+    expect(['v1', 'v2'].map((version) => open.sent(request(version)).calls)).toEqual([['fail'], ['ignore']]);
+    expect(open.decided(request('v2'))?.isDenied).not.toBe(true);
   });
 
   it('one that shares its webhook with another version is not', () => {

@@ -145,6 +145,42 @@ it.each([
   ["object.spec.a.join() != 'x'", { a: ['a'] }, [{ a: ['a', 1] }]],
   ['object.spec.a.exists(x, x.b)', { a: [{}, { b: true }] }, [{ a: [{}] }, { a: [{ b: 1 }] }]],
   ['size(object.spec.a.filter(x, x.b)) > 0', { a: [{ b: true }] }, [{ a: [{}, { b: true }] }]],
+  ["'%s: %d'.format([string(object.spec.a.b), size(object.spec.a)]) != ''", { a: { b: 'x' }, c: 1 }, [{ a: {}, c: 1 }]],
+  [
+    "size(object.spec.a.map(x, '%s %d'.format([x.b, x.c]))) == 1",
+    { a: [{ b: [], c: 1 }] },
+    [{ a: [{ b: 1, c: '1' }] }],
+  ],
+  [
+    'double(object.spec.a) * double(object.spec.b) * 2.0 > 1.0',
+    { a: '1.5e3', b: 1 },
+    [
+      { a: '1e999', b: 1 },
+      { a: '', b: 1 },
+    ],
+  ],
+  [
+    'object.spec.a.substring(size(object.spec.a) - 2) != object.spec.a.substring(size(object.spec.a) - 1)',
+    { a: 'ab' },
+    [{ a: 'a' }, { a: '' }],
+  ],
+  [
+    'object.spec.a.all(i, x, i != size(object.spec.a) - 1 || x.b)',
+    { a: [{}, { b: true }] },
+    [{ a: [{ b: true }, {}] }, { a: '' }],
+  ],
+  ['object.spec.a.all(i, x, i != size(object.spec.a) - 1 || x.b)', { a: { key: 1 } }, [{ a: null }]],
+  [
+    'size(object.spec.a.map(x, x.b.filter(y, y > 0)).flatten()) == 2',
+    { a: [{ b: [1, 0] }, { b: [2] }] },
+    [{ a: [{ b: [1] }] }, { a: [{}] }],
+  ],
+  ["object.spec.a.split(',').indexOf('b') == 1", { a: 'a,b' }, [{ a: 'b' }, { a: 1 }]],
+  [
+    String.raw`!'get'.matches('(?s)^\\Q' + object.spec.a.replace('\\E', '\\E\\\\E\\Q').replace('*', '\\E.*\\Q').replace('?', '\\E.\\Q') + '\\E$')`,
+    { a: String.raw`(\E[*\\` },
+    [{ a: 'g?*' }, { a: 1 }],
+  ],
   ['object.spec.a.map(x, x.b).all(x, true)', { a: [{ b: 1 }] }, [{ a: [{}] }]],
 ])('%s is sent where it fails', (expression, good, failing) => {
   expect(
@@ -154,6 +190,19 @@ it.each([
     ),
   ).toBe(`-${' fail'.repeat(failing.length)}`);
 });
+
+it.each(['has(variables.a) && variables.a != 2', 'variables.?a.orValue(2) != 2'])(
+  '%s fails with its variable',
+  (expression) => {
+    const objects = policy('p', expression, { ...WIDGETS, variables: [{ name: 'a', expression: 'object.spec.a' }] });
+    expect(
+      calls(
+        objects,
+        [{ a: 1 }, { a: 2 }, {}].map((spec) => widget(spec)),
+      ),
+    ).toBe('- fail fail');
+  },
+);
 
 describe('the cost limit', () => {
   const strings = (count) => Array.from({ length: count }, (_, index) => `${index}`);

@@ -2,6 +2,7 @@
  * For each function that a filter may call, upper bounds on its cost and on its result. They hold for all Kubernetes versions
  * (cel-go: interpreter/runtimecost.go; API server: pkg/cel/library/cost.go).
  */
+import { TooComplex } from '../tree/node.ts';
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
 import { constantOf, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
@@ -29,6 +30,12 @@ function compared(left: Extent, right: Extent): Polynomial {
   return typical(a) <= typical(b) ? a : b;
 }
 
+/** Throws `TooComplex` for a list or a map, whose text has no bound in the sizes that a test measures. A number has at most 24 characters. */
+function formattedSize(value: Extent): Polynomial {
+  if (value.sum(() => plus(1)).size > 0) throw new TooComplex();
+  return plus(value.size, 24);
+}
+
 const ROWS: Readonly<Record<string, Rule>> = {
   '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
   dyn: (of) => [1, of],
@@ -46,14 +53,20 @@ const ROWS: Readonly<Record<string, Rule>> = {
   'quantity isQuantity': (of) => [scan(of), EMPTY],
   // The longest double has 24 characters.
   string: (of) => [scan(of), text(most([of.size, 24]))],
-  replace: (of, _, by, limit) => {
-    const count = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : plus(of.size, 1);
+  replace: (of, old, by, limit) => {
+    // A constant is found at most once for each of its lengths.
+    const found =
+      typeof old.constant === 'string' && old.constant !== ''
+        ? times(of.size, 1 / constantOf(old.size))
+        : plus(of.size, 1);
+    const count = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : found;
     return [scan(of, 0.2), text(plus(of.size, times(count, by.size)))];
   },
   join: (of, separator = EMPTY) => {
     const result = text(of.sum((item) => plus(item.size, separator.size)));
     return [scan(result, 0.2), result];
   },
+  format: (of, values) => [scan(of), text(plus(of.size, values.sum(formattedSize)))],
   'indexOf lastIndexOf': (of) => [walk(of), EMPTY],
   // Only a size test calls it, with numbers.
   sum: (of) => [plus(of.size, 1), EMPTY],

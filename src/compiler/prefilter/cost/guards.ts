@@ -49,8 +49,9 @@ export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefi
 /** What a guard must be able to save in a large object: as a share of the whole cost, and in multiples of its own cost. */
 const GAIN_SHARES = { inLoop: 0.015, outside: 0.05 };
 const GAIN_PER_COST = 1.2;
-/** In characters. A longer guard must save more in proportion. */
+/** In characters. A longer guard than the first must save more in proportion. */
 const USUAL_LENGTH = 80;
+const MOST_LENGTH = 400;
 const NEARLY_ALL = 0.9;
 
 export interface GuardOptions {
@@ -68,7 +69,9 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
   return ({ test, cost, rest }, { names, turns }) => {
     const least = usual * GAIN_SHARES[turns > 1 ? 'inLoop' : 'outside'];
     const isWorth = (gain: number, { text }: Node): boolean =>
-      gain * turns >= least * Math.max(1, text.length / USUAL_LENGTH) && gain >= GAIN_PER_COST * typical(cost);
+      text.length <= MOST_LENGTH &&
+      gain * turns >= least * Math.max(1, text.length / USUAL_LENGTH) &&
+      gain >= GAIN_PER_COST * typical(cost);
     if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
     const items = new Map(
       [...names].flatMap(([name, { place }]) => (place?.path.at(-1) === ITEM ? [[name, place] as const] : [])),

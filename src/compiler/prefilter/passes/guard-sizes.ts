@@ -2,6 +2,7 @@
  * The API server stops a condition that exceeds its cost limit, and no `||` absorbs that. The webhook that fails open is then skipped,
  * and the one that fails closed refuses the request. So a size test comes first, and sends a large object to the function unseen.
  */
+import { once } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
 import { costBound } from '../cost/estimate.ts';
 import { type Guards, guardsFor } from '../cost/guards.ts';
@@ -23,6 +24,8 @@ export interface SizeContext {
   /** What the tree may cost, with its size test. */
   readonly limit: number;
   readonly evaluator: Evaluator;
+  /** Leaves out the measuring where the cheap question can stand alone. That saves text, and sends more objects. */
+  readonly isTerse?: boolean | undefined;
 }
 
 /** Of the limit, for what does not grow with the object. It is ten times what 400 small policies need. */
@@ -73,7 +76,10 @@ const SPENT = ident('spent');
  * a cost too: adding up the variables of all containers walks the containers. So there are stages, and each measures what the next one
  * costs. The first has a constant cost.
  */
-function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator }: SizeContext): Node {
+function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTerse }: SizeContext): Node {
+  const question = once(() => cheapQuestion(whole, roots, limit));
+  const alone = isTerse && question();
+  if (alone) return alone.isBig;
   const guards = (isFixed: boolean): Guards => guardsFor({ roots, evaluator, whole, isFixed });
   const numbers = numbersFor(whole);
   const stages: Node[] = [];
@@ -86,10 +92,10 @@ function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator }: Si
     next = costBound(stage, roots, guards(true));
     reserved += constantOf(next) + STAGE_COST;
   }
-  const question = stages.length > 1 ? cheapQuestion(whole, roots, limit) : undefined;
-  const left = limit - reserved - (question?.cost ?? 0);
+  const first = stages.length > 1 ? question() : undefined;
+  const left = limit - reserved - (first?.cost ?? 0);
   if (left < limit / 2) throw new TooComplex();
-  return and(question?.isBig ?? TRUE, exceeding(stages, numbers.cost(Math.floor(left / 10_000) * 10_000)));
+  return and(first?.isBig ?? TRUE, exceeding(stages, numbers.cost(Math.floor(left / 10_000) * 10_000)));
 }
 
 /** For binding and comparing the result of a stage. */

@@ -6,7 +6,7 @@
  */
 import { compileRegexp } from '#engine/cel/runtime.ts';
 import { DIFFERENCES } from '#engine/kubernetes';
-import { double, MAX_INT64, MIN_INT64, normalizeInt, unbounded } from '#engine/values';
+import { Double, double, MAX_INT64, MIN_INT64, normalizeInt, unbounded } from '#engine/values';
 import { and, not, or } from '../tree/logic.ts';
 import { arg, call, constant, isCall, method, type Node, TRUE, unknown } from '../tree/node.ts';
 import { type Computed, Unsupported } from './values.ts';
@@ -40,8 +40,20 @@ function ascending(...nodes: readonly Node[]): Node {
   return and(...nodes.slice(1).map((one, index) => atMost(nodes[index] as Node, one)));
 }
 
-/** A size is not negative, and what `find` finds is not longer than its string. */
+/** For `size(a) - 2`, the size and the 2. */
+function fromEnd(offset: Node): { readonly size: Node; readonly back: number } | undefined {
+  const [size, { value: back } = offset] = isCall(offset, '_-_') ? offset.args : [];
+  return size && isCall(size, 'size') && typeof back === 'number' && back > 0 ? { size, back } : undefined;
+}
+
+/**
+ * A size is not negative, and what `find` finds is not longer than its string. For an offset from the end, the guard is written as
+ * policies test it, `size(a) > 1`, so that their own test makes it vanish.
+ */
 function atMost(low: Node, high: Node): Node {
+  if (fromEnd(low)?.size.text === high.text) return TRUE;
+  const end = low.value === 0 ? fromEnd(high) : undefined;
+  if (end) return end.back === 1 ? call('_!=_', end.size, ZERO) : call('_>_', end.size, constant(end.back - 1));
   const found = isCall(low, 'size') && arg(low).kind === 'method' && arg(low).name === 'find' ? arg(low) : undefined;
   const isPart = found !== undefined && arg(found).text === high.args[0]?.text;
   return isCall(high, 'size') && (low.value === 0 || isPart) ? TRUE : call('_<=_', low, high);
@@ -76,6 +88,14 @@ const product: Domain = ([a, b]) => {
   return roughly('*', and(...[a, b].map(({ node }) => ascending(constant(-(2 ** 31)), node, constant(2 ** 31)))));
 };
 
+/** Arithmetic on doubles never fails, but comparing NaN does. NaN needs an infinite operand, as in `Inf × 0` and `Inf - Inf`. */
+const neverNaN: Domain = (args) => {
+  const isHarmless = ({ node: { value } }: Computed): boolean =>
+    value !== undefined && (value instanceof Double ? value.value : value) !== 0;
+  if (args.some(isHarmless) || !args.some(({ shape }) => shape.mayBeInfinite)) return TRUE;
+  return unknown('it computes with doubles that can be infinite');
+};
+
 /** cel-go: common/types/overflow.go excludes both ends. */
 const fitsInt: Domain = ([value]) =>
   and(call('_>_', value.node, constant(double(-(2 ** 63)))), call('_<_', value.node, constant(double(2 ** 63))));
@@ -97,14 +117,43 @@ const searchable =
 /** Versions of Go differ on hosts with brackets or several colons. */
 const isUsualUrl = (text: Computed): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
 
+/** The replacements, innermost first, by which `import` turns a text with `*` and `?` into the inside of `\Q…\E`. */
+const QUOTING = [
+  ['\\E', '\\E\\\\E\\Q'],
+  ['*', '\\E.*\\Q'],
+  ['?', '\\E.\\Q'],
+];
+
+/** Whether a pattern is `'(?s)^\Q' + text.replace(…) + '\E$'`. That compiles for any text, since all of the text is quoted. */
+function isQuotedWildcard(pattern: Node): boolean {
+  const [front, end] = isCall(pattern, '_+_') ? pattern.args : [];
+  const [start, quoted] = front && isCall(front, '_+_') ? front.args : [];
+  const isReplacement = (tree: Node | undefined, [from, to]: readonly string[]): tree is Node =>
+    tree?.name === 'replace' && tree.args.length === 3 && arg(tree, 1).value === from && arg(tree, 2).value === to;
+  const text = QUOTING.reduceRight((tree, step) => (isReplacement(tree, step) ? arg(tree) : undefined), quoted);
+  return start?.value === '(?s)^\\Q' && end?.value === '\\E$' && text !== undefined;
+}
+
+/** The cost of searching a list grows with all that is in its items, which a size test knows for scalars only. */
+const searchableList: Domain = ([{ shape }]) => {
+  const { types } = shape.item();
+  if (types.includes('list') || types.includes('map')) throw new Unsupported('it calls `indexOf` on a list of objects');
+  return TRUE;
+};
+
 const constantPattern: Domain = ([, { node }]) => {
   const { value } = node;
+  if (isQuotedWildcard(node)) return TRUE;
   if (typeof value !== 'string') throw new Unsupported('a pattern depends on the request');
   if (/\\[pP]\{\w{3}|\(\?</.test(value)) throw new Unsupported('older API servers do not know the syntax of a pattern');
   return constant(!('error' in compileRegexp(value, unbounded())));
 };
 
-const DECIMAL = '^-?[0-9]{1,18}([.][0-9]{1,18})?$';
+/**
+ * The one guard that is not exact and still counts as such. No pattern tells where Go's `ParseFloat` overflows, so a filter takes
+ * `1e100` for a failure, and also `0x1p3`, `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/reference/limits.md says so.
+ */
+const DECIMAL = '^[-+]?([0-9]{1,99}([.][0-9]*)?|[.][0-9]+)([eE](-[0-9]+|[+]?[0-9]{1,2}))?$';
 const DURATION = '^(0|([0-9]{1,5}([.][0-9]{1,6})?h|[0-9]{1,7}([.][0-9]{1,6})?(m|[mun]?s)){1,6})$';
 
 /** By the id of an overload, or by the name of the function. */
@@ -118,6 +167,8 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
   ['slice', inside],
   ['string_index_of_string', searchable(DIFFERENCES.searchRangeErrors.before)],
   ['string_last_index_of_string', searchable(DIFFERENCES.emptySearchErrors.before)],
+  ['list_a_index_of_int', searchableList],
+  ['list_a_last_index_of_int', searchableList],
   ['add_int64', unlessSmall(sum)],
   ['subtract_int64', unlessSmall(difference)],
   ['multiply_int64', unlessSmall(product)],
@@ -126,7 +177,8 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
   ['modulo_int64', quotient],
   ['double_to_int64', fitsInt],
   ['string_to_int64', isIntText],
-  ['string_to_double', ([text]) => roughly('double', matches(text, DECIMAL))],
+  ['string_to_double', ([text]) => matches(text, DECIMAL)],
+  ...['add_double', 'subtract_double', 'multiply_double'].map((id): [string, Domain] => [id, neverNaN]),
   ['string_to_bool', ([text]) => matches(text, '^(true|false|True|False|TRUE|FALSE|[01tfTF])$')],
   ['string_to_duration', ([text]) => roughly('duration', matches(text, DURATION))],
   ['quantity', ([text]) => (text.shape.isQuantity ? TRUE : call('isQuantity', text.node))],

@@ -69,5 +69,10 @@ function fits(value: Computed, type: CelType): Node {
 function resultShape(type: CelType, args: readonly Computed[]): Shape {
   const item = type.params.at(-1);
   if (type.kind === 'param') return oneOf(args.map(({ shape }) => shape.item()));
+  if (type.kind === 'double')
+    return {
+      ...scalar('double'),
+      mayBeInfinite: args.length > 1 || args.some(({ shape }) => shape.mayBeInfinite === true),
+    };
   return item && type.kind === 'list' ? listOf(() => resultShape(item, args)) : scalar(types.runtimeName(type));
 }

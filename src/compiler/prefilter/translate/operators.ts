@@ -3,7 +3,7 @@ import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
 import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
-import { call, constant, dyn, FALSE, isOpen, type Node, TRUE } from '../tree/node.ts';
+import { call, constant, dyn, FALSE, isCall, isOpen, loop, method, type Node, TRUE } from '../tree/node.ts';
 import { hasValue, optionalIndex } from './access.ts';
 import { every, hasNoItems, isEmpty, isOfType, segmentsOf, some, within } from './lists.ts';
 import { isJson, materialized } from './materialize.ts';
@@ -54,14 +54,31 @@ function binary(left: Translated, right: Translated, operation: (a: Symbolic, b:
 
 export function size(of: Translated): Translated {
   return apply(of, (value) => {
-    const counted = value.kind === 'list' ? value.segments.map(({ steps }) => ({ steps, item: literal(0) })) : [];
-    const { node } = materialized(value.kind === 'list' ? { kind: 'list', segments: counted } : value);
-    const count = node.kind === 'const' ? constant(sizeOf(node.value)) : call('size', node);
+    const count = value.kind === 'list' ? itemCount(value.segments) : sizeNode(value);
     return guarded(
       isOfType(value, 'list', 'map', 'string'),
       sure(computed(count, { ...scalar('int'), isSmall: true })),
     );
   });
+}
+
+function sizeNode(value: Symbolic): Node {
+  const { node } = materialized(value);
+  return node.kind === 'const' ? constant(sizeOf(node.value)) : call('size', node);
+}
+
+/** Without computing the items. The lists of a `flatten` are counted one by one. */
+function itemCount(segments: readonly Segment[]): Node {
+  const loopsOf = ({ steps }: Pick<Segment, 'steps'>): number => steps.filter((step) => 'range' in step).length;
+  const nested = (steps: Segment['steps']): Node => {
+    const [first, ...rest] = steps;
+    if (!first || loopsOf({ steps }) < 2) return itemCount([{ steps, item: NONE }]);
+    if ('guard' in first) return call('_?_:_', first.guard, nested(rest), constant(0));
+    return method('sum', loop('map', first.range, [first.variable], nested(rest)));
+  };
+  const flat = segments.filter((one) => loopsOf(one) < 2).map(({ steps }) => ({ steps, item: literal(0) }));
+  const counts = segments.filter((one) => loopsOf(one) >= 2).map(({ steps }) => nested(steps));
+  return counts.reduce((sum, count) => call('_+_', sum, count), sizeNode({ kind: 'list', segments: flat }));
 }
 
 /** `size(of) == 0` */
@@ -88,6 +105,9 @@ export function comparison(operator: string, left: Translated, right: Translated
   return binary(left, right, (one, other) => {
     const [a, b] = [materialized(one), materialized(other)];
     const ok = or(...ORDERED.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
+    // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
+    if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))
+      return condition(ok, not(call('_>_', a.node, b.node)));
     if (a.node.value === undefined || b.node.value === undefined) return condition(ok, call(operator, a.node, b.node));
     const order = Math.sign(Number(compare(a.node.value, b.node.value, unbounded())));
     return condition(ok, constant(ORDERS[operator]?.includes(order) ?? false));
@@ -166,7 +186,9 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
         const isList = isOfType(whole, 'list');
         const ok = or(isList, and(isOfType(whole, 'map'), takesAnyKey ? TRUE : isString));
         const isTyped = wanted.shape.types.join() === 'string' && whole.shape.item().types.join() === 'string';
-        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), whole.node);
+        // With the type `dyn`, one search of the user's groups costs 1, and so needs no size test.
+        const isOnce = whole.node.kind === 'select' && wanted.node.kind === 'const';
+        const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), isOnce ? dyn(whole.node) : whole.node);
         return condition(ok, and(or(isList, isString), isIn));
       }
       const tested = segmentsOf(values).map((one) => ({

@@ -6,8 +6,10 @@ import { type Shape, scalar } from '../shapes.ts';
 import { and, either, or } from '../tree/logic.ts';
 import { arg, ident, isCall, type Node, TooComplex, TRUE, unknown } from '../tree/node.ts';
 import { ABSENT, content, hasValue, index, optionalIndex, present } from './access.ts';
+import { formatted } from './format.ts';
 import { called } from './functions.ts';
-import { isEmpty, onlyIf } from './lists.ts';
+import { ofLastItem } from './last-item.ts';
+import { isEmpty, isOfType, onlyIf } from './lists.ts';
 import { macro } from './macros.ts';
 import { materialized } from './materialize.ts';
 import { comparison, concatenation, emptiness, flattened, membership, size, strict } from './operators.ts';
@@ -17,6 +19,7 @@ import {
   branch,
   type Condition,
   computed,
+  condition,
   constantOf,
   disjunction,
   ERROR,
@@ -64,11 +67,19 @@ export function translator(
     try {
       if (tree.kind === 'ident') return scope.get(tree.name) ?? named(tree.name);
       if (tree.kind !== 'loop') return operation(tree, inner, evaluator);
+      const range = inner(arg(tree));
+      const ofLast = ofLastItem(tree);
+      // No key of a map is the last index, so there the loop is true.
+      if (ofLast)
+        return guarded(
+          range.ok,
+          branch(isOfType(range.value, 'list'), inner(ofLast), condition(isOfType(range.value, 'map'), TRUE)),
+        );
       const bodies = tree.args.slice(1).map((body) => (values: readonly Translated[]) => {
         const bound = values.map((value, at) => [tree.variables?.[at] ?? '', value] as const);
         return translate(body, new Map([...scope, ...bound]));
       });
-      return macro(tree, inner(arg(tree)), bodies);
+      return macro(tree, range, bodies);
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
       return { ok: unknown(error.message, tree.place), value: NONE };
@@ -89,6 +100,7 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
   ['dyn', (value) => value],
   ['_+_', concatenation],
   ['size', size],
+  ['format', (...operands) => strict(operands, ([text = NONE, values = NONE]) => formatted(text, values))],
   ['flatten', (lists, depth) => (depth ? undefined : flattened(lists))],
   ['value', content],
   ['hasValue', hasValue],

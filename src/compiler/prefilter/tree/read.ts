@@ -1,6 +1,6 @@
 /** From the source of an expression to its tree, with the names and overloads that the checker resolved. */
 import { type CelType, check, type Env, type Expr, parse, partsOf, unparse } from '#engine/cel';
-import { call, constant, freshVariable, loop, type Node, node, type Parts, type Place, unknown } from './node.ts';
+import { call, constant, freshVariable, list, loop, type Node, node, type Parts, type Place, unknown } from './node.ts';
 import { hasLiteral } from './text.ts';
 
 /**
@@ -43,8 +43,10 @@ export function readTree(
         return (checked.types.get(id)?.kind !== 'type' && scope.get(expr.name)) || made('ident', expr.name);
       case 'select': {
         const of = inner(expr.operand);
-        if (of.text === 'variables' && !expr.test) return made('ident', `variables.${expr.field}`);
-        return made(expr.test ? 'has' : 'select', expr.field, [of]);
+        if (of.text !== 'variables') return made(expr.test ? 'has' : 'select', expr.field, [of]);
+        const variable = made('ident', `variables.${expr.field}`);
+        // k8s: `has(variables.x)` evaluates the variable. It fails where that does, and is true elsewhere.
+        return expr.test ? call('_>_', call('size', list(variable)), constant(0)) : variable;
       }
       case 'call': {
         // k8s: `a in []` is false and never fails, because `a` is not evaluated. This applies only to the literal `[]`.
@@ -52,6 +54,9 @@ export function readTree(
         if (among?.kind === 'list' && among.elements.length === 0) return constant(false);
         const [overload, other] = checked.overloads.get(id) ?? [];
         const args = (expr.target ? [expr.target, ...expr.args] : expr.args).map(inner);
+        const [first, field] = args;
+        if (expr.name === '_?._' && first?.text === 'variables')
+          return made('call', 'optional.of', [made('ident', `variables.${field?.value}`)]);
         return made(expr.target ? 'method' : 'call', expr.name, args, other ? undefined : overload);
       }
       case 'list':

@@ -1,0 +1,25 @@
+/**
+ * A filter has no index of a loop. But `import` only uses one to ask about the last item of a list, because Kyverno's `foreach` ignores
+ * the errors of all others. That can be asked without a loop.
+ */
+import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loop, type Node } from '../tree/node.ts';
+
+/**
+ * For `l.all(i, x, i != size(l) - 1 || test)` it gives `size(l) == 0 || [l[size(l) - 1]].all(x, test)`, which is the same where `l` is a
+ * list. `undefined` for any other loop.
+ */
+export function ofLastItem(tree: Node): Node | undefined {
+  if (tree.name !== 'all' || tree.variables?.length !== 2) return undefined;
+  const [range, index, item] = [arg(tree), freshVariable(), freshVariable()];
+  const last = call('_-_', call('size', range), constant(1));
+  const all = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
+  const others = all.filter(({ text }) => text !== call('_!=_', index, last).text);
+  if (others.length === all.length || others.some((one) => isOpen(one, index))) return undefined;
+  const test = others.reduce((left, right) => call('_||_', left, right), constant(false));
+  const isEmpty = call('_==_', call('size', range), constant(0));
+  return call('_||_', isEmpty, loop('all', list(call('_[_]', range, last)), [item], test));
+}
+
+function alternativesOf(tree: Node): readonly Node[] {
+  return isCall(tree, '_||_') ? tree.args.flatMap(alternativesOf) : [tree];
+}
