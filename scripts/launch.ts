@@ -32,6 +32,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
       about: 'random policies against the API server, or the prefilter',
     },
     cel: { file: 'scripts/fuzz-cel.mjs', about: 'random expressions against cel-go' },
+    sizes: { file: 'test/fuzz/prefilter-sizes-run.ts', about: "growing objects against the prefilter's size test" },
     rego: { file: 'test/fuzz/rego-run.ts', about: 'random programs of Rego against OPA' },
     import: { file: 'scripts/fuzz-import.mjs', about: "random policies of Kyverno against Kyverno's CLI" },
   },

@@ -65,6 +65,15 @@ describe.for([SHORT_FORM, DEFAULT_VERSION])('in %s', { timeout: VECTORS ? 3_600_
     ).toEqual([]);
   });
 
+  test('a compliant object at the size test is admitted without a call, and a larger one by the function', async () => {
+    const all = some(cases.boundaryCases(version), 2);
+    const { rows, failed } = await compareFiltered(judge, all);
+    expect(failed).toBe(0);
+    expect(rows.map(({ id, filtered }) => [id, filtered.result.status, filtered.reviews.length])).toEqual(
+      all.flatMap(({ id }) => [0, 1].map((calls) => [id, 201, calls])),
+    );
+  });
+
   test.for(Object.keys(SETS))('%s', (name) => compared(name, SETS[name]()));
 });
 

@@ -2,6 +2,7 @@
 import { PER_CALL_LIMIT } from '#engine/policy';
 import { type Group, groupsOf } from '#engine/values';
 import type { Case } from './cases.ts';
+import { costOfNaming } from './cost/literals.ts';
 import type { LookUp } from './exceptions/lookup.ts';
 import { familyCondition, type IsCase, keysOf } from './family.ts';
 import { CASE, EXCEPTED } from './names.ts';
@@ -46,16 +47,17 @@ export function conditionsOf(tests: readonly Test[], { also, lookUp, ...sizes }:
     const needed = index === 0 ? own : own.flatMap((one) => assuming(isInGroups, one));
     const isOther = index === 0 ? joinChoices(or(...sets.slice(1).map((set) => set.isOwn))) : not(isOwn);
     const { marks, cost } = lookUp(needed);
+    const naming = costOfNaming(needed.flatMap(({ when, objects }) => [when, objects]));
     const holds = runPasses(
       CONDITION_PASSES,
-      someHolds(needed, { ...sizes, limit: PER_CALL_LIMIT - FRAME_COST - cost }),
+      someHolds(needed, { ...sizes, limit: PER_CALL_LIMIT - FRAME_COST - cost - naming }),
       undefined,
     );
     return or(isOther, also, binding(EXCEPTED.name, marks, holds)).text;
   });
 }
 
-/** For what stands around the families: the tests of the resource and the case, and the names of shared values. They need a few hundred. */
+/** For what stands around the families: the tests of the resource and the case, and the names of templates. They need a few hundred. */
 const FRAME_COST = 20_000;
 
 /** Of the limit, for the rules with wildcards, where a request can be in another family too. They mostly read only the metadata. */

@@ -6,11 +6,13 @@ import { buildRequest, kindsOf } from '#authoring/simulate';
 import { manifestOf } from '#compiler/manifest';
 import { parseJson, stringifyJson } from '#engine/values';
 import { shippedDocuments } from '../../bench/shipped.ts';
-import { policy, rule } from '../../compiler/prefilter/judge.ts';
+import { GROWING } from '../../compiler/prefilter/growing.ts';
+import { compile, judgeOf, policy, rule } from '../../compiler/prefilter/judge.ts';
 import { creation } from '../../conformance/pod-security.ts';
 import { readCases } from '../../conformance/read-cases.ts';
 import { PARAM, randomRound } from '../../fuzz/prefilter.ts';
 import { requestFor } from '../../fuzz/prefilter-requests.ts';
+import { boundaryOf, metersOf } from '../../fuzz/prefilter-sizes.ts';
 import { BUILTIN_POLICIES, NATIVE_POLICIES } from '../../policies/native.ts';
 import { completed } from '../complete-object.ts';
 import { creations } from '../kyverno/lifecycle.ts';
@@ -232,4 +234,17 @@ export function sizeCases(factor) {
     failClosed: false,
     requests: ['good', 'bad'].flatMap(named).map((object) => requestOf({ object })),
   }));
+}
+
+/** For each row of `GROWING`, a request just below the size at which the engine says that it is sent, and one above. */
+export function boundaryCases(kubernetes) {
+  return GROWING.map(([id, objectsOf, requestAt, most]) => {
+    const objects = objectsOf();
+    const [meter] = metersOf(judgeOf(compile(objects), { kubernetes }), kubernetes, 'Fail');
+    const { size } = boundaryOf(meter, requestAt, most);
+    const inLarge = ({ object }) =>
+      object.metadata.namespace ? { ...object, metadata: { ...object.metadata, namespace: 'large' } } : object;
+    const requests = [Math.floor(size * 0.97), Math.ceil(size * 1.1)].map((one) => requestOf({ object: inLarge(requestAt(one)) }));
+    return { id, objects, failClosed: false, requests };
+  });
 }

@@ -1,6 +1,5 @@
 /** The size tests. Sound: no condition reaches the cost limit. Tight: an outage admits large objects that comply. */
 import { describe, expect, it } from 'vitest';
-import { buildRequest, kindsOf } from '#authoring/simulate';
 import { PER_CALL_LIMIT } from '#engine/policy';
 import { once } from '#engine/values';
 import { NAMES } from '../../cluster/kyverno/policies.ts';
@@ -9,25 +8,11 @@ import { exception } from '../../fleet/operations/manifests.ts';
 import { boundaryOf, fuzzSizes, growRandomly, metersOf } from '../../fuzz/prefilter-sizes.ts';
 import { random } from '../../fuzz/random.ts';
 import { NATIVE_POLICIES } from '../../policies/native.ts';
+import { create, GROWING, ownerReferences, pipeline, podOf, update } from './growing.ts';
 import { compile, judgeOf, policy, rule } from './judge.ts';
 import { compliantIngress, compliantRole, compliantTemplate, LARGE, shippedDenying, withDomains } from './workloads.ts';
 
-const KINDS = kindsOf({});
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
-const create = (object) => buildRequest({ object }, KINDS);
-const update = (object, oldObject) => buildRequest({ operation: 'UPDATE', object, oldObject }, KINDS);
-const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'web', uid: '1', controller: true }];
-
-function podOf(sizes) {
-  const { metadata, spec } = compliantTemplate('web', sizes);
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'web', namespace: 'shop', ownerReferences, ...metadata },
-    spec,
-  };
-}
-
 const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(NATIVE_POLICIES, 200), 100))));
 
 describe('no condition overruns, however a request grows', () => {
@@ -67,6 +52,15 @@ describe('no condition overruns, however a request grows', () => {
     expect(result.findings).toEqual([]);
     expect(result.near).toBeGreaterThan(0);
   });
+});
+
+it('a long list that the condition names once is counted at each use', () => {
+  const list = `[${times(60, (index) => `'name-${index}'`)}]`;
+  const matchConstraints = { resourceRules: [rule('widgets', ['example.com'])] };
+  const checks = [`object.spec.tasks.all(t, !(t in ${list}))`, `!has(object.spec.a) || !(object.spec.a in ${list})`];
+  const [meter] = metersOf(judgeOf(compile(policy('p', checks, { matchConstraints }))), '1.36', 'Fail');
+  const widget = (size) => ({ ...pipeline(0), object: { spec: { tasks: Array(size).fill('a') } } });
+  expect(boundaryOf(meter, widget, 500_000).error).toBeUndefined();
 });
 
 it('the look-up of many patterns stays within the limit for any name', () => {
@@ -111,61 +105,7 @@ describe('under all shipped policies, an outage admits', () => {
   });
 });
 
-const WIDGETS = { matchConstraints: { resourceRules: [rule('widgets', ['example.com'])] } };
-const pipeline = (count) => ({
-  ...{ uid: '1', operation: 'CREATE', name: 'a', namespace: 'shop', userInfo: { username: 'a' } },
-  kind: { group: 'example.com', version: 'v1', kind: 'Widget' },
-  resource: { group: 'example.com', version: 'v1', resource: 'widgets' },
-  object: {
-    ...{ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } },
-    spec: { tasks: times(count, (index) => ({ name: `task-${index}`, after: [`task-${count - 1 - index}`] })) },
-  },
-});
-const knownTasks = policy('tasks', 'object.spec.tasks.all(t, t.after.all(name, name in variables.names))', {
-  ...WIDGETS,
-  variables: [{ name: 'names', expression: 'object.spec.tasks.map(t, t.name)' }],
-});
-const noCredentials = times(8, (index) =>
-  policy(
-    `credential-${index}`,
-    `object.spec.containers.all(c, c.?env.orValue([]).all(e, !e.?value.orValue('').matches('(?i)(service${index}|vendor${index})[_-]?(access|secret)[_-]?key[=:] *[A-Z0-9]{20,}')))`,
-  ),
-).flat();
-
-function withValue(length) {
-  const pod = podOf({ variables: 1 });
-  pod.spec.containers[0].env[0].value = 'a'.repeat(length);
-  return create(pod);
-}
-
-describe.each([
-  [
-    'hosts and 400 domains',
-    () => withDomains(shippedDenying(['ingress-hosts']), 400),
-    (size) => create(compliantIngress(size)),
-    2_000,
-  ],
-  [
-    'hosts and certificates',
-    () => shippedDenying(['ingress-tls', 'ingress-hosts']),
-    (size) => create(compliantIngress(size)),
-    2_000,
-  ],
-  ['tasks that name each other', () => knownTasks, pipeline, 20_000],
-  ['a long variable and 8 patterns', () => noCredentials, withValue, 1_000_000],
-  [
-    'containers',
-    () => shippedDenying(['pod-security-restricted', 'image-registries', 'resource-limits'], 200),
-    (containers) => create(podOf({ containers })),
-    2_000,
-  ],
-  [
-    'rules of a role',
-    () => shippedDenying(['rbac-wildcards', 'rbac-secrets', 'rbac-cluster-control']),
-    (size) => create(compliantRole(size)),
-    10_000,
-  ],
-])('%s', (_, objectsOf, requestOf, most) => {
+describe.each(GROWING)('%s', (_, objectsOf, requestOf, most) => {
   it('the size test comes before the limit, and after a quarter of it', () => {
     const [meter] = metersOf(judgeOf(compile(objectsOf())), '1.36', 'Fail');
     const { error, cost, size } = boundaryOf(meter, requestOf, most);

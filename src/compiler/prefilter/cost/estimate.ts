@@ -7,6 +7,7 @@ import { isName } from '../tree/text.ts';
 import { callBound } from './calls.ts';
 import { anyFor, anyOf, EMPTY, type Extent, extentAt, extentOfValue, literal } from './extent.ts';
 import type { Guards, Scope } from './guards.ts';
+import { costOfLiteral, LIST_COST, MAP_COST } from './literals.ts';
 import { rootPlace } from './place.ts';
 import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
 
@@ -26,9 +27,6 @@ interface Context extends Scope {
 
 /** Visits of nodes for one tree. A loop over a literal visits its body for each item, and nested ones multiply that. */
 const MOST_STEPS = 300_000;
-
-const LIST_COST = 10;
-const MAP_COST = 30;
 
 /** What one turn costs besides its body: `exists` reads and tests its result twice, and `map` builds a list and appends it. */
 const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
@@ -161,11 +159,4 @@ function hasEachContainerOnce(sum: Node): boolean {
   return (
     new Set(lists.map(({ root }) => root)).size === 1 && new Set(lists.map(({ list }) => list)).size === lists.length
   );
-}
-
-/** A literal is built once, unless it has a call of `dyn`: then each evaluation builds its lists and maps. */
-function costOfLiteral({ value, text }: Node): number {
-  if (typeof value !== 'object' || !text.includes('dyn(')) return 0;
-  const count = (part: string): number => text.split(part).length - 1;
-  return count('dyn(') + count('[') * LIST_COST + count('{') * MAP_COST;
 }

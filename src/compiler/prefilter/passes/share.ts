@@ -14,8 +14,11 @@ const SHORTEST_SHARED = 300;
  * 1 for a named list too, as the size test assumes.
  */
 export function shareConstants(tree: Node): Node {
-  const isLong = ({ value, text }: Node): boolean => typeof value === 'object' && text.length >= SHORTEST_SHARED;
-  return shared(tree, 'k', isLong, dyn);
+  return shared(tree, 'k', isLongConstant, dyn);
+}
+
+export function isLongConstant({ value, text }: Node): boolean {
+  return typeof value === 'object' && text.length >= SHORTEST_SHARED;
 }
 
 /**

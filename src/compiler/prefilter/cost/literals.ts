@@ -1,0 +1,25 @@
+/** The cost of literals (cel-go: common/cost.go). `shareConstants` names the long ones after the size tests are made, so both forms count. */
+import { groupsOf } from '#engine/values';
+import { isLongConstant } from '../passes/share.ts';
+import type { Node } from '../tree/node.ts';
+
+export const LIST_COST = 10;
+export const MAP_COST = 30;
+
+/** Of one binding: its list, the call of `dyn`, and the one turn of its loop. */
+const BINDING_COST = LIST_COST + 10;
+
+/** A literal is built once, unless it has a call of `dyn`: then each evaluation builds its lists and maps. Reading a name costs 1. */
+export function costOfLiteral(literal: Node): number {
+  const { value, text } = literal;
+  if (typeof value !== 'object' || !text.includes('dyn(')) return isLongConstant(literal) ? 1 : 0;
+  const count = (part: string): number => text.split(part).length - 1;
+  return count('dyn(') + count('[') * LIST_COST + count('{') * MAP_COST;
+}
+
+/** For naming the long constants of these trees. Every request pays that, whether it gets to them or not. */
+export function costOfNaming(trees: readonly Node[]): number {
+  const longIn = (tree: Node): readonly Node[] => (isLongConstant(tree) ? [tree] : tree.args.flatMap(longIn));
+  const distinct = (nodes: readonly Node[]): readonly Node[] => groupsOf(nodes, ({ text }) => text).map(([one]) => one);
+  return distinct(distinct(trees).flatMap(longIn)).reduce((sum, one) => sum + BINDING_COST + costOfLiteral(one), 0);
+}
