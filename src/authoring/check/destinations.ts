@@ -6,7 +6,7 @@ import { isOwnOutput, type Package, withParents } from '#authoring/files';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { editAt, stringAt } from '#engine/values';
 import type { Delivery } from './gitops.ts';
-import { nameOf, type Skipped, type Subject, skipped } from './results.ts';
+import { nameOf, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 
 export interface Located extends Delivery {
   /** Absolute. Absent when it is in a registry, or in another repository. */
@@ -82,7 +82,7 @@ export function deliveriesByFile(
 }
 
 /** The object once for each namespace that it is delivered to. Empty if no delivery names one. */
-export function delivered(subject: Subject, deliveries: readonly Delivery[]): readonly Subject[] {
+export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[]): readonly ObjectToJudge[] {
   if (deliveries.every(({ namespace }) => namespace === undefined)) return [];
   const { object } = subject;
   const kind = stringAt(object, 'kind');

@@ -5,7 +5,7 @@ import { type DocumentText, DocumentTooLarge, type ReadValue, readValues, splitD
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, objectAt, stringAt } from '#engine/values';
-import { type Place, type Skipped, type Subject, skipped } from './results.ts';
+import { type ObjectToJudge, type Place, type Skipped, skipped } from './results.ts';
 
 export interface TextInput {
   readonly file: string;
@@ -17,7 +17,7 @@ export interface TextInput {
 const NO_OBJECT = 'not a Kubernetes object';
 
 /** Reads one document at a time. With `wanted`, documents whose text does not match are not parsed. */
-export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<Subject | Skipped> {
+export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<ObjectToJudge | Skipped> {
   const { file, chunks, origin } = input;
   try {
     if (wanted && !occursIn(chunks, wanted)) return;
@@ -60,7 +60,7 @@ function faulty(
   return skipped('invalid', `cannot be read: ${fault}; fix it, or leave it out with --exclude`, place);
 }
 
-function classified(value: Json, place: Place): Subject | Skipped {
+function classified(value: Json, place: Place): ObjectToJudge | Skipped {
   if (!isObject(value)) {
     return isList(value) && value.some((item: Json) => stringAt(item, 'kind') !== '' && objectAt(item, 'metadata'))
       ? skipped('invalid', 'kubectl does not read an array of objects; make them the `items` of a `List`', place)

@@ -1,11 +1,11 @@
 /** What the objects of Flux and Argo CD say: which folder or chart goes into which namespace. */
 import { dns1123Label, dns1123Subdomain } from '#engine/kubernetes';
 import { type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
-import type { Subject } from './results.ts';
+import type { ObjectToJudge } from './results.ts';
 
 export interface Delivery {
   /** The Kustomization, HelmRelease or Application. */
-  readonly by: Subject;
+  readonly by: ObjectToJudge;
   /** The URL of the repository; empty when the files do not say it. */
   readonly url: string;
   /** Whether it is the repository that Flux was bootstrapped from. */
@@ -27,7 +27,7 @@ export interface Delivery {
 /** Matches the text of each document that `deliveriesIn` reads. */
 export const GITOPS_GROUPS = /toolkit\.fluxcd\.io|argoproj\.io/;
 
-type Reader = (by: Subject, repositories: readonly JsonObject[]) => readonly Delivery[];
+type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly Delivery[];
 
 const READERS: Readonly<Record<string, Reader>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': (by, repositories) => [
@@ -50,9 +50,9 @@ const READERS: Readonly<Record<string, Reader>> = {
 const REPOSITORY = 'source.toolkit.fluxcd.io/GitRepository';
 
 /** Keeps none of the other objects in memory. */
-export function deliveriesIn(subjects: Iterable<Subject>): readonly Delivery[] {
+export function deliveriesIn(subjects: Iterable<ObjectToJudge>): readonly Delivery[] {
   const repositories: JsonObject[] = [];
-  const found: (readonly [Reader, Subject])[] = [];
+  const found: (readonly [Reader, ObjectToJudge])[] = [];
   for (const subject of subjects) {
     const type = `${stringAt(subject.object, 'apiVersion').split('/')[0]}/${stringAt(subject.object, 'kind')}`;
     const read = READERS[type];
@@ -62,7 +62,7 @@ export function deliveriesIn(subjects: Iterable<Subject>): readonly Delivery[] {
   return found.flatMap(([read, subject]) => read(subject, repositories));
 }
 
-function helmRelease(by: Subject, repositories: readonly JsonObject[]): readonly Delivery[] {
+function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): readonly Delivery[] {
   const spec = objectAt(by.object, 'spec');
   const source = objectAt(spec, 'chart', 'spec');
   const chart = stringAt(source, 'chart') || stringAt(spec, 'chartRef', 'name');
@@ -89,7 +89,7 @@ function fluxSource(
   return { url: stringAt(repository, 'spec', 'url'), isBootstrap: name === 'flux-system' };
 }
 
-function application(by: Subject, spec: JsonObject | undefined): readonly Delivery[] {
+function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly Delivery[] {
   const several = objectsAt(spec, 'sources');
   return (several.length > 0 ? several : [objectAt(spec, 'source')]).flatMap((source) => {
     const [chart, path] = [stringAt(source, 'chart'), stringAt(source, 'path')];

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Io } from '#authoring/output';
 import { judgeEach, judgeFor, type PolicySet, setupFor } from './judge.ts';
-import type { Result, Skipped, Subject } from './results.ts';
+import type { ObjectToJudge, Result, Skipped } from './results.ts';
 import type { Targets } from './targets.ts';
 import { startThread, type Thread } from './threads.ts';
 
@@ -64,8 +64,8 @@ export async function* judgeAll(
   }
 }
 
-async function* batchesOf(targets: Targets): AsyncGenerator<readonly (Subject | Skipped)[]> {
-  const batch: (Subject | Skipped)[] = [];
+async function* batchesOf(targets: Targets): AsyncGenerator<readonly (ObjectToJudge | Skipped)[]> {
+  const batch: (ObjectToJudge | Skipped)[] = [];
   for await (const subject of targets.subjects()) if (batch.push(subject) === BATCH) yield batch.splice(0);
   yield batch;
 }

@@ -38,10 +38,10 @@ import {
   type Finding,
   isSkipped,
   nameOf,
+  type ObjectToJudge,
   type Result,
   resultOf,
   type Skipped,
-  type Subject,
   skipped,
   strongest,
   type Violator,
@@ -65,7 +65,7 @@ export interface JudgeOptions {
   readonly watch?: ((answer: Admission | Undecided, dependent: string | undefined) => void) | undefined;
 }
 
-export type Judge = (subject: Subject | Skipped) => Promise<Result>;
+export type Judge = (subject: ObjectToJudge | Skipped) => Promise<Result>;
 
 interface Context extends JudgeOptions {
   readonly engine: Engine;
@@ -129,14 +129,17 @@ export function judgeFor(
   };
 }
 
-export async function judgeEach(judge: Judge, subjects: readonly (Subject | Skipped)[]): Promise<readonly Result[]> {
+export async function judgeEach(
+  judge: Judge,
+  subjects: readonly (ObjectToJudge | Skipped)[],
+): Promise<readonly Result[]> {
   const results: Result[] = [];
   for (const subject of subjects) results.push(await judge(subject));
   return results;
 }
 
 /** The object in the namespace that it is applied to, or why it cannot be judged. */
-function placed(subject: Subject, { kinds, rules }: Context): Subject | Skipped {
+function placed(subject: ObjectToJudge, { kinds, rules }: Context): ObjectToJudge | Skipped {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
   const skip = (severity: Skipped['severity'], reason: string): Skipped =>
@@ -158,7 +161,10 @@ function placed(subject: Subject, { kinds, rules }: Context): Subject | Skipped 
   }
 }
 
-async function judge({ object, oldObject, isDeleted, place, resource }: Subject, context: Context): Promise<Result> {
+async function judge(
+  { object, oldObject, isDeleted, place, resource }: ObjectToJudge,
+  context: Context,
+): Promise<Result> {
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
   const own = await ask({ user: context.user, ...change, ...(resource ? { resource } : {}) }, undefined, context);
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))

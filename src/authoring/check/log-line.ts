@@ -7,7 +7,7 @@ import { podOf } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { builtinResource, parseApiVersion } from '#engine/kubernetes';
 import { isList, isObject, type JsonObject, own, stringAt } from '#engine/values';
-import { isSkipped, type Subject } from './results.ts';
+import { isSkipped, type ObjectToJudge } from './results.ts';
 import type { Targets } from './targets.ts';
 
 export interface LoggedReview {
@@ -59,7 +59,7 @@ export async function targetOfLine(
   user: string | undefined,
   io: Io,
 ): Promise<Targets> {
-  let found: Subject | undefined;
+  let found: ObjectToJudge | undefined;
   for await (const one of targets.subjects()) {
     if (isSkipped(one)) {
       if (one.severity !== 'harmless') io.err(`${oneLine(`skipped ${one.name}: ${one.reason}`)}\n`);
@@ -70,7 +70,7 @@ export async function targetOfLine(
   }
   if (!found) throw new InputError(oneLine(`found no ${objectText(line)} among the objects`));
   io.err(`${missingIn(line, found, user)}\n`);
-  const subject: Subject = {
+  const subject: ObjectToJudge = {
     ...(line.namespace === '' ? {} : { target: { namespace: line.namespace, isRequired: false } }),
     ...found,
     ...(line.operation === 'DELETE' ? { isDeleted: true } : {}),
@@ -79,7 +79,7 @@ export async function targetOfLine(
 }
 
 /** What a story has to assume, because the log does not have it. */
-function missingIn({ operation }: LoggedReview, { oldObject }: Subject, user: string | undefined): string {
+function missingIn({ operation }: LoggedReview, { oldObject }: ObjectToJudge, user: string | undefined): string {
   const assumed = [
     ...(user === undefined ? ['the user is `tester`, unless you give --as'] : []),
     ...(operation === 'UPDATE' && !oldObject
@@ -94,7 +94,7 @@ export function subjectsOfLine(
   { resource, namespace, name }: Pick<LoggedReview, 'resource' | 'namespace' | 'name'>,
   context: string,
   io: Io,
-): Promise<readonly Subject[]> {
+): Promise<readonly ObjectToJudge[]> {
   const place = namespace === '' ? [] : [`--namespace=${namespace}`];
   const chosen = name === '' ? [] : [`--field-selector=metadata.name=${name}`];
   return getObjects(io, context, resource, ...place, ...chosen).then((objects) =>

@@ -17,7 +17,7 @@ import { delivered, deliveriesByFile, type Located, locate, unrenderedCharts } f
 import { documentsIn, type TextInput } from './documents.ts';
 import { deliveriesIn, GITOPS_GROUPS } from './gitops.ts';
 import { render, renderPlan } from './render.ts';
-import { isSkipped, type Skipped, type Subject, skipped } from './results.ts';
+import { isSkipped, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 
 export interface RepositoryOptions {
   readonly paths: readonly string[];
@@ -28,7 +28,7 @@ export interface RepositoryOptions {
 }
 
 /** Reads the files anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave out objects of other kinds. */
-export type Repository = (kinds?: readonly string[]) => Iterable<Subject | Skipped>;
+export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | Skipped>;
 
 type Input = (TextInput & { readonly deliveries?: readonly Located[] }) | Skipped;
 
@@ -130,7 +130,7 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   return [...inputs.filter((input) => input !== undefined), ...(await unrenderedCharts(all, rendered))];
 }
 
-function* gitOpsObjects(inputs: Iterable<Input | undefined>): Generator<Subject> {
+function* gitOpsObjects(inputs: Iterable<Input | undefined>): Generator<ObjectToJudge> {
   for (const input of inputs) {
     if (!input || 'reason' in input) continue;
     for (const one of documentsIn(input, GITOPS_GROUPS)) if (!isSkipped(one)) yield one;

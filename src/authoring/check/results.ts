@@ -10,7 +10,7 @@ export interface Place {
   readonly line: number;
 }
 
-export interface Subject {
+export interface ObjectToJudge {
   readonly object: JsonObject;
   /** The object before. Without it, the object is new. */
   readonly oldObject?: JsonObject;
@@ -27,7 +27,7 @@ export interface Judged {
   /** `Deployment shop/web`. */
   readonly name: string;
   /** Its `object` has only the type, name, namespace and uid, so that results take little memory. */
-  readonly subject: Pick<Subject, 'object' | 'place'>;
+  readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
   readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided';
   readonly findings: readonly Finding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
@@ -84,7 +84,7 @@ export function skipped(
   return { result: 'skipped', name, place, reason, severity };
 }
 
-export function isSkipped(one: Result | Subject): one is Skipped {
+export function isSkipped(one: Result | ObjectToJudge): one is Skipped {
   return 'reason' in one;
 }
 

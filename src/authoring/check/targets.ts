@@ -10,7 +10,7 @@ import { editAt, type JsonObject, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
 import { type ClusterScope, objectsInCluster, pluginObjects } from './cluster-objects.ts';
 import { openRepository, type Repository, type RepositoryOptions } from './repository.ts';
-import { isSkipped, type Skipped, type Subject, skipped } from './results.ts';
+import { isSkipped, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 import { representatives } from './workloads.ts';
 
 export interface TargetOptions extends RepositoryOptions {
@@ -28,11 +28,11 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   readonly byTemplate?: boolean;
   facts(needed: FactsScope): Promise<FactSource>;
   /** By default, all objects that a policy could match. */
-  readonly subjects?: readonly Subject[] | undefined;
+  readonly subjects?: readonly ObjectToJudge[] | undefined;
 }
 
 export interface Targets {
-  subjects(): AsyncIterable<Subject | Skipped> | Iterable<Subject | Skipped>;
+  subjects(): AsyncIterable<ObjectToJudge | Skipped> | Iterable<ObjectToJudge | Skipped>;
   /** The objects that change the results of others, and the facts of a running cluster. */
   surroundings(
     compiled: CompiledPolicies,
@@ -88,7 +88,7 @@ async function* subjectsInCluster(
   namespace: string | undefined,
   sets: readonly CompiledPolicies[],
   io: Io,
-): AsyncGenerator<Subject | Skipped> {
+): AsyncGenerator<ObjectToJudge | Skipped> {
   const representative = cluster.byTemplate ? representatives() : (object: JsonObject) => object;
   const client = kubectlClient(io, cluster.context);
   io.progress('reading the objects');
@@ -137,11 +137,11 @@ function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, JsonObj
   return objects;
 }
 
-function identityOf(subject: Subject): string {
+function identityOf(subject: ObjectToJudge): string {
   return `${typeOf(subject.object)} ${namespaceOf(subject)} ${stringAt(subject.object, 'metadata', 'name')}`;
 }
 
-function namespaceOf({ object, target }: Subject): string {
+function namespaceOf({ object, target }: ObjectToJudge): string {
   return stringAt(object, 'metadata', 'namespace') || (target?.namespace ?? 'default');
 }
 

@@ -5,11 +5,11 @@ import { parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Io } from '#authoring/output';
 import { decidingLike, statedVersion } from '#engine/policy';
 import { judgeEach, judgeFor, type Setup } from './judge.ts';
-import { isSkipped, type Result, type Skipped, type Subject } from './results.ts';
+import { isSkipped, type ObjectToJudge, type Result, type Skipped } from './results.ts';
 
 export interface Thread {
   /** The results have no `patch`. Rejects when the thread fails. */
-  judge(batch: readonly (Subject | Skipped)[]): Promise<readonly Result[]>;
+  judge(batch: readonly (ObjectToJudge | Skipped)[]): Promise<readonly Result[]>;
   /** The number of batches that it has not answered. */
   pending(): number;
   stop(): Promise<unknown>;

@@ -5,9 +5,9 @@ import { and, compare, or } from './ir/logic.ts';
 import { like } from './ir/strings.ts';
 import type { Expr } from './ir/types.ts';
 import { type KindSelector, type Resource, unique } from './kinds.ts';
-import { isOneOf, kindIsOneOf, requestString, type Subject } from './request.ts';
+import { isOneOf, kindIsOneOf, type MatchedRequest, requestString } from './request.ts';
 
-export function kindTest(selectors: readonly KindSelector[], subject: Subject): Expr {
+export function kindTest(selectors: readonly KindSelector[], subject: MatchedRequest): Expr {
   const { resources } = subject;
   const rows = resources.map((resource) => ({
     resource,

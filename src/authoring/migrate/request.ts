@@ -59,14 +59,14 @@ export function requestString(...path: readonly string[]): Expr {
 }
 
 /** What a policy knows of the requests that its resource rules let through. */
-export interface Subject {
+export interface MatchedRequest {
   readonly resources: readonly Matched[];
   readonly operation: Expr;
   /** On DELETE, the old object. */
   readonly object: Expr;
 }
 
-export function subjectOf(resources: readonly Matched[]): Subject {
+export function subjectOf(resources: readonly Matched[]): MatchedRequest {
   const choices = unique(resources.flatMap(({ operations }) => operations));
   const operation = typed(requestString('operation'), { ...PLAIN, choices });
   // Other subresources have objects of another kind.
@@ -85,23 +85,23 @@ export function isOneOf(text: Expr, values: readonly string[]): Expr {
   return isIn(text, literal(values.filter((one) => choices?.includes(one) ?? true)));
 }
 
-export function kindIsOneOf({ resources }: Subject, kinds: readonly string[]): Expr {
+export function kindIsOneOf({ resources }: MatchedRequest, kinds: readonly string[]): Expr {
   const choices = resources.map(({ kind }) => kind);
   return isOneOf(typed(requestString('kind', 'kind'), choices.includes('*') ? PLAIN : { ...PLAIN, choices }), kinds);
 }
 
 /** The API server gives a request for a Namespace the name of that Namespace. */
-export function requestNamespace({ resources }: Subject): Value {
+export function requestNamespace({ resources }: MatchedRequest): Value {
   const value = fieldOf(REQUEST, 'namespace');
   return resources.every(({ namespaced }) => namespaced) ? known(value.expr) : value;
 }
 
-export function metadataOf({ object }: Subject, field: string): Value {
+export function metadataOf({ object }: MatchedRequest, field: string): Value {
   return fieldOf(known(object), 'metadata', field);
 }
 
 /** The namespace of the object, the name of a Namespace, or the empty string. */
-export function namespaceName(subject: Subject): Expr {
+export function namespaceName(subject: MatchedRequest): Expr {
   return choose(
     kindIsOneOf(subject, ['Namespace']),
     orElse(metadataOf(subject, 'name'), ''),
@@ -109,7 +109,7 @@ export function namespaceName(subject: Subject): Expr {
   );
 }
 
-export function namespaceLabels(subject: Subject): Value {
+export function namespaceLabels(subject: MatchedRequest): Value {
   const namespace = { expr: typed(NAMESPACE_OBJECT, objectType(DYN)), present: requestNamespace(subject).present };
   return fieldOf(namespace, 'metadata', 'labels');
 }

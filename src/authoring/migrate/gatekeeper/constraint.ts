@@ -10,7 +10,7 @@ import { DYN } from '../ir/types.ts';
 import { type KindSelector, noteUnresolved, unique } from '../kinds.ts';
 import { compact, type Draft, type Logic } from '../native.ts';
 import { fromRego, type RegoSource } from '../rego/index.ts';
-import type { Subject } from '../request.ts';
+import type { MatchedRequest } from '../request.ts';
 import { gatekeeperSelection, matchedKinds, subjectFor } from './match.ts';
 import { nearestPolicy } from './nearest.ts';
 import { withSubresources } from './subresources.ts';
@@ -67,7 +67,7 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
 
 type Translated = Logic & { readonly failurePolicy?: Json };
 
-function fromCel(engine: Input, subject: Subject, parameters: Json): Translated {
+function fromCel(engine: Input, subject: MatchedRequest, parameters: Json): Translated {
   const source = engine
     .fields(['source'], ['engine'])
     .source.fields(['validations', 'variables', 'matchConditions', 'matchCondition', 'failurePolicy'], ['generateVAP']);

@@ -11,7 +11,7 @@ import { satisfies } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
 import { isUnresolved, type KindSelector, type Resource, resourceRules, resourcesFor, unique } from '../kinds.ts';
 import { type Condition, compact, namespaceRequirement } from '../native.ts';
-import { metadataOf, namespaceName, type Subject, selects, subjectOf } from '../request.ts';
+import { type MatchedRequest, metadataOf, namespaceName, selects, subjectOf } from '../request.ts';
 import { SUBRESOURCES } from './subresources.ts';
 
 const MATCH = [
@@ -44,7 +44,7 @@ export function subjectFor(
   selectors: readonly KindSelector[],
   operations: readonly string[],
   inventory: Inventory,
-): Subject {
+): MatchedRequest {
   const found = selectors.flatMap((selector) => resourcesFor(selector, inventory.definitions));
   const isSpurious = (one: Resource): boolean =>
     isUnresolved(one) &&
@@ -65,7 +65,7 @@ export interface Selection {
 
 export function gatekeeperSelection(
   input: Input,
-  subject: Subject,
+  subject: MatchedRequest,
   process: 'webhook' | 'mutation-webhook',
   inventory: Inventory,
   selectors = matchedKinds(input),

@@ -10,11 +10,11 @@ import { known, orElse } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
 import { type KindSelector, noteUnresolved } from '../kinds.ts';
 import type { Draft } from '../native.ts';
-import { metadataOf, type Subject } from '../request.ts';
+import { type MatchedRequest, metadataOf } from '../request.ts';
 import { pathTestsOf, segmentsOf, type Walk, walkSteps } from './location.ts';
 import { gatekeeperSelection, matchedKinds, subjectFor } from './match.ts';
 
-type Setter = (parameters: Input, subject: Subject) => Pick<Walk, 'update' | 'fresh'>;
+type Setter = (parameters: Input, subject: MatchedRequest) => Pick<Walk, 'update' | 'fresh'>;
 
 const SETTERS: ReadonlyMap<string, Setter> = new Map<string, Setter>([
   ['Assign', assign],
@@ -68,7 +68,7 @@ function appliedKinds(input: Input): readonly KindSelector[] {
     );
 }
 
-function assign(parameters: Input, subject: Subject): ReturnType<Setter> {
+function assign(parameters: Input, subject: MatchedRequest): ReturnType<Setter> {
   const { value, fromMetadata, externalData } = parameters
     .fields(['assign'], ['pathTests'])
     .assign.fields(['value', 'fromMetadata', 'externalData']);

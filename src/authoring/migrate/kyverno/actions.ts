@@ -8,7 +8,7 @@ import { hasWildcard, likeAny } from '../ir/strings.ts';
 import type { Expr } from '../ir/types.ts';
 import { unique } from '../kinds.ts';
 import { type Fields, namespaceRequirement } from '../native.ts';
-import { kindIsOneOf, namespaceLabels, namespaceName, type Subject, selects } from '../request.ts';
+import { kindIsOneOf, type MatchedRequest, namespaceLabels, namespaceName, selects } from '../request.ts';
 import { bindingMatch } from './policy-metadata.ts';
 import type { Rule } from './rule.ts';
 
@@ -29,7 +29,7 @@ export function isEnforced({ fields, spec }: Rule): boolean {
 }
 
 /** Overrides by name become bindings. A binding has no wildcards, so other overrides need a second policy. */
-export function variantsOf(rule: Rule, subject: Subject): readonly Variant[] {
+export function variantsOf(rule: Rule, subject: MatchedRequest): readonly Variant[] {
   const { validate } = rule.fields;
   const usual = isEnforced(rule);
   const audit = rule.spec.emitWarning.boolean(false) ? ['Warn', 'Audit'] : ['Audit'];

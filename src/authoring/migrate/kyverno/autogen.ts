@@ -17,7 +17,7 @@ import { DYN, type Expr } from '../ir/types.ts';
 import { fieldOf, known, orElse } from '../ir/value.ts';
 import { type Matched, resourcesFor } from '../kinds.ts';
 import type { Logic } from '../native.ts';
-import { kindIsOneOf, type Subject } from '../request.ts';
+import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
 import { type Filter, filtersOf } from './match.ts';
 
@@ -101,7 +101,7 @@ export function templatePath(kind: string): readonly string[] {
 }
 
 /** The JSON pointer of the Pod template. */
-export function podPointer(subject: Subject): Expr {
+export function podPointer(subject: MatchedRequest): Expr {
   const pointer = (kind: string): Expr => literal(`/${templatePath(kind).join('/')}`);
   const ofWorkload = choose(kindIsOneOf(subject, ['CronJob']), pointer('CronJob'), pointer('Job'));
   return named('podPath', choose(kindIsOneOf(subject, ['Pod']), literal(''), ofWorkload));
@@ -148,7 +148,7 @@ export function celLogic(rule: CelRule, isAutogen: boolean): Logic {
 }
 
 /** A request as a rule sees it. */
-export interface View extends Subject {
+export interface View extends MatchedRequest {
   /** The Pod template if autogen applies, else the object. */
   readonly pod: Expr;
   readonly oldObject: Expr;

@@ -14,12 +14,12 @@ import {
   hasEntries,
   isOneOf,
   kindIsOneOf,
+  type MatchedRequest,
   metadataOf,
   namespaceLabels,
   namespaceName,
   REQUEST,
   requestString,
-  type Subject,
   selects,
 } from '../request.ts';
 
@@ -115,14 +115,14 @@ export interface MatchOptions {
   readonly native?: Input | undefined;
 }
 
-export function filtersMatch({ filters, operator }: Filters, subject: Subject, options: MatchOptions): Expr {
+export function filtersMatch({ filters, operator }: Filters, subject: MatchedRequest, options: MatchOptions): Expr {
   return junction(
     operator,
     filters.map((filter) => filterMatches(filter, subject, options)),
   );
 }
 
-function filterMatches(filter: Filter, subject: Subject, options: MatchOptions): Expr {
+function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOptions): Expr {
   if (FILTER.every((field) => filter[field].isEmpty) && !filter.selector.isGiven && !filter.namespaceSelector.isGiven)
     return FALSE;
   const ifGiven = (input: Input, test: (input: Input) => Expr): Expr =>
@@ -150,7 +150,7 @@ function filterMatches(filter: Filter, subject: Subject, options: MatchOptions):
   );
 }
 
-function kindsMatch(given: readonly KindSelector[], subject: Subject, workloads: readonly string[]): Expr {
+function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, workloads: readonly string[]): Expr {
   const selectors = given.flatMap((one) =>
     one.kind === 'Pod' && one.subresource === '' ? [one, ...workloads.map(kindSelector)] : [one],
   );

@@ -9,7 +9,7 @@ import { hasWildcard } from '../ir/strings.ts';
 import type { Expr } from '../ir/types.ts';
 import { type Matched, unique } from '../kinds.ts';
 import type { Condition } from '../native.ts';
-import { type Subject, subjectOf } from '../request.ts';
+import { type MatchedRequest, subjectOf } from '../request.ts';
 import { withMetadata } from '../schemas.ts';
 import { podTemplate, type View, workloadResources, workloadsOf } from './autogen.ts';
 import { withContext } from './context.ts';
@@ -138,7 +138,7 @@ export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
 }
 
 /** What `match` and `exclude` say beyond the resource rules. */
-export function selectionOf(rule: Rule, subject: Subject, isAnonymous = false): readonly Condition[] {
+export function selectionOf(rule: Rule, subject: MatchedRequest, isAnonymous = false): readonly Condition[] {
   const options = { workloads: rule.workloads, isAnonymous, native: rule.namespaceSelector };
   const onRoles = (roles: readonly string[]): Expr => {
     rule.note(

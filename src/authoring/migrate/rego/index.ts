@@ -11,7 +11,7 @@ import { hoist, printCel } from '../ir/print.ts';
 import { simplify } from '../ir/simplify.ts';
 import type { Expr } from '../ir/types.ts';
 import type { Check, Logic } from '../native.ts';
-import type { Subject } from '../request.ts';
+import type { MatchedRequest } from '../request.ts';
 import { withNamedLists } from './constants.ts';
 import { entriesOfClause, evaluatorFor } from './evaluate/rules.ts';
 import { mapLeaves } from './flow/flow.ts';
@@ -31,7 +31,7 @@ export interface RegoSource {
 /** Each body of `violation` becomes validations of its own. Throws `Unsupported`, with the line, unless all have an exact translation. */
 export function fromRego(
   { rego, libs }: RegoSource,
-  subject: Subject,
+  subject: MatchedRequest,
   parameters: Json,
   given: Inventory,
   note: Note,

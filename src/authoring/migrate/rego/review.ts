@@ -8,7 +8,7 @@ import { and, not } from '../ir/logic.ts';
 import { DYN, type Expr, PLAIN, required, structType, type Type } from '../ir/types.ts';
 import { fieldOf } from '../ir/value.ts';
 import { type Matched, unique } from '../kinds.ts';
-import { isOneOf, REQUEST, requestNamespace, type Subject } from '../request.ts';
+import { isOneOf, type MatchedRequest, REQUEST, requestNamespace } from '../request.ts';
 import { builtinType, objectType, withMetadata } from '../schemas.ts';
 import { equal } from './values/equality.ts';
 import { unionOf } from './values/types.ts';
@@ -61,7 +61,7 @@ function requestField(...path: readonly string[]): Field {
   return { present, value: computed(expr) };
 }
 
-function reviewOf(subject: Subject): Struct {
+function reviewOf(subject: MatchedRequest): Struct {
   const { resources, operation } = subject;
   const type = typeOfObject(resources);
   const sent = resources.map(sentKind);
@@ -117,7 +117,7 @@ function reviewOf(subject: Subject): Struct {
   return { kind: 'struct', fields, unavailable: UNAVAILABLE };
 }
 
-export function inputOf(subject: Subject, parameters: Json): Value {
+export function inputOf(subject: MatchedRequest, parameters: Json): Value {
   return struct([
     ['review', reviewOf(subject)],
     ['parameters', fromJson(parameters)],

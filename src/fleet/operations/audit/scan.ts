@@ -3,9 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import {
   isSkipped,
   judgeFor,
+  type ObjectToJudge,
   objectsInCluster,
   representatives,
-  type Subject,
   type Workload,
   workloadOf,
 } from '#authoring/check';
@@ -103,7 +103,7 @@ function verdictsBy(
   present: CompiledPolicies,
   next: CompiledPolicies | undefined,
   around: Surroundings,
-): (subject: Subject) => Promise<Verdicts> {
+): (subject: ObjectToJudge) => Promise<Verdicts> {
   const [byPresent, byNext] = [answersBy(present, around), next && answersBy(next, around)];
   return async (subject) => {
     const [was, now] = [await byPresent(subject), await byNext?.(subject)];
@@ -121,7 +121,10 @@ interface Answer {
 }
 
 /** The function that it returns takes one subject at a time. */
-function answersBy(compiled: CompiledPolicies, { facts, objects }: Surroundings): (one: Subject) => Promise<Answer> {
+function answersBy(
+  compiled: CompiledPolicies,
+  { facts, objects }: Surroundings,
+): (one: ObjectToJudge) => Promise<Answer> {
   let [patch, kind] = [new Map<string, string>(), ''];
   const judge = judgeFor({ compiled, objects, facts, user: 'tester', isDraft: false }, () => undefined, {
     withoutDetails: true,
