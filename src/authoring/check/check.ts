@@ -4,10 +4,10 @@ import type { ExitCode, Io } from '#authoring/output';
 import { assumptionNote } from './assumed-namespace.ts';
 import type { PolicySet } from './judge.ts';
 import { judgeAll } from './judge-all.ts';
-import { REPORTS } from './reports.ts';
-import { exitCodeFor, isSkipped, type Result, type Status, statusOf } from './results.ts';
+import { isFormat, printSeriousSkips, REPORTS } from './reports.ts';
+import { exitCodeFor, type Result, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
-import { type Reporter, skippedText, textReporter } from './text-report.ts';
+import { type Reporter, textReporter } from './text-report.ts';
 
 /** Judges all objects, and writes the report in a format of `REPORTS`, or else as text. Rejects with `InputError`. */
 export async function checkObjects(targets: Targets, policies: PolicySet, format: string, io: Io): Promise<ExitCode> {
@@ -26,22 +26,15 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 }
 
 function reporterFor(format: string, io: Io): Reporter {
-  const [, report] = Object.entries(REPORTS).find(([name]) => name === format) ?? [];
-  if (!report) return textReporter(io);
+  if (!isFormat(format)) return textReporter(io);
   const results: Result[] = [];
   return {
     // A copy, because the strings of a result keep the text of its file alive.
     add: (more) =>
       void results.push(...structuredClone(more.map((result) => ({ ...result, patch: [], violators: [] })))),
     end() {
-      io.out(report(results, new Date(io.now()).toISOString()));
-      // The report mostly goes into a file, and the log of the job should tell why it failed.
-      io.err(
-        skippedText(
-          results.filter(isSkipped).filter(({ severity }) => severity !== 'harmless'),
-          { colours: io.errorColours },
-        ),
-      );
+      io.out(REPORTS[format](results, new Date(io.now()).toISOString()));
+      printSeriousSkips(results, io);
     },
   };
 }

@@ -1,21 +1,31 @@
-/** The objects of a running cluster. */
+/** The one source of stored objects: `check`, `diff`, `upgrade-check`, the impact and the sender's audit all list them here. */
 import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedResource } from '#authoring/cluster';
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
+import type { ObjectToJudge } from './results.ts';
+import { representatives } from './workloads.ts';
 
 export interface ClusterScope {
   /** Without it, all namespaces and the cluster-scoped objects. */
   readonly namespace?: string | undefined;
   /** Also reads workloads that no policy matches: one that has no Pod now can have some later. */
   readonly withWorkloads?: boolean;
+  /** Judges the Pods of one template once, and leaves out what controllers keep as history. */
+  readonly byTemplate?: boolean;
 }
 
-/** What a listing gives: an object with its resource, or a resource or an API whose objects are missing from here on. */
-export type Listed =
-  | { readonly object: JsonObject; readonly resource: string }
-  | { readonly name: string; readonly error: InputError; readonly isMatched: boolean };
+/** A resource or an API whose objects are missing from here on. */
+interface Unlisted {
+  readonly name: string;
+  readonly error: InputError;
+  /** Whether a rule could match one of them. */
+  readonly isMatched: boolean;
+}
+
+/** One for each object that was read. `toJudge` is absent where `byTemplate` leaves the object out. */
+export type Listed = { readonly toJudge: ObjectToJudge | undefined } | Unlisted;
 
 /** The groups and resources that workloads lead to. */
 const DEPENDENTS = [
@@ -41,7 +51,7 @@ export function matchesDependents(rules: readonly NamedRule[]): boolean {
 export async function* objectsInCluster(
   client: ClusterLister,
   rules: readonly NamedRule[],
-  { namespace, withWorkloads }: ClusterScope,
+  { namespace, withWorkloads, byTemplate }: ClusterScope,
 ): AsyncGenerator<Listed> {
   const { served, unavailable } = await client.resources();
   for (const name of unavailable) {
@@ -51,10 +61,17 @@ export async function* objectsInCluster(
     yield { name, error: new InputError('this API of the cluster does not answer'), isMatched };
   }
   const workloads = withWorkloads && matchesDependents(rules) ? WORKLOAD_RESOURCES : [];
+  const representative = byTemplate ? representatives() : (object: JsonObject) => object;
   for (const one of served) {
     if (namespace && !one.namespaced) continue;
-    if (couldMatch(rules, one.group, one.resource) || workloads.includes(resourceText(one)))
-      yield* objectsOf(client, one, namespace);
+    if (!couldMatch(rules, one.group, one.resource) && !workloads.includes(resourceText(one))) continue;
+    for await (const found of objectsOf(client, one, namespace)) {
+      if (found instanceof InputError) yield { name: resourceText(one), error: found, isMatched: true };
+      else {
+        const object = representative(found);
+        yield { toJudge: object && { object, resource: one.resource } };
+      }
+    }
   }
 }
 
@@ -67,15 +84,20 @@ export async function pluginObjects(
   const lists = PLUGIN_RESOURCES.map(async (served) => {
     const objects: JsonObject[] = [];
     for await (const one of objectsOf(client, served, namespace)) {
-      if ('object' in one) objects.push(one.object);
-      else onFailure(served, one.error);
+      if (one instanceof InputError) onFailure(served, one);
+      else objects.push(one);
     }
     return objects;
   });
   return (await Promise.all(lists)).flat();
 }
 
-async function* objectsOf(client: ClusterLister, served: ServedResource, namespace?: string): AsyncGenerator<Listed> {
+/** A page that cannot be read ends the list with its error. */
+async function* objectsOf(
+  client: ClusterLister,
+  served: ServedResource,
+  namespace?: string,
+): AsyncGenerator<JsonObject | InputError> {
   let limit = FIRST_PAGE;
   let token: string | undefined;
   do {
@@ -83,8 +105,8 @@ async function* objectsOf(client: ClusterLister, served: ServedResource, namespa
       if (error instanceof InputError) return error;
       throw error;
     });
-    if (page instanceof InputError) return yield { name: resourceText(served), error: page, isMatched: true };
-    for (const object of page.objects) yield { object, resource: served.resource };
+    if (page instanceof InputError) return yield page;
+    yield* page.objects;
     limit = limitAfter(page);
     token = page.token;
   } while (token !== undefined);

@@ -4,7 +4,7 @@ import { groupsOf } from '#engine/values';
 import { failuresText, type InCluster } from './fleet-check.ts';
 import type { PolicySet } from './judge.ts';
 import { judgeAll } from './judge-all.ts';
-import { json, jsonRow, REPORTS } from './reports.ts';
+import { isFormat, json, jsonRow, printSeriousSkips, REPORTS } from './reports.ts';
 import { isSkipped, type Result, type Status, skipped, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
 import { findingsText, skippedText } from './text-report.ts';
@@ -38,8 +38,7 @@ export async function checkCluster(targets: Targets, policies: PolicySet, format
 
 /** Writes the report in one of `FLEET_FORMATS`. */
 export function printFleetCheck(all: readonly InCluster<Checked>[], format: string, io: Io): void {
-  const [, report] = Object.entries(REPORTS).find(([name]) => name === format) ?? [];
-  if (!report) {
+  if (!isFormat(format)) {
     io.out(fleetText(all, io));
     return;
   }
@@ -50,10 +49,8 @@ export function printFleetCheck(all: readonly InCluster<Checked>[], format: stri
   });
   const named = rows.map(({ cluster, result }) => ({ ...result, name: `${cluster}: ${result.name}` }));
   if (format === 'json') io.out(json(rows.map(({ cluster, result }) => ({ cluster, ...jsonRow(result) }))));
-  else io.out(report(named, new Date(io.now()).toISOString()));
-  // The report mostly goes into a file, and the log of the job should tell why it failed.
-  const serious = named.filter(isSkipped).filter(({ severity }) => severity !== 'harmless');
-  io.err(skippedText(serious, { colours: io.errorColours }));
+  else io.out(REPORTS[format](named, new Date(io.now()).toISOString()));
+  printSeriousSkips(named, io);
 }
 
 /** An object with the same findings in several clusters stands once. */

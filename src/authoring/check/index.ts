@@ -20,6 +20,6 @@ export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';
 export { REPORTS, reportsWith } from './reports.ts';
 export { openRepository } from './repository.ts';
-export { isSkipped, type Judged, type ObjectToJudge, type Result, resultOf, skipped } from './results.ts';
+export { type Finding, isSkipped, type Judged, type ObjectToJudge, type Result, resultOf, skipped } from './results.ts';
 export { type LiveCluster, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';
-export { representatives, type Workload, workloadOf, workloadText } from './workloads.ts';
+export { type Workload, workloadOf, workloadText } from './workloads.ts';

@@ -1,9 +1,10 @@
 /** The results of `postern check` in the formats of other tools. Each is one text. */
 
 import { sep } from 'node:path';
-import { annotation, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
+import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
 import { openReports, type PolicyClasses } from './open-reports.ts';
 import { isFailure, isSkipped, type Place, type Result, type Skipped, textOf } from './results.ts';
+import { skippedText } from './text-report.ts';
 
 export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'openreports' | 'wgpolicy';
 
@@ -22,6 +23,17 @@ export const REPORTS: Readonly<Record<Format, (results: readonly Result[], time:
   openreports: (results, time) => reportsWith(results, time, new Map()),
   wgpolicy: (results, time) => json(openReports(results, time, 'wgpolicyk8s.io/v1alpha2', 'PolicyReport')),
 };
+
+/** Whether `REPORTS` has this value of `--output`. The only other one is `text`. */
+export function isFormat(name: string): name is Format {
+  return Object.hasOwn(REPORTS, name);
+}
+
+/** The report mostly goes into a file, and the log of the job should tell why it failed. */
+export function printSeriousSkips(results: readonly Result[], io: Io): void {
+  const serious = results.filter(isSkipped).filter(({ severity }) => severity !== 'harmless');
+  io.err(skippedText(serious, { colours: io.errorColours }));
+}
 
 /** The format `openreports`, with the severity and category of each policy. */
 export function reportsWith(results: readonly Result[], time: string, classes: PolicyClasses): string {

@@ -11,7 +11,6 @@ import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
 import { type ClusterScope, objectsInCluster, pluginObjects } from './cluster-objects.ts';
 import { openRepository, type Repository, type RepositoryOptions } from './repository.ts';
 import { isSkipped, type ObjectToJudge, type Skipped, skipped } from './results.ts';
-import { representatives } from './workloads.ts';
 
 export interface TargetOptions extends RepositoryOptions {
   /** A cluster to read instead of `paths`. */
@@ -24,8 +23,6 @@ export interface TargetOptions extends RepositoryOptions {
 
 export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   readonly context: string;
-  /** Judges the Pods of one template once, and leaves out what controllers keep as history. */
-  readonly byTemplate?: boolean;
   facts(needed: FactsScope): Promise<FactSource>;
   /** By default, all objects that a policy could match. */
   readonly subjects?: readonly ObjectToJudge[] | undefined;
@@ -89,16 +86,11 @@ async function* subjectsInCluster(
   sets: readonly CompiledPolicies[],
   io: Io,
 ): AsyncGenerator<ObjectToJudge | Skipped> {
-  const representative = cluster.byTemplate ? representatives() : (object: JsonObject) => object;
   const client = kubectlClient(io, cluster.context);
   io.progress('reading the objects');
   for await (const one of objectsInCluster(client, sets.flatMap(boundRules), { ...cluster, namespace })) {
-    if ('error' in one) {
-      yield skipped(one.isMatched ? 'unchecked' : 'harmless', one.error.message, undefined, one.name);
-      continue;
-    }
-    const object = representative(one.object);
-    if (object) yield { object, resource: one.resource };
+    if ('error' in one) yield skipped(one.isMatched ? 'unchecked' : 'harmless', one.error.message, undefined, one.name);
+    else if (one.toJudge) yield one.toJudge;
   }
 }
 

@@ -9,15 +9,12 @@ import {
   fleetExitCode,
   type InCluster,
   inClusters,
-  openTargets,
   type PolicySet,
   printDrafts,
   printFleetCheck,
   printFleetOutage,
   requireExpiry,
   requireTargetOptions,
-  type Targets,
-  withRegistries,
 } from '#authoring/check';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -26,10 +23,9 @@ import type { Project } from '#fleet/project';
 import type { Arguments, Flag } from '../arguments.ts';
 import { versionOfContext } from '../kubernetes-version.ts';
 import { selectorOf } from '../selector-flag.ts';
-import { withInstalled } from './installed-webhooks.ts';
-import { type JudgingCluster, judgingLike } from './judging-cluster.ts';
-import { recordedViolations } from './recorded-violations.ts';
-import { liveCluster, type TARGET_FLAGS, targetOptions } from './targets.ts';
+import { judgingLike } from './judging-cluster.ts';
+import { type CheckFlag, type OpenedCheck, openCheck } from './open-check.ts';
+import { liveCluster, targetOptions } from './targets.ts';
 
 export const FLEET_CHECK_FLAGS = {
   all: { help: 'judge the objects of all clusters of postern.yaml, each by its own bindings, exceptions and version' },
@@ -40,24 +36,13 @@ const OF_ONE_CLUSTER = ['context', 'cluster', 'explain', 'decision', 'old', 'ren
 
 type FleetArguments = Arguments<
   | keyof typeof FLEET_CHECK_FLAGS
-  | keyof typeof TARGET_FLAGS
+  | CheckFlag
   | (typeof OF_ONE_CLUSTER)[number]
   | 'draft-exceptions'
   | 'kubernetes'
   | 'outage'
   | 'output'
-  | 'owner'
-  | 'project'
-  | 'verify-images'
 >;
-
-/** A cluster that is ready to be judged. */
-interface Opened {
-  readonly targets: Targets;
-  readonly policies: PolicySet;
-  readonly judging: JudgingCluster;
-  readonly context: string;
-}
 
 /** The names of the clusters that the flags choose. Throws `InputError`, also for flags that do not go with them. */
 export function chosenClusters(args: FleetArguments, { clusters }: Project, io: Io): readonly string[] {
@@ -92,14 +77,14 @@ export async function checkFleet(
   io: Io,
 ): Promise<ExitCode> {
   const [format, expires] = [args.text('output') ?? 'text', args.text('draft-exceptions')];
-  const inEach = <Found>(work: (opened: Opened, own: Io) => Promise<Found>): Promise<readonly InCluster<Found>[]> =>
+  const inEach = <Found>(
+    work: (opened: OpenedCheck, own: Io) => Promise<Found>,
+  ): Promise<readonly InCluster<Found>[]> =>
     inClusters(names, async (name, own) => work(await open(args, project, name, all, own), own), io);
   if (expires !== undefined) {
-    const taken = (all.compiled.exceptions ?? []).map(({ name }) => name);
-    const drafted = await inEach(({ targets, policies, judging: { view } }, own) => {
-      const recorded = () => recordedViolations(args, view, own);
-      return draftsFor(targets, policies, { expires, owner: args.text('owner'), view, taken, recorded }, own);
-    });
+    const drafted = await inEach(({ targets, policies, draftOptions }, own) =>
+      draftsFor(targets, policies, draftOptions(expires), own),
+    );
     printDrafts(
       drafted.flatMap((one) => ('found' in one ? one.found.drafts : [])),
       io,
@@ -108,8 +93,8 @@ export async function checkFleet(
     return fleetExitCode(drafted);
   }
   if (args.given('outage')) {
-    const refused = await inEach(async ({ targets, policies, judging, context }, own) =>
-      findRefusals(targets, policies, await withInstalled(judging.webhooks, context, own), own),
+    const refused = await inEach(async ({ targets, policies, outageOptions }, own) =>
+      findRefusals(targets, policies, await outageOptions(), own),
     );
     printFleetOutage(refused, format === 'json', io);
     return fleetExitCode(refused);
@@ -120,21 +105,20 @@ export async function checkFleet(
 }
 
 /** Throws `InputError` when the cluster does not answer. */
-async function open(args: FleetArguments, project: Project, name: string, all: PolicySet, io: Io): Promise<Opened> {
+async function open(
+  args: FleetArguments,
+  project: Project,
+  name: string,
+  all: PolicySet,
+  io: Io,
+): Promise<OpenedCheck> {
   const settings = project.clusters[name] ?? {};
   const { context = name } = settings;
   const running = await versionOfContext(context, io);
   const view = { cluster: name, declared: project.clusters, now: io.now() };
   const judging = judgingLike(view, settings, args.text('kubernetes') ?? running ?? settings.kubernetes, project, io);
-  const policies = { ...all, compiled: judging.enforced(all.compiled) };
   // A draft tells the violators that are gone from those that exist, so it must see every object.
   const byTemplate = !args.given('draft-exceptions');
   const cluster = { ...liveCluster(context, io), withWorkloads: true, byTemplate };
-  const opened = await openTargets({ ...targetOptions(args, [], io), cluster }, [policies.compiled], io);
-  return {
-    targets: args.given('verify-images') ? withRegistries(opened, policies, io) : opened,
-    policies,
-    judging,
-    context,
-  };
+  return openCheck(args, all, judging, cluster, io);
 }

@@ -6,7 +6,6 @@ import {
   draftExceptions,
   explainObjects,
   type LoggedReview,
-  openTargets,
   type PolicySet,
   REPORTS,
   readLogLine,
@@ -14,7 +13,6 @@ import {
   subjectsOfLine,
   targetOfLine,
   withoutObject,
-  withRegistries,
 } from '#authoring/check';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -26,10 +24,9 @@ import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { VERBOSE_FLAG } from '../verbose-flag.ts';
 import { checkFleet, chosenClusters, FLEET_CHECK_FLAGS } from './check-fleet.ts';
-import { withInstalled } from './installed-webhooks.ts';
 import { type JudgingCluster, judgingCluster } from './judging-cluster.ts';
+import { openCheck } from './open-check.ts';
 import { policiesOfDigest } from './policy-source.ts';
-import { recordedViolations } from './recorded-violations.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export const check: Verb = defineVerb({
@@ -96,25 +93,16 @@ export const check: Verb = defineVerb({
     }
     const judging = await judgingCluster(args, io);
     const found = await policiesFrom(args, line, judging, io);
-    const policies = { ...found, compiled: judging.enforced(found.compiled) };
     const expires = args.text('draft-exceptions');
     const cluster = options.cluster && {
       ...options.cluster,
       withWorkloads: expires !== undefined || args.given('outage'),
       subjects: line && (await subjectsOfLine(line, options.cluster.context, io)),
     };
-    const opened = await openTargets({ ...options, cluster }, [policies.compiled], io);
-    const targets = args.given('verify-images') ? withRegistries(opened, policies, io) : opened;
-    if (expires !== undefined) {
-      const taken = (found.compiled.exceptions ?? []).map(({ name }) => name);
-      const { view } = judging;
-      const recorded = cluster && (() => recordedViolations(args, view, io));
-      return draftExceptions(targets, policies, { expires, owner: args.text('owner'), view, taken, recorded }, io);
-    }
-    if (args.given('outage')) {
-      const webhooks = cluster ? await withInstalled(judging.webhooks, cluster.context, io) : judging.webhooks;
-      return checkOutage(targets, policies, { options: webhooks, isJson: format === 'json' }, io);
-    }
+    const { targets, policies, draftOptions, outageOptions } = await openCheck(args, found, judging, cluster, io);
+    if (expires !== undefined) return draftExceptions(targets, policies, draftOptions(expires), io);
+    if (args.given('outage'))
+      return checkOutage(targets, policies, { options: await outageOptions(), isJson: format === 'json' }, io);
     if (!line && !args.given('explain')) return checkObjects(targets, policies, format, io);
     const chosen = line ? await targetOfLine(line, targets, options.user, io) : targets;
     return explainObjects(chosen, policies, { format, isWhole: args.given('verbose') }, io);

@@ -1,8 +1,15 @@
 /** `postern report -o openreports`: the violations of one cluster, of requests and of stored objects. */
-import { type Judged, type Result, reportsWith, resultOf, skipped } from '#authoring/check';
+import {
+  type Finding,
+  type Judged,
+  type Result,
+  reportsWith,
+  resultOf,
+  skipped,
+  type Workload,
+} from '#authoring/check';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
-import type { AuditFinding } from '#fleet/operations';
 import type { ObjectViolation, PolicyInfo, Selected, Summary } from '#fleet/report';
 
 const ACTIONS = { denied: 'Deny', undecided: 'Undecided', warned: 'Warn', audited: 'Audit', excepted: 'Warn' } as const;
@@ -17,7 +24,7 @@ export function openReports(
   const audited = audits.filter(({ state }) => state !== 'off');
   const names = [...new Set([...clusters, ...audited.map(({ cluster }) => cluster)])];
   if (names.length > 1) throw new InputError(`give one --cluster: ${names.join(', ')}`);
-  return reportsWith([...objects.map(judgedAs), ...audited.flatMap(resultsOf)], time, infos);
+  return reportsWith([...objects.map(resultOfRequest), ...audited.flatMap(resultsOf)], time, infos);
 }
 
 /** What the audit lacks is a skip, so that a dashboard does not show the cluster as clean. */
@@ -25,29 +32,22 @@ function resultsOf({ problem, audit, findings }: Selected): readonly Result[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),
-    ...findings.map(judgedFrom),
+    ...findings.map(({ policy, result, message, ...workload }) =>
+      judgedAs(workload, { policy, action: ACTIONS[result], message }),
+    ),
   ];
 }
 
-function judgedFrom({ apiVersion, kind, namespace, name, policy, result, message }: AuditFinding): Judged {
-  const findings = [{ policy, action: ACTIONS[result], message, isAboutPods: false }];
-  const object = { apiVersion, kind, metadata: { name, namespace } };
-  return { name, subject: { object }, result: resultOf(findings), findings };
-}
-
-/** A violation as a result of `postern check`. */
-function judgedAs(violation: ObjectViolation): Judged {
-  const { resource, namespace, name = '', policy, action, message } = violation;
+function resultOfRequest({ resource, namespace = '', name = '', policy, action, message }: ObjectViolation): Judged {
   const [plural = ''] = resource.split('/');
   const known = BUILTIN_RESOURCES.find((row) => `${row.resource}${row.group === '' ? '' : `.${row.group}`}` === plural);
   const apiVersion = known ? `${known.group === '' ? '' : `${known.group}/`}${known.version}` : '';
-  const findings = [{ policy, action, message, isAboutPods: false }];
-  return {
-    name,
-    subject: {
-      object: { apiVersion, kind: known?.kind ?? plural, metadata: { name, ...(namespace ? { namespace } : {}) } },
-    },
-    result: resultOf(findings),
-    findings,
-  };
+  return judgedAs({ apiVersion, kind: known?.kind ?? plural, namespace, name }, { policy, action, message });
+}
+
+/** A finding about a request or a stored object, as a result of `postern check`. */
+function judgedAs({ apiVersion, kind, namespace, name }: Workload, finding: Omit<Finding, 'isAboutPods'>): Judged {
+  const findings = [{ ...finding, isAboutPods: false }];
+  const object = { apiVersion, kind, metadata: { name, namespace } };
+  return { name, subject: { object }, result: resultOf(findings), findings };
 }

@@ -1,14 +1,6 @@
 /** Judges the stored objects of one cluster, by one set of policies or by two. It holds one page of objects at a time. */
 import { setImmediate } from 'node:timers/promises';
-import {
-  isSkipped,
-  judgeFor,
-  type ObjectToJudge,
-  objectsInCluster,
-  representatives,
-  type Workload,
-  workloadOf,
-} from '#authoring/check';
+import { isSkipped, judgeFor, type ObjectToJudge, objectsInCluster, type Workload, workloadOf } from '#authoring/check';
 import { combined } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
@@ -49,11 +41,10 @@ const NO_VERDICTS: Verdicts = { present: [], next: [], patched: [] };
 export async function scanCluster(reader: AuditReader, around: Surroundings, request: ScanRequest): Promise<Scan> {
   const { present, next, rules, mostFindings } = request;
   const judge = verdictsBy(present, next, around);
-  const representative = representatives();
   const workloads = new Map<string, Verdicts>();
   const gaps = [...around.gaps];
   let [objects, judged, kept] = [0, 0, 0];
-  for await (const listed of objectsInCluster(reader, rules, { withWorkloads: true })) {
+  for await (const listed of objectsInCluster(reader, rules, { withWorkloads: true, byTemplate: true })) {
     if ('error' in listed) {
       if (listed.isMatched) gaps.push(gapOf(listed.name, listed.error));
       continue;
@@ -65,12 +56,12 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
       break;
     }
     objects++;
-    const object = representative(listed.object);
-    if (!object) continue;
+    const { toJudge } = listed;
+    if (!toJudge) continue;
     judged++;
-    const found = await judge({ object, resource: listed.resource });
+    const found = await judge(toJudge);
     if (sizeOf(found) === 0) continue;
-    const key = JSON.stringify(workloadOf(object));
+    const key = JSON.stringify(workloadOf(toJudge.object));
     const known = workloads.get(key) ?? NO_VERDICTS;
     const all = joined(known, found);
     workloads.set(key, all);

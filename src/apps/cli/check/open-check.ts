@@ -1,0 +1,53 @@
+/** What `check` judges, and by which policies: the same for files, for `--context`, and for each cluster of `--all`. */
+
+import {
+  type DraftOptions,
+  type LiveCluster,
+  type OutageOptions,
+  openTargets,
+  type PolicySet,
+  type Targets,
+  withRegistries,
+} from '#authoring/check';
+import type { Io } from '#authoring/output';
+import type { Arguments } from '../arguments.ts';
+import { withInstalled } from './installed-webhooks.ts';
+import type { JudgingCluster } from './judging-cluster.ts';
+import { recordedViolations } from './recorded-violations.ts';
+import { type TARGET_FLAGS, targetOptions } from './targets.ts';
+
+export type CheckFlag = keyof typeof TARGET_FLAGS | 'owner' | 'project' | 'verify-images';
+
+export interface OpenedCheck {
+  readonly targets: Targets;
+  /** As the cluster enforces them. */
+  readonly policies: PolicySet;
+  /** For `--draft-exceptions`. `expires` is the last day. */
+  draftOptions(expires: string): DraftOptions;
+  /** For `--outage`. It reads the webhooks that the cluster has now. */
+  outageOptions(): Promise<OutageOptions>;
+}
+
+/** Without `cluster`, it judges the files of the command line. Throws `InputError`. */
+export async function openCheck(
+  args: Arguments<CheckFlag>,
+  all: PolicySet,
+  { view, webhooks, enforced }: JudgingCluster,
+  cluster: LiveCluster | undefined,
+  io: Io,
+): Promise<OpenedCheck> {
+  const policies = { ...all, compiled: enforced(all.compiled) };
+  const targets = await openTargets({ ...targetOptions(args, args.paths, io), cluster }, [policies.compiled], io);
+  return {
+    targets: args.given('verify-images') ? withRegistries(targets, policies, io) : targets,
+    policies,
+    draftOptions: (expires) => ({
+      expires,
+      owner: args.text('owner'),
+      view,
+      taken: (all.compiled.exceptions ?? []).map(({ name }) => name),
+      recorded: cluster && (() => recordedViolations(args, view, io)),
+    }),
+    outageOptions: async () => (cluster ? withInstalled(webhooks, cluster.context, io) : webhooks),
+  };
+}

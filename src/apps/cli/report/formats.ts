@@ -1,0 +1,96 @@
+/** The formats of `postern report`. Each is a function of one `Report`. */
+import type { Io } from '#authoring/output';
+import { iso } from '#fleet/operations';
+import {
+  type PolicyInfo,
+  prometheusText,
+  reportPage,
+  type Selected,
+  type Standing,
+  type Summary,
+  standingRows,
+  standingSection,
+} from '#fleet/report';
+import { openReports } from './open-reports.ts';
+import { printRequests } from './requests-text.ts';
+import { standingText } from './standing-text.ts';
+
+/** All that a report says, after `--namespace` and `--owner`. */
+export interface Report {
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** The first and the last day, in UTC: `2027-01-08`. */
+  readonly days: { readonly from: string; readonly to: string };
+  /** Of requests. It is empty unless `hasRequests`. */
+  readonly summary: Summary;
+  readonly hasRequests: boolean;
+  /** The policies that API servers run too, whose denials the report cannot see. */
+  readonly native: readonly string[];
+  readonly audits: readonly Selected[];
+  /** The sum of `audits`. Absent when no cluster is audited. */
+  readonly standing: Standing | undefined;
+  /** By the name of the policy. Empty unless a cluster is audited, or the format has `needsInfos`. */
+  readonly infos: ReadonlyMap<string, PolicyInfo>;
+  readonly isFiltered: boolean;
+}
+
+interface ReportFormat {
+  print(report: Report, io: Io): void;
+  /** It has the severities of policies also for the violations of requests. */
+  readonly needsInfos?: true;
+  /** Its notes are a part of it. Other formats have them on standard error. */
+  readonly includesNotes?: true;
+  /** It exits with 0 also when an audit is missing: the metrics say so themselves, and a job must go on to publish them. */
+  readonly neverFails?: true;
+}
+
+const TEXT: ReportFormat = { print: printText, includesNotes: true };
+
+/** By the value of `--output`. */
+export const REPORT_FORMATS: Readonly<Record<string, ReportFormat>> = {
+  text: TEXT,
+  json: { print: printJson },
+  html: { print: printPage },
+  openreports: {
+    print: ({ summary, audits, infos, now }, io) => io.out(openReports(summary, audits, infos, iso(now))),
+    needsInfos: true,
+  },
+  prometheus: {
+    print: ({ summary, audits, infos }, io) => io.out(prometheusText(audits, summary.objects, infos)),
+    needsInfos: true,
+    neverFails: true,
+  },
+};
+
+/** Without `--output`, text. */
+export function reportFormat(output = 'text'): ReportFormat {
+  return REPORT_FORMATS[output] ?? TEXT;
+}
+
+/** Empty without native policies. */
+export function nativeNote(native: readonly string[]): string {
+  if (native.length === 0) return '';
+  return `The report cannot see native denials, by ${native.join(', ')}: the API server denies before it calls the function. Its audit log has them.`;
+}
+
+function printText({ summary, hasRequests, days, standing, audits, isFiltered, now }: Report, io: Io): void {
+  const period = `${days.from} to ${days.to}`;
+  if (hasRequests) printRequests(summary, period, io);
+  else io.out(`${period}: no request is recorded (POSTERN_VIOLATIONS)\n`);
+  if (standing) io.out(`\n${standingText(standing, isFiltered ? standingRows(audits) : [], now)}`);
+}
+
+function printJson({ summary, native, standing, audits }: Report, io: Io): void {
+  const whole = {
+    ...summary,
+    ...(native.length > 0 && { native }),
+    ...(standing && { standing: { ...standing, findings: standingRows(audits) } }),
+  };
+  io.out(`${JSON.stringify(whole, null, 2)}\n`);
+}
+
+function printPage({ summary, days, native, standing, audits, now }: Report, io: Io): void {
+  io.out(
+    reportPage(summary, days, nativeNote(native), standing && standingSection(standing, standingRows(audits), now)),
+  );
+}
