@@ -18,7 +18,7 @@ const save = (page, name, colorScheme) => page.screenshot({ path: join(folder, `
 
 const io = { built: pathToFileURL(join(root, 'dist/')) };
 const server = await servePages(io, 0, await largeFleetApi());
-const audited = await servePages(io, 0, hundredClustersApi());
+const audited = await servePages(io, 0, hundredClustersApi(60));
 for (const colorScheme of ['light', 'dark']) {
   const playground = await open(colorScheme);
   await playground.goto(server.url);
@@ -31,7 +31,7 @@ for (const colorScheme of ['light', 'dark']) {
 
   const fleet = await open(colorScheme, { width: 1440, height: 900 });
   await fleet.goto(`${audited.url}console.html#${audited.token}`);
-  await fleet.getByText('missing').waitFor();
+  await fleet.getByText('What to do next').waitFor();
   await save(fleet, 'console', colorScheme);
   if (colorScheme === 'dark') continue;
   await fleet.getByRole('button', { name: 'Workloads' }).click();

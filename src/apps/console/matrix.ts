@@ -1,10 +1,8 @@
-/** The rows of the fleet view. Clusters that look the same share a row, so that those which differ stand out. */
+/** The rows of the views Fleet and Policies. Clusters that look the same share a row, so that those which differ stand out. */
 import { groupsOf } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
 import type { Standing, StandingRow } from '#fleet/report';
-
-/** `postern status -o json` calls a suspended cluster `failing`. People must see that somebody meant it. */
-export type ShownState = MatrixRow['state'] | 'suspended';
+import { type ShownState, shownState } from '#fleet/report/status-words.ts';
 
 /** The audits of a fleet, as the console gets them. */
 export interface Audits extends Standing {
@@ -19,32 +17,35 @@ export interface ClusterGroup {
 }
 
 /** The most urgent first. */
-export const STATES: readonly ShownState[] = ['failing', 'suspended', 'pending', 'not verified', 'enforcing'];
+export const STATES: readonly ShownState[] = [
+  'failing',
+  'suspended',
+  'pending',
+  'not verified',
+  'removed',
+  'enforcing',
+];
 
 /** Fewer are easier to read by their names. */
 const LEAST_GROUP = 4;
 
-export function shownState({ state, suspended }: MatrixRow): ShownState {
-  return suspended ? 'suspended' : state;
-}
-
-/** In the order of `STATES`, then of names. The groups with a key in `expanded` have a row for each cluster. */
-export function clusterGroups(
-  clusters: readonly MatrixRow[],
-  audits: Audits | undefined,
-  expanded: readonly string[],
-): readonly ClusterGroup[] {
-  const auditStates = new Map(audits?.clusters.map(({ cluster, state }) => [cluster, state]));
-  const keyOf = (row: MatrixRow): string => {
-    const { name, revision, kubernetes, failClosed, outage, cells } = row;
-    return JSON.stringify([shownState(row), revision, kubernetes, failClosed, outage, auditStates.get(name), cells]);
-  };
-  const sorted = clusters.toSorted(
+/** In the order of `STATES`, then of names. */
+export function byUrgency(clusters: readonly MatrixRow[]): readonly MatrixRow[] {
+  return clusters.toSorted(
     (a, b) =>
       STATES.indexOf(shownState(a)) - STATES.indexOf(shownState(b)) ||
       a.name.localeCompare(b.name, 'en', { numeric: true }),
   );
-  return groupsOf(sorted, keyOf).flatMap((rows): readonly ClusterGroup[] => {
+}
+
+/** `shown` gives what a view shows of a cluster beside its state. The groups with a key in `expanded` have a row for each cluster. */
+export function clusterGroups(
+  clusters: readonly MatrixRow[],
+  shown: (row: MatrixRow) => unknown,
+  expanded: readonly string[],
+): readonly ClusterGroup[] {
+  const keyOf = (row: MatrixRow): string => JSON.stringify([shownState(row), shown(row)]);
+  return groupsOf(byUrgency(clusters), keyOf).flatMap((rows): readonly ClusterGroup[] => {
     const key = keyOf(rows[0]);
     return rows.length < LEAST_GROUP || expanded.includes(key)
       ? rows.map((row) => ({ rows: [row], key }))
@@ -63,4 +64,13 @@ export function violationCounts(audits: Audits | undefined): ReadonlyMap<string,
     }
   }
   return counts;
+}
+
+/** Whether the name, the channel, the state or a label like `env=prod` contains the text. */
+export function matchesSearch(row: MatrixRow, text: string): boolean {
+  const { name, channel, labels = {} } = row;
+  return [name, channel, shownState(row), ...Object.entries(labels).map((label) => label.join('='))]
+    .join(' ')
+    .toLowerCase()
+    .includes(text.trim().toLowerCase());
 }

@@ -16,6 +16,7 @@ export { type Fleet, openFleet } from './fleet.ts';
 export type { Finding } from './health/checks.ts';
 export { diagnose } from './health/doctor.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
+export { reminders } from './health/reminders.ts';
 export { type FleetStatus, fleetStatus } from './health/status.ts';
 export { verifyStore } from './health/verify.ts';
 export { ADOPT_FIX, leavingFix, syncCommand } from './hints.ts';

@@ -62,7 +62,7 @@ export function standingTables(standing: Standing, now: number): readonly Table[
 }
 
 /** One line for each thing that the counts lack. */
-export function standingNotes({ clusters }: Standing): readonly string[] {
+export function standingNotes({ clusters }: Pick<Standing, 'clusters'>): readonly string[] {
   const notes = clusters.flatMap(({ cluster, state, problem, gaps }) =>
     [
       ...(state === 'off' ? ['not audited; `sender: true` or `audit: true` in postern.yaml turns that on'] : []),

@@ -156,9 +156,11 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
   const click = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
 
   it('opens on the fleet, where nothing is green without a probe', async () => {
-    await page.getByRole('columnheader', { name: 'ingress-tls' }).waitFor();
-    await page.getByText('Probing clusters').waitFor({ state: 'detached' });
+    await page.getByRole('heading', { name: 'What to do next' }).waitFor();
     expect(await page.getByRole('rowheader').allTextContents()).toEqual(['dev', 'prod-eu', 'prod-us']);
+    expect(await page.locator('.good').count()).toBe(0);
+    await click('Policies');
+    await page.getByRole('columnheader', { name: 'ingress-tls' }).waitFor();
     expect(await page.locator('.good').count()).toBe(0);
   });
 
@@ -175,8 +177,8 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
     await page.getByText('rollback to 1').waitFor();
   });
 
-  it('shows what a publish would change before it can be confirmed', async () => {
-    await click('Publish');
+  it('shows what a sync would change before it can be confirmed', async () => {
+    await click('Sync');
     const dialog = page.getByRole('dialog');
     await dialog.getByText('+ ValidatingAdmissionPolicy ingress-tls').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();

@@ -1,5 +1,6 @@
 /** The views of a large fleet. */
 import { expect, it, onTestFinished } from 'vitest';
+import { headlineOf, nextSteps } from '#apps/console/overview.ts';
 import { servePages } from '#apps/console/server.ts';
 import { byDay, byWorkload } from '#apps/console/workloads.ts';
 import { testIo } from '../cli/fake-io.ts';
@@ -8,7 +9,8 @@ import { hundredClustersApi } from './hundred-clusters.ts';
 import { largeFleetApi } from './large-fleet.ts';
 
 const api = await largeFleetApi();
-const { clusters } = await api.fleet(true);
+const fleet = await api.fleet(true);
+const { clusters } = fleet;
 
 it.each([
   ['dev', 'privileged', 'enforcing deny native'],
@@ -29,6 +31,27 @@ it.each([
   const { action, native, pending, exceptions } = cells.find((cell) => cell.policy === policy) ?? {};
   const words = [state, action, native && 'native', pending && 'pending', exceptions?.[0]?.name];
   expect(words.filter(Boolean).join(' ')).toBe(expected);
+});
+
+it.each([
+  [{}, true, 'good', 'The fleet is well: each cluster enforces its revision'],
+  [{ state: 'not verified', removed: true }, true, 'good', 'The fleet is well: each cluster enforces its revision'],
+  [{}, false, 'bad', 'The fleet needs attention'],
+  [{ state: 'not verified' }, true, 'warn', '1 of 2 clusters could not be verified'],
+  [{ state: 'not verified', sender: { isSilent: true } }, false, 'bad', '1 of 2 clusters needs attention'],
+  [{ state: 'failing', suspended: true }, false, 'bad', '1 of 2 clusters needs attention'],
+  [{ state: 'pending' }, false, 'warn', '1 of 2 clusters needs attention'],
+])('the headline for a cluster with %j', (changes, healthy, tone, text) => {
+  const dev = clusters.find(({ name }) => name === 'dev');
+  expect(headlineOf({ ...fleet, healthy, clusters: [dev, { ...dev, ...changes }] })).toEqual({ tone, text });
+});
+
+it('says what to do next, the most urgent first', () => {
+  expect(nextSteps(fleet, undefined)).toEqual([
+    expect.stringMatching(/^store-12 is failing: .*run `postern sync`$/),
+    expect.stringMatching(/^store-7 is pending: .*run `postern sync`$/),
+    expect.stringMatching(/^store-20 is not verified: /),
+  ]);
 });
 
 const seen = {
@@ -89,8 +112,8 @@ it.skipIf(!browserPath)('at 1400 px every table fits, and no word is broken', { 
   const page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
   await page.goto(`${server.url}console.html#${server.token}`);
   for (const [name, text] of [
-    ['Fleet', '27 enforcing'],
-    ['Clusters', 'has no validating webhook'],
+    ['Fleet', 'has no validating webhook'],
+    ['Policies', 'node-ports'],
     ['Violations', 'shop/web'],
   ]) {
     await page.getByRole('button', { name }).click();
@@ -110,19 +133,29 @@ it.skipIf(!browserPath)(
     onTestFinished(() => Promise.all([browser.close(), server.stop()]));
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     await page.goto(`${server.url}console.html#${server.token}`);
-    await page.getByText('missing').waitFor();
+    await page.getByText('audit missing').waitFor();
+    await page.getByRole('heading', { name: '4 of 100 clusters need attention' }).waitFor();
+    expect(await page.locator('.total').allTextContents()).toEqual([
+      '1 failing',
+      '1 suspended',
+      '1 pending',
+      '1 not verified',
+      '96 enforcing',
+    ]);
+    const rowOf = (name) => page.getByRole('row').filter({ has: page.getByRole('rowheader', { name, exact: true }) });
+    expect(await rowOf('store-2').textContent()).toMatch(/^store-2suspended/);
+    expect(await rowOf('store-3').textContent()).toContain('9b1e07d');
+    expect(await rowOf('store-4').textContent()).toContain('sender silent for 9 h');
+    expect(await rowOf('store-5').locator('td').last().textContent()).toBe(' audit missing');
+
+    await page.getByRole('button', { name: 'Policies' }).click();
+    await page.locator('.matrix').waitFor();
     const hidden = (one) => [one.scrollWidth - one.clientWidth, one.scrollHeight - one.clientHeight];
     expect(await page.locator('.matrix').evaluate(hidden)).toEqual([0, 0]);
     expect(await page.locator('th.policy').count()).toBe(52);
-    expect(await page.locator('.total').allTextContents()).toEqual(
-      expect.arrayContaining(['1 failing', '1 suspended']),
-    );
-    const rowOf = (name) => page.getByRole('row').filter({ has: page.getByRole('rowheader', { name, exact: true }) });
-    expect(await rowOf('store-2').textContent()).toMatch(/^store-2suspended/);
-    expect(await rowOf('store-5').locator('td').nth(3).textContent()).toBe(' missing');
 
     const grouped = await page.getByRole('rowheader').count();
-    await page.getByRole('button', { name: '10 like dev-1' }).click();
+    await page.getByRole('button', { name: 'dev-1 and 9 more' }).click();
     expect(await page.getByRole('rowheader').count()).toBe(grouped + 9);
     await rowOf('dev-1')
       .getByRole('button', { name: /^latest-tag/ })

@@ -11,16 +11,33 @@ const NAMES = [
   ...named('store', 60),
 ];
 
+const COMMIT = '4f2c9a1'.padEnd(40, '0');
+const hoursAgo = (hours) => new Date(Date.now() - hours * 3_600_000).toISOString();
+
 const STATUS = {
-  'store-1': { state: 'failing', revision: undefined, reason: 'it has no validating webhook: run `postern sync`' },
+  'store-1': {
+    state: 'failing',
+    revision: undefined,
+    reason: 'the cluster has no validating webhook of postern: run `postern sync`',
+  },
   'store-2': {
     state: 'failing',
     revision: undefined,
     suspended: true,
-    reason: 'it admits everything since `postern suspend`',
+    reason: 'it admits everything since `postern suspend`: run `postern sync`',
   },
-  'store-3': { state: 'pending', revision: 41 },
-  'store-4': { state: 'not verified', revision: undefined },
+  'store-3': {
+    state: 'pending',
+    revision: 41,
+    commit: '9b1e07d'.padEnd(40, '0'),
+    reason: 'revision 42 needs new webhooks: run `postern sync`',
+  },
+  'store-4': {
+    state: 'not verified',
+    revision: undefined,
+    reason: 'its sender has not reported for 9 h',
+    sender: { isSilent: true, time: hoursAgo(9) },
+  },
 };
 const AUDITS = {
   'store-4': { state: 'old', problem: 'its audit is 9 h old' },
@@ -55,6 +72,7 @@ function rowOf(name) {
     kubernetes,
     failClosed,
     cells,
+    ...(!STATUS[name] && { commit: COMMIT }),
     ...STATUS[name],
   };
 }
@@ -72,10 +90,14 @@ function auditOf(cluster) {
   return selected({ cluster, state: 'current', audit, ...AUDITS[cluster] }, { namespaces: [], owners: [] });
 }
 
-export function hundredClustersApi() {
-  const audits = NAMES.map(auditOf);
+/** With a `count`, only the first so many of the clusters. */
+export function hundredClustersApi(count = NAMES.length) {
+  const names = NAMES.slice(0, count);
+  const [clusters, audits] = [names.map(rowOf), names.map(auditOf)];
+  const channels = { stable: { revision: 42, commit: COMMIT, createdAt: hoursAgo(3) } };
+  const healthy = clusters.every(({ state }) => state === 'enforcing');
   return {
-    fleet: async () => ({ channels: {}, exceptions: [], clusters: NAMES.map(rowOf) }),
+    fleet: async () => ({ channels, reminders: [], clusters, healthy }),
     audits: async () => ({ ...standingOf(audits, new Map(), ''), findings: standingRows(audits) }),
     workload: async ({ cluster, name }) => ({ explanation: 'why', draft: `<b>draft for ${name} in ${cluster}</b>` }),
   };

@@ -4,6 +4,7 @@ import { age, type ExitCode, shortDigest, table } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { existingChannel } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
+import { shortCommit } from '#fleet/report/status-words.ts';
 import { type Channel, readRevision } from '#runtime/bundle';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -60,12 +61,5 @@ function row(found: Channel | Unreadable, now: number): readonly string[] {
   if ('problem' in found) return [String(found.revision), '-', '-', '-', '-', found.problem];
   const { revision, createdAt, digest, reason = '', changes = [], author = '-', commit = '-' } = found;
   const what = [reason, changes.join(', ')].filter((text) => text !== '').join(': ');
-  return [
-    String(revision),
-    age(createdAt, now),
-    shortDigest(digest),
-    author,
-    commit.replace(/(?<=^\w{7})\w+/, ''),
-    what,
-  ];
+  return [String(revision), age(createdAt, now), shortDigest(digest), author, shortCommit(commit), what];
 }

@@ -1,9 +1,9 @@
 /** `postern status`: the channels and clusters of the store, and what the function runs for them. */
 
-import { age, type ExitCode, type Io, oneLine, shortDigest, someOf, table } from '#authoring/output';
-import { groupBy } from '#engine/values';
-import { ADOPT_FIX, candidateText, declaredIn, type FleetStatus, fleetStatus, openFleet } from '#fleet/operations';
+import { age, type ExitCode, type Io, oneLine, shortDigest, table } from '#authoring/output';
+import { candidateText, type FleetStatus, fleetStatus, openFleet, reminders } from '#fleet/operations';
 import type { Project } from '#fleet/project';
+import { outageLines, outageText, reasonLines, senderText, stateText } from '#fleet/report/status-words.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
@@ -38,13 +38,8 @@ export const status: Verb = defineVerb({
   },
 });
 
-function print(
-  { channels, clusters, exceptions, warnings, fix }: FleetStatus,
-  project: Project,
-  isWide: boolean,
-  io: Io,
-): void {
-  const now = io.now();
+function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): void {
+  const [{ channels, clusters }, now] = [found, io.now()];
   if (Object.keys(channels).length === 0) io.out('no channel yet, or the store is gone; `postern sync` makes one\n');
   else {
     const rows = Object.entries(channels).map(([name, channel]) => {
@@ -58,32 +53,21 @@ function print(
     });
     io.out(table([['CHANNEL', 'REVISION', 'AGE', 'BUNDLE', ''], ...rows]));
   }
-  const rows = clusters.map(({ name, channel, revision, kubernetes = '-', ...rest }) => [
-    name,
-    channel,
-    String(revision ?? '-'),
-    kubernetes,
-    ...(isWide ? connectionCells(rest) : []),
-    outageText(rest),
-    `${stateText(rest, revision)}${senderText(rest, now)}`,
+  const rows = clusters.map((cluster) => [
+    cluster.name,
+    cluster.channel,
+    String(cluster.revision ?? '-'),
+    cluster.kubernetes ?? '-',
+    ...(isWide ? connectionCells(cluster) : []),
+    outageText(cluster),
+    [stateText(cluster), senderText(cluster, now)].filter(Boolean).join(', '),
   ]);
   if (clusters.length === 0) io.out('\nno cluster yet; add one with `postern join`\n');
   else
     io.out(
       `\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', ...(isWide ? CONNECTION_TITLES : []), 'IN AN OUTAGE', 'STATE'], ...rows])}`,
     );
-  const notes = [
-    ...reasonLines(clusters),
-    ...outageLines(clusters),
-    ...warnings,
-    ...clusters.flatMap(({ name, tokens }) =>
-      tokens > 1 ? [`${name} has two tokens: to end the old one, ${declaredIn(project, name) ? fix : ADOPT_FIX}`] : [],
-    ),
-    ...exceptions.map(
-      ({ name, channel, owner, expires }) =>
-        `exception ${name} of ${owner} in ${channel} ${Date.parse(expires) > now ? 'ends' : 'ended'} at ${expires}`,
-    ),
-  ];
+  const notes = [...reasonLines(clusters), ...outageLines(clusters), ...reminders(found, project, now)];
   if (notes.length > 0) io.out(`\n${notes.map(oneLine).join('\n')}\n`);
 }
 
@@ -91,51 +75,7 @@ type Cluster = FleetStatus['clusters'][number];
 
 const CONNECTION_TITLES = ['PROVIDER', 'FACTS', 'CALLS', 'CONTEXT'];
 
-function connectionCells({ connection }: Partial<Cluster>): readonly string[] {
+function connectionCells({ connection }: Cluster): readonly string[] {
   if (!connection) return CONNECTION_TITLES.map(() => '-');
   return [connection.provider, connection.facts, connection.service ?? 'url', connection.context];
-}
-
-/** A reason that several clusters have stands once. */
-function reasonLines(clusters: readonly Cluster[]): readonly string[] {
-  const textOf = ({ state, suspended, reason }: Cluster): string => `${suspended ? 'suspended' : state}: ${reason}`;
-  const withReason = clusters.filter(({ reason }) => reason !== undefined);
-  return [...groupBy(withReason, textOf)].map(([text, some]) => {
-    const names = some.map(({ name }) => name);
-    return `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} is ${text}`;
-  });
-}
-
-/** A sentence that several clusters share stands once. */
-function outageLines(clusters: readonly Cluster[]): readonly string[] {
-  const sentenceOf = ({ outage, fix }: Cluster): string => {
-    const premise = outage?.isAssumed ? 'if the webhooks are as postern last wrote them, ' : '';
-    return `${premise}${outage?.summary}${fix === undefined ? '' : `: ${fix}`}`;
-  };
-  const known = clusters.filter(({ outage }) => outage);
-  return [...groupBy(known, sentenceOf)].map(([sentence, some]) => {
-    const names = some.map(({ name }) => name);
-    return `in ${someOf(names, 'clusters')}, ${sentence}`;
-  });
-}
-
-/** What happens to the requests that policies match, while the function does not answer. */
-function outageText({ outage, failClosed }: Partial<Cluster>): string {
-  if (outage?.isAssumed) return 'not verified';
-  if (outage?.outdated) return 'out of date';
-  if (outage?.refusesViolators.length && outage.refusesAll.length === 0) return 'refuses violators';
-  if (failClosed === undefined) return '-';
-  return failClosed ? 'refuses requests' : 'admits requests';
-}
-
-function senderText({ sender }: Partial<Cluster>, now: number): string {
-  if (!sender) return '';
-  if (sender.time === undefined) return ', no report from its sender';
-  return sender.isSilent ? `, sender silent for ${age(sender.time, now)}` : `, reported ${age(sender.time, now)} ago`;
-}
-
-function stateText({ state, suspended, canary, bindings }: Partial<Cluster>, revision?: number): string {
-  if (suspended) return 'suspended';
-  if (bindings === 0) return `${state === 'enforcing' ? 'enforcing nothing' : state}: no binding applies to it`;
-  return `${state === 'enforcing' ? `enforcing revision ${revision}` : state}${canary ? ' (canary)' : ''}`;
 }

@@ -21,8 +21,8 @@ export const openConsole: Verb = defineVerb({
   summary: 'look after your fleet in the browser',
   usage: '[flags]',
   description: [
-    'Opens a page with what each cluster enforces, the channels and their history, and the violations of requests and of stored workloads. You can publish,',
-    'promote, roll back and rotate there: the page shows the command before it runs. It has the rights that you have. It',
+    'Opens a page that says whether the fleet is well and what to do next, with the policies of each cluster, the history of channels, and the violations of requests and of stored workloads. You can sync,',
+    'promote, roll back and rotate tokens there: the page shows the command before it runs. It has the rights that you have. It',
     'listens on this machine only, and who opens it needs the token in its address. Runs until you interrupt it.',
   ].join(' '),
   flags: { project: PROJECT_FLAG, port: PORT_FLAG },

@@ -3,16 +3,15 @@
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { readArguments } from '../arguments.ts';
-import { rotate } from '../connect/rotate.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { history } from '../fleet/history.ts';
 import { promote } from '../fleet/promote.ts';
-import { publish } from '../fleet/publish.ts';
 import { rollback } from '../fleet/rollback.ts';
 import { status } from '../fleet/status.ts';
+import { sync } from '../fleet/sync.ts';
 import { report } from '../report/report.ts';
 
-const VERBS = [status, history, report, publish, promote, rollback, rotate];
+const VERBS = [status, history, report, sync, promote, rollback];
 
 export interface Ran {
   readonly code: number;

@@ -1,13 +1,14 @@
 /** The channels of the store. Each has its history, and what one can do with it. */
 import { useEffect, useState } from 'preact/hooks';
 import type { FleetMatrix } from '#fleet/operations';
+import { shortCommit } from '#fleet/report/status-words.ts';
 import type { Channel } from '#runtime/bundle';
 import { ageText } from './ages.ts';
 import type { Command } from './command-dialog.tsx';
 import { read, type Unreadable } from './console-client.ts';
 import { TableHead } from './table-head.tsx';
 
-export interface ViewProps {
+interface ViewProps {
   readonly status: FleetMatrix;
   readonly onCommand: (command: Command) => void;
 }
@@ -17,11 +18,14 @@ export function Channels({ status, onCommand }: ViewProps) {
   return (
     <>
       <div class="actions">
-        <button type="button" class="primary" onClick={() => onCommand(PUBLISH)}>
-          Publish
+        <button type="button" class="primary" onClick={() => onCommand(SYNC)}>
+          {SYNC.title}
+        </button>
+        <button type="button" onClick={() => onCommand(ROTATION)}>
+          {ROTATION.title}
         </button>
       </div>
-      {names.length === 0 && <p class="hint">There is no channel yet: publish the policies of the project.</p>}
+      {names.length === 0 && <p class="hint">There is no channel yet: the first sync makes one.</p>}
       {names.map((name) => (
         <ChannelView key={name} name={name} status={status} onCommand={onCommand} />
       ))}
@@ -29,11 +33,18 @@ export function Channels({ status, onCommand }: ViewProps) {
   );
 }
 
-const PUBLISH: Command = {
-  title: 'Publish',
-  args: ['publish'],
-  preview: ['publish', '--dry-run'],
-  note: 'The policies of the project go to its channel. This is what changes:',
+const SYNC: Command = {
+  title: 'Sync',
+  args: ['sync'],
+  preview: ['sync', '--dry-run'],
+  note: 'The clusters get the policies and settings of this checkout. This is what changes:',
+};
+
+const ROTATION: Command = {
+  title: 'Rotate the tokens',
+  args: ['sync', '--rotate', '--no-publish'],
+  preview: ['sync', '--rotate', '--no-publish', '--dry-run'],
+  note: 'Each cluster gets a new token, and keeps the policies that are published. This is what changes:',
 };
 
 function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: string }) {
@@ -94,7 +105,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
         ))}
       </header>
       <table class="history">
-        <TableHead columns={['Revision', 'When', 'What']} />
+        <TableHead columns={['Revision', 'When', 'Commit', 'What']} />
         <tbody>
           {revisions.map((found) => {
             if ('problem' in found)
@@ -102,15 +113,17 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
                 <tr key={found.revision}>
                   <td>{found.revision}</td>
                   <td>–</td>
+                  <td>–</td>
                   <td>{found.problem}</td>
                   <td />
                 </tr>
               );
-            const { revision, createdAt, reason = '', changes = [], digest } = found;
+            const { revision, createdAt, reason = '', changes = [], digest, commit } = found;
             return (
               <tr key={revision}>
                 <td>{revision}</td>
                 <td title={createdAt}>{ageText(createdAt)}</td>
+                <td title={commit}>{commit === undefined ? '–' : <code>{shortCommit(commit)}</code>}</td>
                 <td>
                   <span title={digest}>{reason}</span>
                   {changes.length > 0 && (

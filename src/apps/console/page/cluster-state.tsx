@@ -1,37 +1,48 @@
 /** What the views of clusters share. */
 import type { MatrixRow } from '#fleet/operations';
-import { type ShownState, shownState } from '../matrix.ts';
-import { Words } from './words.tsx';
+import type { ShownState } from '#fleet/report/status-words.ts';
+import type { Audits, ClusterGroup } from '../matrix.ts';
+import type { WorkloadFilter } from './standing.tsx';
+
+export interface ClustersProps {
+  readonly clusters: readonly MatrixRow[];
+  /** Absent while they are read. */
+  readonly audits: Audits | undefined;
+  readonly onWorkloads: (filter: WorkloadFilter) => void;
+}
 
 export const STATE_TONES: Readonly<Record<ShownState, string>> = {
   failing: 'bad',
-  suspended: 'info',
+  suspended: 'bad',
   pending: 'warn',
   'not verified': 'none',
+  removed: 'none',
   enforcing: 'good',
 };
 
-export function ClusterState({ row }: { readonly row: MatrixRow }) {
-  const [state, { revision, reason }] = [shownState(row), row];
+/** The head of a row: a cluster, or several that look the same. */
+export function GroupName({ rows, onExpand }: Pick<ClusterGroup, 'rows'> & { readonly onExpand: () => void }) {
+  const [{ name }] = rows;
   return (
-    <td class="state">
-      <span class={`badge ${STATE_TONES[state]}`}>
-        {state === 'enforcing' ? `enforcing revision ${revision}` : state}
-      </span>
-      {state === 'pending' && revision !== undefined && <small> runs revision {revision}</small>}
-      {reason !== undefined && (
-        <p class="hint">
-          <Words text={reason} />
-        </p>
+    <th scope="row" title={rows.map((row) => row.name).join(', ')}>
+      {rows.length === 1 ? (
+        name
+      ) : (
+        <button type="button" class="link" onClick={onExpand}>
+          {name} and {rows.length - 1} more
+        </button>
       )}
-    </td>
+    </th>
   );
 }
 
-export function NoClusters() {
+export function ClusterSearch({ onText }: { readonly onText: (text: string) => void }) {
   return (
-    <p class="hint">
-      There is no cluster yet: declare one in postern.yaml and run <code>postern sync</code>.
-    </p>
+    <input
+      type="search"
+      aria-label="Filter clusters"
+      placeholder="Cluster, channel, state or label"
+      onInput={({ currentTarget }) => onText(currentTarget.value)}
+    />
   );
 }

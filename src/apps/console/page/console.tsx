@@ -1,17 +1,17 @@
-/** The console: the fleet, channels with their history, clusters, and what the policies objected to. */
+/** The console: the fleet, its policies, channels with their history, and what the policies objected to. */
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { FleetMatrix } from '#fleet/operations';
 import type { Audits } from '../matrix.ts';
 import { Channels } from './channels.tsx';
-import { Clusters } from './clusters.tsx';
 import { type Command, CommandDialog } from './command-dialog.tsx';
 import { readAudits, readFleet } from './console-client.ts';
 import { Fleet } from './fleet.tsx';
+import { Policies } from './policies.tsx';
 import { StandingView, type WorkloadFilter } from './standing.tsx';
 import { Violations } from './violations.tsx';
 
-const VIEWS = ['Fleet', 'Channels', 'Clusters', 'Workloads', 'Violations'] as const;
+const VIEWS = ['Fleet', 'Policies', 'Channels', 'Workloads', 'Violations'] as const;
 
 function Console() {
   const [view, setView] = useState<(typeof VIEWS)[number]>('Fleet');
@@ -72,13 +72,14 @@ function Console() {
       </header>
       <main>
         {fault !== undefined && <p class="fault">{fault}</p>}
-        {status?.function !== undefined && view === 'Clusters' && (
-          <p class="note">The function's status is not known: {status.function}</p>
+        {status && view === 'Fleet' && (
+          <Fleet status={status} isProbing={isProbing} audits={audits} onWorkloads={showWorkloads} />
         )}
-        {status && view === 'Fleet' && <Fleet status={status} audits={audits} onWorkloads={showWorkloads} />}
+        {status && view === 'Policies' && (
+          <Policies clusters={status.clusters} audits={audits} onWorkloads={showWorkloads} />
+        )}
         {audits && view === 'Workloads' && <StandingView audits={audits} filter={filter} onFilter={setFilter} />}
         {status && view === 'Channels' && <Channels key={age} status={status} onCommand={setCommand} />}
-        {status && view === 'Clusters' && <Clusters status={status} onCommand={setCommand} />}
         {status && view === 'Violations' && <Violations key={age} />}
       </main>
       {command && (

@@ -1,122 +1,84 @@
-/** The first view: clusters against policies. Green is only for what a probe has shown. */
-import { useMemo, useState } from 'preact/hooks';
-import type { FleetMatrix, MatrixRow } from '#fleet/operations';
-import { type Audits, clusterGroups, STATES, shownState, violationCounts } from '../matrix.ts';
-import { NoClusters, STATE_TONES } from './cluster-state.tsx';
-import { FleetRow } from './fleet-row.tsx';
-import type { WorkloadFilter } from './standing.tsx';
+/** The first view: whether the fleet is well, what to do next, and what each cluster enforces. */
+import type { FleetMatrix } from '#fleet/operations';
+import { shortCommit, shownState } from '#fleet/report/status-words.ts';
+import { STATES } from '../matrix.ts';
+import { type Headline, headlineOf, nextSteps } from '../overview.ts';
+import { ageText } from './ages.ts';
+import { type ClustersProps, STATE_TONES } from './cluster-state.tsx';
+import { ClusterTable } from './cluster-table.tsx';
 import { Words } from './words.tsx';
 
-interface Props {
+interface Props extends Omit<ClustersProps, 'clusters'> {
   readonly status: FleetMatrix;
-  /** Absent while they are read. */
-  readonly audits: Audits | undefined;
-  readonly onWorkloads: (filter: WorkloadFilter) => void;
+  /** The status is still that of the store alone. */
+  readonly isProbing: boolean;
 }
 
-export function Fleet({ status: { clusters, exceptions }, audits, onWorkloads }: Props) {
-  const [clusterText, setClusterText] = useState('');
-  const [policyText, setPolicyText] = useState('');
-  const [expanded, setExpanded] = useState<readonly string[]>([]);
-  const counts = useMemo(() => violationCounts(audits), [audits]);
-  if (clusters.length === 0) return <NoClusters />;
-  const rows = clusters.filter((row) => searchText(row).includes(clusterText.trim().toLowerCase()));
-  const policies = [...new Set(rows.flatMap(({ cells }) => cells.map(({ policy }) => policy)))]
-    .filter((policy) => policy.includes(policyText.trim().toLowerCase()))
-    .sort();
-  const totalOf = (policy: string): number =>
-    rows.reduce((sum, { name }) => sum + (counts.get(name)?.get(policy) ?? 0), 0);
+const PROBING: Headline = { tone: 'none', text: 'Asking each cluster what it enforces…' };
+
+export function Fleet({ status, isProbing, audits, onWorkloads }: Props) {
+  const { clusters, channels } = status;
+  const { tone, text } = isProbing ? PROBING : headlineOf(status);
+  const steps = isProbing ? [] : nextSteps(status, audits);
   return (
     <>
-      <div class="actions">
-        {STATES.map((state) => {
-          const { length } = clusters.filter((row) => shownState(row) === state);
-          return (
-            <span key={state} class={`badge total ${length === 0 ? 'none' : STATE_TONES[state]}`}>
-              {length} {state}
-            </span>
-          );
-        })}
-        <input
-          type="search"
-          aria-label="Filter clusters"
-          placeholder="Cluster, channel, state or label"
-          onInput={({ currentTarget }) => setClusterText(currentTarget.value)}
-        />
-        <input
-          type="search"
-          aria-label="Filter policies"
-          placeholder="Policy"
-          onInput={({ currentTarget }) => setPolicyText(currentTarget.value)}
-        />
-      </div>
-      {exceptions.map(({ name, owner, channel, expires }) => (
-        <p class="note" key={`${channel} ${name}`}>
-          Exception {name} of {owner} in {channel} {Date.parse(expires) > Date.now() ? 'ends' : 'ended'} at {expires}.
-        </p>
-      ))}
-      <section class="card matrix">
-        <table>
-          <thead>
-            <tr>
-              {['Cluster', 'State', 'Version', 'Fails', 'Violations'].map((name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
-              ))}
-              {policies.map((policy) => (
-                <th key={policy} scope="col" class="policy" title={policy}>
-                  <span>
-                    {totalOf(policy) > 0 && <b>{totalOf(policy)} </b>}
-                    {policy}
-                  </span>
-                </th>
-              ))}
-              <td class="rest" />
-            </tr>
-          </thead>
-          <tbody>
-            {clusterGroups(rows, audits, expanded).map((group) => (
-              <FleetRow
-                key={group.rows[0].name}
-                rows={group.rows}
-                policies={policies}
-                audits={audits}
-                counts={counts}
-                onExpand={() => setExpanded([...expanded, group.key])}
-                onWorkloads={onWorkloads}
-              />
+      <section class="card overview">
+        <header>
+          <h2 class={tone}>{text}</h2>
+          {STATES.map((state) => [state, clusters.filter((row) => shownState(row) === state).length] as const)
+            .filter(([, count]) => count > 0)
+            .map(([state, count]) => (
+              <span key={state} class={`badge total ${STATE_TONES[state]}`}>
+                {count} {state}
+              </span>
             ))}
-          </tbody>
-        </table>
-        {rows.length === 0 && <p class="hint">No cluster matches.</p>}
+        </header>
+        {steps.length > 0 && (
+          <>
+            <h3>What to do next</h3>
+            <ol>
+              {steps.map((step) => (
+                <Step key={step} text={step} />
+              ))}
+            </ol>
+          </>
+        )}
+        {Object.entries(channels).map(([name, channel]) => (
+          <Published key={name} name={name} channel={channel} />
+        ))}
       </section>
-      <p class="hint">
-        D denies, W warns, A audits, M mutates, R is being removed. Filled: stored workloads violate it; click to see
-        them. Grey: no probe shows that it is enforced. Dashed: pending. Underlined: with an exception. Italic: native.
-      </p>
-      <Reasons rows={rows} />
+      {clusters.length > 0 && <ClusterTable clusters={clusters} audits={audits} onWorkloads={onWorkloads} />}
     </>
   );
 }
 
-function searchText(row: MatrixRow): string {
-  const { name, channel, labels = {} } = row;
-  return [name, channel, shownState(row), ...Object.entries(labels).map((label) => label.join('='))]
-    .join(' ')
-    .toLowerCase();
+/** What stands in backticks is a command or a setting. */
+function Step({ text }: { readonly text: string }) {
+  return (
+    <li>
+      {text.split(/`([^`]+)`/).map((part, index) =>
+        index % 2 === 1 ? (
+          <code key={index}>
+            <Words text={part} />
+          </code>
+        ) : (
+          <Words key={index} text={part} />
+        ),
+      )}
+    </li>
+  );
 }
 
-/** Why clusters do not enforce their revision. The view Clusters has all. */
-function Reasons({ rows }: { readonly rows: readonly MatrixRow[] }) {
-  const urgent = rows.filter(({ state, reason }) => state === 'failing' && reason !== undefined);
+function Published({ name, channel }: { readonly name: string; readonly channel: FleetMatrix['channels'][string] }) {
+  if ('problem' in channel) return null;
+  const { revision, commit, createdAt, candidate, expires } = channel;
   return (
-    <ul class="hint">
-      {urgent.map(({ name, reason }) => (
-        <li key={name}>
-          <Words text={`${name}: ${reason}`} />
-        </li>
-      ))}
-    </ul>
+    <p class="hint">
+      The channel {name} has revision {revision}
+      {commit !== undefined && `, commit ${shortCommit(commit)}`}
+      {createdAt !== '' && `, published ${ageText(createdAt)}`}.
+      {candidate && ` A ${candidate.shadow ? 'shadow' : 'canary'} is being tried.`}
+      {expires !== undefined && ` It expires at ${expires}.`}
+    </p>
   );
 }

@@ -11,6 +11,7 @@ import { presentPins } from '../revisions/pins.ts';
 import { firstLabels, wantedView } from '../revisions/views.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { connectionOf, labelsOf } from '../stored/connection.ts';
+import { reminders } from './reminders.ts';
 
 export interface MatrixCell {
   readonly policy: string;
@@ -27,10 +28,14 @@ export interface MatrixCell {
 export interface MatrixRow extends ClusterStatus {
   /** The policies with a binding for this cluster. Empty when it is not connected, or its bundle cannot be read. */
   readonly cells: readonly MatrixCell[];
+  /** The Git commit of its `revision`, if that was published from a repository. */
+  readonly commit?: string | undefined;
 }
 
 export interface FleetMatrix extends FleetStatus {
   readonly clusters: readonly MatrixRow[];
+  /** As `postern status` prints them. */
+  readonly reminders: readonly string[];
 }
 
 /** Adds the policies to each cluster of a status. Rejects with `StoreError`. */
@@ -39,9 +44,20 @@ export async function policyMatrix(fleet: Fleet, status: FleetStatus): Promise<F
   const rowOf = async (row: ClusterStatus): Promise<MatrixRow> => {
     const [cluster, channel] = [clusters.get(row.name), status.channels[row.channel]];
     if (!cluster || !channel || 'problem' in channel) return { ...row, cells: [] };
-    return { ...row, cells: (await unlessLost(cellsOf(fleet, row, cluster, channel))) ?? [] };
+    const cells = (await unlessLost(cellsOf(fleet, row, cluster, channel))) ?? [];
+    return { ...row, cells, commit: await unlessLost(commitOf(fleet, row, channel)) };
   };
-  return { ...status, clusters: await pMap(status.clusters, rowOf, IN_PARALLEL) };
+  return {
+    ...status,
+    clusters: await pMap(status.clusters, rowOf, IN_PARALLEL),
+    reminders: reminders(status, fleet.project, fleet.now()),
+  };
+}
+
+async function commitOf({ store }: Fleet, row: ClusterStatus, channel: Channel): Promise<string | undefined> {
+  if (row.revision === undefined) return undefined;
+  if (row.revision === channel.revision) return channel.commit;
+  return (await readRevision(store, row.channel, row.revision))?.commit;
 }
 
 async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, channel: Channel): Promise<MatrixCell[]> {

@@ -1,13 +1,12 @@
-/** One row of the fleet view: a cluster, or several that look the same. */
-import type { MatrixCell, MatrixRow } from '#fleet/operations';
-import { type Audits, type ClusterGroup, shownState } from '../matrix.ts';
-import { ageText } from './ages.ts';
-import { STATE_TONES } from './cluster-state.tsx';
+/** One row of the view Policies: a cluster, or several that look the same. */
+import type { MatrixCell } from '#fleet/operations';
+import { shownState, stateText } from '#fleet/report/status-words.ts';
+import type { ClusterGroup } from '../matrix.ts';
+import { GroupName, STATE_TONES } from './cluster-state.tsx';
 import type { WorkloadFilter } from './standing.tsx';
 
 interface Props extends Pick<ClusterGroup, 'rows'> {
   readonly policies: readonly string[];
-  readonly audits: Audits | undefined;
   /** From `violationCounts`. */
   readonly counts: ReadonlyMap<string, ReadonlyMap<string, number>>;
   readonly onExpand: () => void;
@@ -22,33 +21,19 @@ const ACTION_TONES: Readonly<Record<MatrixCell['action'], string>> = {
   removed: 'none',
 };
 
-export function FleetRow({ rows, policies, audits, counts, onExpand, onWorkloads }: Props) {
+export function PolicyRow({ rows, policies, counts, onExpand, onWorkloads }: Props) {
   const [row] = rows;
-  const { name, kubernetes = '–', revision, reason, outage, cells } = row;
+  const { revision, reason, cells } = row;
   const [state, clusters] = [shownState(row), rows.map((one) => one.name)];
   const isProven = revision !== undefined && row.state !== 'failing';
   const countOf = (policy: string): number =>
     clusters.reduce((sum, one) => sum + (counts.get(one)?.get(policy) ?? 0), 0);
-  const total = clusters
-    .flatMap((one) => [...(counts.get(one)?.values() ?? [])])
-    .reduce((sum, count) => sum + count, 0);
   return (
     <tr>
-      <th scope="row" title={clusters.join(', ')}>
-        {rows.length === 1 ? (
-          name
-        ) : (
-          <button type="button" class="link" onClick={onExpand}>
-            {rows.length} like {name}
-          </button>
-        )}
-      </th>
+      <GroupName rows={rows} onExpand={onExpand} />
       <td title={reason}>
-        <span class={`badge ${STATE_TONES[state]}`}>{state === 'enforcing' ? `enforcing ${revision}` : state}</span>
+        <span class={`badge ${STATE_TONES[state]}`}>{stateText(row)}</span>
       </td>
-      <td>{kubernetes}</td>
-      <td title={outage?.summary}>{failMode(row)}</td>
-      <AuditCell name={name} audits={audits} total={total} onClick={() => onWorkloads({ clusters })} />
       {policies.map((policy) => (
         <td key={policy} class="policy">
           {cells
@@ -66,35 +51,6 @@ export function FleetRow({ rows, policies, audits, counts, onExpand, onWorkloads
       ))}
       <td class="rest" />
     </tr>
-  );
-}
-
-function failMode({ outage, failClosed }: MatrixRow): string {
-  if (outage) return 'filtered';
-  if (failClosed === undefined) return '–';
-  return failClosed ? 'closed' : 'open';
-}
-
-interface AuditProps extends Pick<Props, 'audits'> {
-  readonly name: string;
-  readonly total: number;
-  readonly onClick: () => void;
-}
-
-/** A cluster without an audit gets no number: 0 would say that it is clean. */
-function AuditCell({ name, audits, total, onClick }: AuditProps) {
-  const found = audits?.clusters.find(({ cluster }) => cluster === name);
-  if (!found || found.state === 'off') return <td class="hint">{audits ? 'not audited' : '–'}</td>;
-  const { state, problem, time, results } = found;
-  return (
-    <td title={problem ?? `audited ${ageText(time)}`}>
-      {results && (
-        <button type="button" class="link" onClick={onClick}>
-          {total}
-        </button>
-      )}{' '}
-      {state !== 'current' && <span class="badge warn">{state}</span>}
-    </td>
   );
 }
 

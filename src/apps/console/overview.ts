@@ -1,0 +1,50 @@
+/** What the first page says above its table: whether the fleet is well, and what to do next. */
+import { plural } from '#authoring/output/plural.ts';
+import type { FleetMatrix, MatrixRow } from '#fleet/operations';
+import { standingNotes } from '#fleet/report/standing-tables.ts';
+import { outageLines, reasonLines, shownState } from '#fleet/report/status-words.ts';
+import { type Audits, byUrgency } from './matrix.ts';
+
+export interface Headline {
+  readonly tone: 'good' | 'warn' | 'bad' | 'none';
+  readonly text: string;
+}
+
+/** It is `good` only if `postern status` would exit with 0, and a probe has shown that each cluster enforces its revision. */
+export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix): Headline {
+  const clusters = all.filter(({ removed }) => !removed);
+  const share = ({ length }: readonly MatrixRow[]): string => `${length} of ${plural(clusters.length, 'cluster')}`;
+  const troubled = clusters.filter(needsAttention);
+  if (troubled.length > 0) {
+    const tone = troubled.every(({ state }) => state === 'pending') ? 'warn' : 'bad';
+    return { tone, text: `${share(troubled)} ${troubled.length === 1 ? 'needs' : 'need'} attention` };
+  }
+  if (Object.values(channels).some((channel) => 'problem' in channel))
+    return { tone: 'bad', text: 'A channel cannot be read' };
+  if (clusters.length === 0) return { tone: 'none', text: 'There is no cluster yet' };
+  const unverified = clusters.filter(({ state }) => state === 'not verified');
+  if (unverified.length > 0) return { tone: 'warn', text: `${share(unverified)} could not be verified` };
+  if (!healthy) return { tone: 'bad', text: 'The fleet needs attention' };
+  return { tone: 'good', text: 'The fleet is well: each cluster enforces its revision' };
+}
+
+function needsAttention(row: MatrixRow): boolean {
+  return ['failing', 'suspended', 'pending'].includes(shownState(row)) || row.sender?.isSilent === true;
+}
+
+/** The most urgent first. Commands are in backticks. */
+export function nextSteps(
+  { channels, clusters, reminders }: FleetMatrix,
+  audits: Audits | undefined,
+): readonly string[] {
+  const audited = audits?.clusters.filter(({ state }) => state !== 'off' && state !== 'current') ?? [];
+  return [
+    ...(Object.keys(channels).length === 0 ? ['no channel yet, or the store is gone; `postern sync` makes one'] : []),
+    ...Object.entries(channels).flatMap(([name, one]) => ('problem' in one ? `channel ${name}: ${one.problem}` : [])),
+    ...(clusters.length === 0 ? ['add a cluster with `postern join`'] : []),
+    ...reasonLines(byUrgency(clusters)),
+    ...outageLines(clusters.filter(({ fix }) => fix !== undefined)),
+    ...reminders,
+    ...standingNotes({ clusters: audited }),
+  ];
+}

@@ -1,0 +1,122 @@
+/** The table of `postern status`, with each revision's commit and the violations of stored objects. */
+import { useMemo, useState } from 'preact/hooks';
+import { plural } from '#authoring/output/plural.ts';
+import type { MatrixRow } from '#fleet/operations';
+import { outageText, senderText, shortCommit, shownState, stateText } from '#fleet/report/status-words.ts';
+import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
+import { ageText } from './ages.ts';
+import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
+
+const COLUMNS = ['Cluster', 'State', 'Channel', 'Revision', 'Commit', 'Kubernetes', 'In an outage', 'Stored objects'];
+
+/** A shorter table needs no search. */
+const LEAST_SEARCHED = 6;
+
+type Audit = Audits['clusters'][number];
+
+export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
+  const [text, setText] = useState('');
+  const [expanded, setExpanded] = useState<readonly string[]>([]);
+  const counts = useMemo(() => violationCounts(audits), [audits]);
+  const auditOf = ({ name }: MatrixRow): Audit | undefined => audits?.clusters.find(({ cluster }) => cluster === name);
+  const shown = (row: MatrixRow): unknown => {
+    const { channel, revision, kubernetes, sender } = row;
+    const audit = auditOf(row);
+    return [stateText(row), sender?.isSilent, channel, revision, kubernetes, outageText(row), audit?.state];
+  };
+  const groups = clusterGroups(
+    clusters.filter((row) => matchesSearch(row, text)),
+    shown,
+    expanded,
+  );
+  return (
+    <>
+      {clusters.length >= LEAST_SEARCHED && (
+        <div class="actions">
+          <ClusterSearch onText={setText} />
+        </div>
+      )}
+      <section class="card clusters">
+        <table>
+          <thead>
+            <tr>
+              {COLUMNS.map((name) => (
+                <th key={name} scope="col">
+                  {name}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {groups.map(({ rows, key }) => {
+              const [row] = rows;
+              const names = rows.map(({ name }) => name);
+              const violations = sum(names.flatMap((name) => [...(counts.get(name)?.values() ?? [])]));
+              const undecided = sum(rows.map((one) => auditOf(one)?.results?.undecided ?? 0));
+              return (
+                <tr key={row.name}>
+                  <GroupName rows={rows} onExpand={() => setExpanded([...expanded, key])} />
+                  <StateCell rows={rows} />
+                  <td>{row.channel}</td>
+                  <td>{row.revision ?? '-'}</td>
+                  <td title={row.commit}>{row.commit === undefined ? '-' : <code>{shortCommit(row.commit)}</code>}</td>
+                  <td>{row.kubernetes ?? '-'}</td>
+                  <td title={row.outage?.summary}>{outageText(row)}</td>
+                  {audits ? (
+                    <AuditCell
+                      audit={auditOf(row)}
+                      text={`${plural(violations, 'violation')}${undecided > 0 ? `, ${undecided} undecided` : ''}`}
+                      onClick={() => onWorkloads({ clusters: names })}
+                    />
+                  ) : (
+                    <td>-</td>
+                  )}
+                </tr>
+              );
+            })}
+          </tbody>
+        </table>
+        {groups.length === 0 && <p class="hint">No cluster matches.</p>}
+      </section>
+    </>
+  );
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
+}
+
+/** Of several senders, it shows the one with the oldest report. */
+function StateCell({ rows }: Pick<ClusterGroup, 'rows'>) {
+  const [row] = rows;
+  const oldest = rows.reduce((one, other) => ((other.sender?.time ?? '') < (one.sender?.time ?? '') ? other : one));
+  const tone = row.state === 'enforcing' && row.bindings === 0 ? 'warn' : STATE_TONES[shownState(row)];
+  return (
+    <td>
+      <span class={`badge ${tone}`}>{stateText(row)}</span>{' '}
+      <small class={row.sender?.isSilent ? 'bad' : 'hint'}>{senderText(oldest, Date.now())}</small>
+    </td>
+  );
+}
+
+interface AuditProps {
+  readonly audit: Audit | undefined;
+  readonly text: string;
+  readonly onClick: () => void;
+}
+
+/** A cluster without an audit gets no number: 0 would say that it is clean. */
+function AuditCell({ audit, text, onClick }: AuditProps) {
+  if (!audit || audit.state === 'off') return <td class="hint">not audited</td>;
+  const { state, problem, time, results } = audit;
+  return (
+    <td title={problem ?? `audited ${ageText(time)}`}>
+      {results && (
+        <button type="button" class="link" onClick={onClick}>
+          {text}
+        </button>
+      )}{' '}
+      {state !== 'current' && <span class="badge warn">audit {state}</span>}
+    </td>
+  );
+}

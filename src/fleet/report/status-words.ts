@@ -1,0 +1,67 @@
+/** The words for the state of clusters, which `postern status` and the console share. It runs in the browser too. */
+import { someOf } from '#authoring/output/plural.ts';
+import { age } from '#authoring/output/table.ts';
+import { groupBy } from '#engine/values';
+import type { FleetStatus } from '#fleet/operations';
+
+type Cluster = FleetStatus['clusters'][number];
+
+/** `status -o json` calls a suspended cluster `failing`, and a removed one `not verified`. People must see that somebody meant it. */
+export type ShownState = Cluster['state'] | 'suspended' | 'removed';
+
+export function shownState({ state, suspended, removed }: Cluster): ShownState {
+  if (suspended) return 'suspended';
+  return removed ? 'removed' : state;
+}
+
+/** Like `enforcing revision 4 (canary)`. */
+export function stateText(cluster: Cluster): string {
+  const [state, { revision, canary, bindings }] = [shownState(cluster), cluster];
+  if (state === 'suspended') return state;
+  if (bindings === 0) return `${state === 'enforcing' ? 'enforcing nothing' : state}: no binding applies to it`;
+  return `${state === 'enforcing' ? `enforcing revision ${revision}` : state}${canary ? ' (canary)' : ''}`;
+}
+
+/** Empty unless the state comes from the cluster's sender. `now` is in milliseconds since the epoch. */
+export function senderText({ sender }: Cluster, now: number): string {
+  if (!sender) return '';
+  if (sender.time === undefined) return 'no report from its sender';
+  return sender.isSilent ? `sender silent for ${age(sender.time, now)}` : `reported ${age(sender.time, now)} ago`;
+}
+
+/** What happens to the requests that policies match, while the function does not answer. */
+export function outageText({ outage, failClosed }: Cluster): string {
+  if (outage?.isAssumed) return 'not verified';
+  if (outage?.outdated) return 'out of date';
+  if (outage?.refusesViolators.length && outage.refusesAll.length === 0) return 'refuses violators';
+  if (failClosed === undefined) return '-';
+  return failClosed ? 'refuses requests' : 'admits requests';
+}
+
+/** Why clusters are not enforcing, with the fix. A reason that several clusters have stands once. */
+export function reasonLines(clusters: readonly Cluster[]): readonly string[] {
+  const textOf = ({ state, suspended, reason }: Cluster): string => `${suspended ? 'suspended' : state}: ${reason}`;
+  const withReason = clusters.filter(({ reason }) => reason !== undefined);
+  return [...groupBy(withReason, textOf)].map(([text, some]) => {
+    const names = some.map(({ name }) => name);
+    return `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} is ${text}`;
+  });
+}
+
+/** What an outage does in the clusters with a prefilter. A sentence that several clusters share stands once. */
+export function outageLines(clusters: readonly Cluster[]): readonly string[] {
+  const sentenceOf = ({ outage, fix }: Cluster): string => {
+    const premise = outage?.isAssumed ? 'if the webhooks are as postern last wrote them, ' : '';
+    return `${premise}${outage?.summary}${fix === undefined ? '' : `: ${fix}`}`;
+  };
+  const known = clusters.filter(({ outage }) => outage);
+  return [...groupBy(known, sentenceOf)].map(([sentence, some]) => {
+    const names = some.map(({ name }) => name);
+    return `in ${someOf(names, 'clusters')}, ${sentence}`;
+  });
+}
+
+/** The first seven digits of a Git commit, with what follows its hash. */
+export function shortCommit(commit: string): string {
+  return commit.replace(/(?<=^\w{7})\w+/, '');
+}
