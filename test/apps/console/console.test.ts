@@ -1,5 +1,5 @@
 /** `postern console`: who may ask it, and what the page does. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,9 +17,11 @@ let folder = '';
 let io: TestIo;
 let running: Promise<number>;
 let address = '';
+let settings = '';
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'postern-console-'));
   await makeFleet(join(folder, 'fleet'), Date.now());
+  settings = await readFile(join(folder, 'fleet/postern.yaml'), 'utf8');
   io = { ...testIo(), now: Date.now };
   running = postern(['console', '--project', join(folder, 'fleet')], io);
   address = await vi.waitUntil(() => io.output().trim() || undefined, { timeout: 30_000 });
@@ -177,11 +179,20 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
     await page.getByText('rollback to 1').waitFor();
   });
 
-  it('shows what a sync would change before it can be confirmed', async () => {
-    await click('Sync');
+  it.each([
+    ['Sync', 'stable has rolled back ValidatingAdmissionPolicy ingress-tls', false],
+    ['Rotate the tokens', 'dry run: nothing was changed', true],
+  ])('shows the plan of %s, which can be confirmed only if it has not failed', async (name, text, isEnabled) => {
+    await writeFile(
+      join(folder, 'fleet/postern.yaml'),
+      `${settings}out: clusters\nclusters: {lab: {kubernetes: "1.36"}}\n`,
+    );
+    await click(name);
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('+ ValidatingAdmissionPolicy ingress-tls').waitFor();
+    await dialog.getByText(text).waitFor();
+    expect(await dialog.getByRole('button', { name }).isEnabled()).toBe(isEnabled);
     await dialog.getByRole('button', { name: 'Cancel' }).click();
+    await writeFile(join(folder, 'fleet/postern.yaml'), settings);
   });
 
   it('filters violations down to one object, and opens it in the playground', async () => {

@@ -35,7 +35,8 @@ const STATUS = {
   'store-4': {
     state: 'not verified',
     revision: undefined,
-    reason: 'its sender has not reported for 9 h',
+    reason:
+      'its sender has been silent for 9 h; `kubectl -n postern logs deployment/postern-facts` in the cluster says why',
     sender: { isSilent: true, time: hoursAgo(9) },
   },
 };
