@@ -18,10 +18,10 @@ import {
   exitCodeFor,
   type Finding,
   isSkipped,
+  type ObjectToJudge,
   type Result,
   type Skipped,
   type Status,
-  type Subject,
   statusOf,
 } from './results.ts';
 import type { Targets } from './targets.ts';
@@ -92,7 +92,7 @@ export async function findRefusals(
   const unpatched = quietly(loadEngine({ ...compiled, mutating: [] }));
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...closingForAll(routing, compiled) };
   const selecting = once(() => quietly(loadEngine(warningOfAll(routing, compiled))));
-  const evidenceOf = async (subject: Subject | Skipped): Promise<Evidence> => {
+  const evidenceOf = async (subject: ObjectToJudge | Skipped): Promise<Evidence> => {
     const selected = await selecting()(subject);
     const policies = isSkipped(selected) ? [] : selected.findings.map(({ policy }) => policy);
     return {
