@@ -244,7 +244,9 @@ export function boundaryCases(kubernetes) {
     const { size } = boundaryOf(meter, requestAt, most);
     const inLarge = ({ object }) =>
       object.metadata.namespace ? { ...object, metadata: { ...object.metadata, namespace: 'large' } } : object;
-    const requests = [Math.floor(size * 0.97), Math.ceil(size * 1.1)].map((one) => requestOf({ object: inLarge(requestAt(one)) }));
+    const requests = [Math.floor(size * 0.97), Math.ceil(size * 1.1)].map((one) =>
+      requestOf({ object: inLarge(requestAt(one)) }),
+    );
     return { id, objects, failClosed: false, requests };
   });
 }
