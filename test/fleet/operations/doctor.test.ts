@@ -89,6 +89,10 @@ describe('the certificate', () => {
   });
 });
 
+it('a platform that answers only 503 fails the check of latency', async () => {
+  expect((await doctor(answering(503))).latency).toMatch(/^failed: .* answers 503: check that the function runs/);
+});
+
 describe('a refusal whose message the API server hides', () => {
   const refuse = (why) => {
     const { client, objects } = world.cluster('prod');

@@ -7,6 +7,7 @@ import { type Fleet, urlOf } from '../fleet.ts';
 import { exportFolder, syncCommand } from '../hints.ts';
 import { readClusters } from '../stored/clusters.ts';
 import { type Check, Skipped } from './checks.ts';
+import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
 const TRUST_FIX =
@@ -113,13 +114,16 @@ async function clockState({ call, now }: Fleet): Promise<string> {
 
 const CALLS = 20;
 
-async function latency({ call }: Fleet): Promise<string> {
+async function latency(fleet: Fleet): Promise<string> {
   const times: number[] = [];
   for (let count = 0; count < CALLS; count++) {
     const started = performance.now();
-    await call('/formats');
+    await fleet.call('/formats');
     times.push(performance.now() - started);
   }
+  // A platform that is down answers quickly too, with an error.
+  const outage = await functionOutage(fleet);
+  if (outage !== undefined) throw new Error(outage);
   times.sort((left, right) => left - right);
   const [median = 0, slowest = 0] = [times[CALLS / 2], times.at(-1)];
   return `median ${Math.round(median)} ms, at most ${Math.round(slowest)} ms, in ${CALLS} calls from this machine`;
