@@ -20,7 +20,7 @@ prepare_repository
 region=$(gh variable list --json name,value --jq '.[] | select(.name == "POSTERN_AWS_REGION") | .value')
 region=${region:-${AWS_REGION:-${AWS_DEFAULT_REGION:-$(aws configure get region || true)}}}
 [[ $region ]] || fail 'set AWS_REGION to the region of your clusters'
-export AWS_REGION=$region AWS_DEFAULT_REGION=$region
+export AWS_REGION=$region AWS_DEFAULT_REGION=$region AWS_PAGER=''
 
 served=$(aws lambda list-functions --output text \
   --query "Functions[?FunctionName=='$function_stack-admission'].Environment.Variables.POSTERN_BUCKET")

@@ -10,7 +10,15 @@ import { PROJECT_FILE, repositoryOf, SECRETS } from '#fleet/project';
 import { createSealingKey, createSigningKey, readSigningKey } from '#runtime/bundle';
 import { BUCKET_FORMS } from '#runtime/settings/schemes.ts';
 import { copyBuilt, HOOK, renderTemplates } from './files.ts';
-import { BRANCH, CLUSTERS_README, clusterFolderBeside, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
+import {
+  BRANCH,
+  CLUSTERS_README,
+  clusterFolderBeside,
+  DENYING_POLICY,
+  FIRST_BINDING,
+  gitOpsSteps,
+  OUT,
+} from './gitops.ts';
 import { platformOf } from './platforms.ts';
 import { projectText } from './project-file.ts';
 import { type Step, subfolderOf, type Target, targetOf } from './values.ts';
@@ -94,12 +102,13 @@ export async function createProject(folder: string, options: CreateOptions): Pro
   const kept: string[] = [];
   for (const [name, text] of Object.entries(await renderTemplates(source, platform, values)))
     if ((await writeNew(folder, name, text)) !== text) kept.push(name);
-  await cp(join(source, FIRST_POLICY), join(folder, FIRST_POLICY), { recursive: true, force: false });
+  for (const policy of [FIRST_POLICY, ...(setup ? [DENYING_POLICY] : [])])
+    await cp(join(source, policy), join(folder, policy), { recursive: true, force: false });
   await copyBuilt(source, folder, platform, false);
   const clusterFolder = setup && out && clusterFolderBeside(out);
   if (clusterFolder) {
     await writeNew(folder, `${clusterFolder}/README.md`, CLUSTERS_README);
-    await writeNew(folder, `${FIRST_POLICY}/enforced.yaml`, FIRST_BINDING);
+    await writeNew(folder, `${DENYING_POLICY}/enforced.yaml`, FIRST_BINDING);
   }
   const joining = setup && gitOpsSteps(values, repositoryOf(folder) !== undefined, contexts[0]);
   const settings = { url, hasCertificate, sealingKey, clusterFolder, prefilter: options.prefilter || isGitOps };

@@ -17,14 +17,17 @@ export const CLUSTERS_README = 'One file for each cluster. `postern join <name> 
 
 const LABEL = 'postern/enforce';
 
+/** Unlike latest-tag it has `failurePolicy: Fail`, so its violators are refused in an outage too. */
+export const DENYING_POLICY = 'policies/privileged-containers';
+
 /** A first denial that harms no workload. */
 export const FIRST_BINDING = `# Denies only for objects with this label, so that you can see a denial. binding.yaml warns for all others.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: latest-tag-enforced
+  name: privileged-containers-enforced
 spec:
-  policyName: latest-tag
+  policyName: privileged-containers
   validationActions: ["Deny"]
   matchResources:
     objectSelector:
@@ -48,7 +51,7 @@ export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, cont
     ["git commit --message 'Add postern'", ''],
     ...published,
     [
-      `${shellCommand(['kubectl', '--context', context])} run web --image=nginx:latest --labels=${LABEL}=true --dry-run=server`,
+      `${shellCommand(['kubectl', '--context', context])} run web --image=nginx:1.29 --privileged --labels=${LABEL}=true --dry-run=server`,
       'once Flux has applied the manifests, this is denied',
     ],
   ];

@@ -27,6 +27,9 @@ const SET_URL = 'write the address that it prints into postern.yaml, as `url`';
 const BUILD_IMAGE = 'docker build --file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
 const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx wrangler deploy'] as const;
 
+/** The image has the Node server too, for clusters with a local copy. */
+const FOR_GITOPS = ['deploy/Dockerfile', 'dist/node', 'deploy/ci', 'deploy/setup'];
+
 const setupStep = (script: string): Step => [
   `bash postern/setup/${script} "$IMAGE"`,
   'makes the bucket, the function, the image and the access of the workflow; IMAGE is <registry>/postern:<tag>, which clusters pull',
@@ -72,7 +75,7 @@ export const PLATFORMS: readonly Platform[] = [
   },
   {
     suits: ({ address }) => address.scheme === 'r2',
-    copies: ['dist/worker', 'dist/worker-store', 'deploy/Dockerfile', 'deploy/ci', 'deploy/setup'],
+    copies: ['dist/worker', 'dist/worker-store', ...FOR_GITOPS],
     tool: 'wrangler',
     deploy: DEPLOY_WORKERS,
     setup: [
@@ -111,7 +114,7 @@ export const PLATFORMS: readonly Platform[] = [
   },
   {
     suits: ({ address }) => address.scheme === 's3',
-    copies: ['dist/lambda', 'deploy/aws', 'deploy/Dockerfile', 'deploy/ci', 'deploy/setup'],
+    copies: ['dist/lambda', 'deploy/aws', ...FOR_GITOPS],
     tool: 'osls',
     deploy: ['npx osls deploy'],
     setup: [setupStep('aws.sh')],

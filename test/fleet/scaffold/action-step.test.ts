@@ -17,7 +17,12 @@ function run(name, inputs, programs = '') {
   mkdirSync(join(cwd, 'out/prod'), { recursive: true });
   writeFileSync(join(cwd, 'out/prod/WAITING'), '');
   const step = steps.find((one) => one.name?.startsWith(name));
-  const given = interpolate(step.env, { inputs, secrets: {}, github: {} });
+  const given = interpolate(step.env, {
+    inputs,
+    secrets: {},
+    github: {},
+    vars: { POSTERN_SIGNING_KEY_SECRET: 'a; b' },
+  });
   const env = { PATH: process.env.PATH, GITHUB_STEP_SUMMARY: join(cwd, 'summary'), ...given };
   const script = `node() { shift; (IFS='|'; echo "$*"); }; bash() { echo "$2"; }; sleep() { :; }; gh() { echo 0; }\n${programs}\n${step.run}`;
   const { status, stdout } = spawnSync('bash', ['--norc', '-eo', 'pipefail', '-c', script], {
@@ -79,4 +84,9 @@ it.each([
 ])('the second stage %s', (_, inputs, programs, pushes, status) => {
   const ran = run('Sync again', inputs, programs);
   expect([ran.commands.filter((one) => one === 'push').length, ran.status]).toEqual([pushes, status]);
+});
+
+it('the signing key comes from Secrets Manager into the file that commands read', () => {
+  const programs = `aws() { echo "key of $4"; }; trap 'cat .postern/signing-key.pem' EXIT`;
+  expect(run('Fetch the signing key', {}, programs)).toMatchObject({ status: 0, commands: ['key of a; b'] });
 });

@@ -151,7 +151,7 @@ describe('AWS, with every optional setting', () => {
 describe('the roles of the workflow', () => {
   async function rolesThat(Repository, permits) {
     const template = parse(await read('aws/postern/aws/github.yaml'));
-    const parameters = { Bucket: 'bundles', Prefix: 'fleet/', Repository };
+    const parameters = { Bucket: 'bundles', Prefix: 'fleet/', Repository, 'AWS::Region': 'us-west-2' };
     return ['Read', 'Write'].filter((name) => permits(roleIn(template, `${name}Role`, parameters)));
   }
 
@@ -174,6 +174,12 @@ describe('the roles of the workflow', () => {
     );
     const trusts = ({ trust }) => allows(trust, 'sts:AssumeRoleWithWebIdentity', '*', context);
     expect(await rolesThat(parameter, trusts)).toEqual(expected);
+  });
+
+  it('only the role that writes reads a signing key from Secrets Manager', async () => {
+    const secret = `arn:aws:secretsmanager:us-west-2:${ACCOUNT}:secret:postern/bundles/fleet/signing-key-a1B2c3`;
+    const reads = ({ rights }) => allows(rights, 'secretsmanager:GetSecretValue', secret);
+    expect(await rolesThat('org/fleet', reads)).toEqual(['Write']);
   });
 
   it.each(Object.values(FOLDERS))('both read %s, and one writes it', async (folder) => {
