@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import { json } from 'node:stream/consumers';
 
-/** A POST if there is a body. Resolves to `undefined` for 404, and rejects for other errors. */
-export async function callApi({ url, certificate }, path, body) {
+/** Resolves to `undefined` for 404, and rejects for other errors. */
+export async function callApi({ url, certificate }, path, body, method = body ? 'POST' : 'GET') {
   const headers = { authorization: 'Bearer admin', 'content-type': 'application/json' };
-  const sent = request(url + path, { ca: certificate, headers, method: body ? 'POST' : 'GET' });
+  const sent = request(url + path, { ca: certificate, headers, method });
   const [response] = await once(sent.end(body && JSON.stringify(body)), 'response');
   const answer = await json(response);
   if (response.statusCode === 404) return undefined;
@@ -20,7 +20,7 @@ export function startLoop(step) {
   const ended = (async () => {
     while (loop.isRunning) {
       loop.problem = await step().then(() => undefined, String);
-      await new Promise((done) => setTimeout(done, loop.problem ? 2_000 : 500));
+      await new Promise((done) => setTimeout(done, loop.problem ? 2_000 : 1_000));
     }
   })();
   return Object.assign(loop, {

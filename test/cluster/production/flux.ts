@@ -61,8 +61,7 @@ export async function startFlux({ folder, programs, github }, name, cluster) {
   async function inputsOf({ spec }) {
     const source = (await callApi(cluster, `${SOURCES}/${spec.sourceRef.name}`))?.spec;
     const mayRead = source?.url === github.url && source.secretRef?.name === 'flux-system';
-    const commit =
-      mayRead && (await github.git(`for-each-ref '--format=%(objectname)' refs/heads/${source.ref.branch}`));
+    const commit = mayRead && (await github.tip(source.ref.branch));
     const secrets = (spec.postBuild?.substituteFrom ?? []).map(({ name }) =>
       callApi(cluster, `/api/v1/namespaces/flux-system/secrets/${name}`),
     );

@@ -1,5 +1,5 @@
 /** A repository on GitHub: a bare repository whose `main` takes only merges, with environments, secrets, variables and rulesets. */
-import { appendFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mustBash } from './shell.ts';
 import { byCommand } from './stand-ins.ts';
@@ -23,6 +23,7 @@ export async function createGitHub(folder) {
     (await mustBash(`git --git-dir=${bare} ${line}`, folder, { PATH: process.env.PATH })).trim();
   await git('init -q --bare -b main');
   await git('config uploadpack.allowAnySHA1InWant true');
+  await git('config receive.autogc false');
   await writeFile(join(bare, 'hooks/pre-receive'), HOOK, { mode: 0o755 });
   await writeFile(join(bare, 'restricted'), '');
 
@@ -79,6 +80,12 @@ export async function createGitHub(folder) {
   return {
     url: `file://${bare}`,
     git,
+    /** The commit of a branch, if there is one. */
+    tip: (branch) =>
+      readFile(join(bare, 'refs/heads', branch), 'utf8').then(
+        (id) => id.trim(),
+        () => undefined,
+      ),
     gh,
     variables,
     secrets,

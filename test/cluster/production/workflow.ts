@@ -10,8 +10,11 @@ import { bash, mustBash } from './shell.ts';
 const ACTIONS = {
   'actions/setup-node': () => ({}),
   async 'actions/checkout'(given, { github, commit, workspace, env, permissions }) {
-    const fetch = `git fetch -q --depth 1 origin ${given.ref ?? commit} && git checkout -qB main FETCH_HEAD`;
-    await mustBash(`git init -q -b main && git remote add origin ${github.url} && ${fetch}`, workspace, env);
+    // A clone of depth 1. It borrows the objects, because packing them takes seconds.
+    const id = given.ref ? await github.tip(given.ref) : commit;
+    const clone = `git init -q -b main; git remote add origin ${github.url}
+      echo ${new URL(github.url).pathname}/objects > .git/objects/info/alternates; echo ${id} > .git/shallow; git reset -q --hard ${id}`;
+    await mustBash(clone, workspace, env);
     if (given['persist-credentials'] === 'false') await mustBash('git remote set-url origin /refused', workspace, env);
     return { GIT_ACTOR: given['ssh-key'] ? 'deploy-key' : permissions.contents === 'write' ? 'token' : '' };
   },

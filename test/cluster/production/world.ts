@@ -12,11 +12,11 @@ import { clusterPrograms, SERVER_PROGRAMS } from '../programs.ts';
 import { kubeconfigOf } from '../project.ts';
 import { callApi } from './api.ts';
 import { startAws } from './aws.ts';
+import { startDeployments } from './deployments.ts';
 import { bootstrapped, kustomization, startFlux } from './flux.ts';
 import { createGitHub } from './github.ts';
 import { dockerBuild } from './images.ts';
 import { startIsolation } from './isolation.ts';
-import { startPods } from './pods.ts';
 import { mustBash } from './shell.ts';
 import { startStandIns } from './stand-ins.ts';
 
@@ -83,7 +83,7 @@ export async function startWorld(names) {
     GIT_ACTOR: 'person',
     IMAGE: 'registry.test/postern:1',
   };
-  await write('laptop/.gitconfig', '[user]\nname = Jane\nemail = jane@example.com\n');
+  await write('laptop/.gitconfig', '[user]\nname = Jane\nemail = jane@example.com\n[core]\ncompression = 0\n');
   await write('laptop/gitops/apps/shop.yaml', yamlOf(WORKLOADS));
   for (const name of names) {
     await write(`laptop/gitops/clusters/${name}/flux-system/gotk-sync.yaml`, yamlOf(bootstrapped(name, github.url)));
@@ -115,7 +115,7 @@ export async function startWorld(names) {
       const portOf = async (address) => {
         const { items } = await callApi(server, '/api/v1/namespaces/postern/services');
         const service = items.find(({ spec }) => spec.clusterIP === address);
-        return clusters[name].pods.pods.get(service?.metadata.name)?.port;
+        return clusters[name].pods.podOf(service?.metadata.name)?.port;
       };
       const isolation = isIsolated ? await startIsolation(folder, portOf) : undefined;
       const server = await startCluster(programs, isolation?.flags);
@@ -123,12 +123,15 @@ export async function startWorld(names) {
         server,
         isolation,
         flux: await startFlux(world, name, server),
-        pods: startPods(world, server),
+        pods: startDeployments(world, server),
       };
       const contexts = Object.entries(clusters).map(([name, { server }]) => [name, server]);
       await writeFile(laptop.KUBECONFIG, JSON.stringify(kubeconfigOf(contexts)));
     },
     destroyCluster,
+    printLogs() {
+      for (const [name, { pods }] of Object.entries(clusters)) console.log(`Pods of ${name}:\n${pods.logs()}`);
+    },
     async stop() {
       await Promise.all(Object.keys(clusters).map(destroyCluster));
       await Promise.all([aws.stop(), stopStandIns()]);

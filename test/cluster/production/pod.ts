@@ -1,15 +1,15 @@
 /**
- * Runs one Pod of each Deployment in the namespace `postern`, in bubblewrap: its command, environment, volumes, user, read-only root and
- * service account. As with a kubelet, volumes follow their objects, and a Pod restarts only when its template changes or it exits.
- * Pods share this machine's network, so one with a port gets a free one.
+ * One Pod, as a process in bubblewrap: with its command, environment, volumes, user, read-only root and service account. Pods share this
+ * machine's network, so one with a port gets a free one.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { get } from 'node:https';
 import { basename, join } from 'node:path';
 import { freePort } from '../cluster.ts';
-import { callApi, startLoop } from './api.ts';
+import { callApi } from './api.ts';
 
 const CORE = '/api/v1/namespaces/postern';
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -34,7 +34,7 @@ async function environmentOf(cluster, { env = [], envFrom = [] }) {
   return variables;
 }
 
-async function fillVolumes(cluster, home, volumes = []) {
+export async function fillVolumes(cluster, home, volumes = []) {
   for (const { name, secret, configMap, emptyDir } of volumes) {
     await mkdir(join(home, name), { recursive: true });
     if (emptyDir) continue;
@@ -47,7 +47,7 @@ async function fillVolumes(cluster, home, volumes = []) {
   }
 }
 
-async function startPod({ folder, images, bubblewrap, internet, authority }, cluster, template) {
+export async function startPod({ folder, images, bubblewrap, internet, authority }, cluster, template) {
   const { spec, metadata } = template;
   const [container] = spec.containers;
   const image = images.get(container.image);
@@ -98,50 +98,20 @@ async function startPod({ folder, images, bubblewrap, internet, authority }, clu
   return pod;
 }
 
-/** A probe of the form `test -f <file>`; a server counts as ready while it runs. */
-function isReady({ container: { readinessProbe, volumeMounts }, home, child }) {
-  const file = readinessProbe.exec?.command.at(-1);
-  const mount = file && volumeMounts.find(({ mountPath }) => file.startsWith(`${mountPath}/`));
-  return child.exitCode === null && (!file || existsSync(join(home, mount.name, file.slice(mount.mountPath.length))));
-}
-
-export function startPods(world, cluster) {
-  const pods = new Map();
-  /** `<Deployment>: <log>` of each Pod that exited by itself. */
-  const crashes = [];
-  const deployments = async () => (await callApi(cluster, '/apis/apps/v1/namespaces/postern/deployments')).items;
-  async function end(name) {
-    const pod = pods.get(name);
-    pods.delete(name);
-    pod.child.kill('SIGKILL');
-    await pod.ended;
+/** Its readiness probe: `test -f <file>`, or a GET. As for a kubelet, the certificate does not count. */
+export async function isReady({ container: { readinessProbe, volumeMounts }, home, child, port }) {
+  if (child.exitCode !== null) return false;
+  if (readinessProbe.httpGet) {
+    const sent = get(`https://127.0.0.1:${port}${readinessProbe.httpGet.path}`, {
+      rejectUnauthorized: false,
+      agent: false,
+    });
+    return once(sent, 'response').then(
+      ([response]) => response.resume().statusCode === 200,
+      () => false,
+    );
   }
-  const loop = startLoop(async () => {
-    const templates = new Map((await deployments()).map(({ metadata, spec }) => [metadata.name, spec.template]));
-    for (const [name, pod] of pods) {
-      if (pod.child.exitCode !== null) crashes.push(`${name}: ${pod.log}`);
-      if (pod.child.exitCode !== null || pod.template !== JSON.stringify(templates.get(name))) await end(name);
-      else await fillVolumes(cluster, pod.home, templates.get(name).spec.volumes);
-    }
-    for (const [name, template] of templates)
-      if (!pods.has(name)) pods.set(name, await startPod(world, cluster, template));
-  });
-  return {
-    pods,
-    crashes,
-    /** Rejects while a Deployment has no ready Pod of its present template. */
-    async check() {
-      for (const { metadata, spec } of await deployments()) {
-        const pod = pods.get(metadata.name);
-        if (pod?.template !== JSON.stringify(spec.template) || !isReady(pod))
-          throw new Error(
-            `${metadata.name} is not ready: ${loop.problem ?? ''}\n${pod?.log.slice(-2_000) ?? crashes.at(-1)}`,
-          );
-      }
-    },
-    async stop() {
-      await loop.stop();
-      for (const name of [...pods.keys()]) await end(name);
-    },
-  };
+  const file = readinessProbe.exec.command.at(-1);
+  const mount = volumeMounts.find(({ mountPath }) => file.startsWith(`${mountPath}/`));
+  return existsSync(join(home, mount.name, file.slice(mount.mountPath.length)));
 }

@@ -1,0 +1,126 @@
+/** What the people of a team do in their world, and what must be true after each step. */
+
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, vi } from 'vitest';
+import { callApi } from './api.ts';
+import { mustBash } from './shell.ts';
+import { runWorkflow } from './workflow.ts';
+
+export const soon = (check, timeout = 100_000) => vi.waitFor(check, { timeout, interval: 1_000 });
+
+export const [VIOLATOR, COMPLIANT] = [true, false];
+export const DENIAL = 'privileged containers are not allowed';
+
+const OWN_OBJECTS = [
+  '/api/v1/namespaces/shop',
+  '/apis/apps/v1/namespaces/shop/deployments/shop',
+  '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/shop',
+  '/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/apps',
+  '/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/flux-system',
+  '/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system',
+];
+
+/** The code blocks below a heading of docs/start/production.md. */
+export async function manual(heading) {
+  const page = await readFile('docs/start/production.md', 'utf8');
+  const [section] = page.split(`\n## ${heading}\n`)[1].split('\n## ');
+  return [...section.matchAll(/^```.*\n([^`]*)^```/gm)].map(([, body]) => body);
+}
+
+export function createTeam(world) {
+  const { github, clusters } = world;
+  const project = join(world.clone, 'admission');
+  /** The versions of the team's own objects, by cluster. */
+  const own = {};
+  let branches = 0;
+
+  const run = (script, variables = {}) => mustBash(script, project, { ...world.laptop, ...variables });
+  const versionsIn = (name) =>
+    Promise.all(OWN_OBJECTS.map(async (path) => (await callApi(clusters[name].server, path)).metadata.resourceVersion));
+  const create = (name, path, object) =>
+    callApi(clusters[name].server, `${path}?dryRun=All`, object).then(() => 'admitted', String);
+
+  async function workflow(event, branch, jobs, inputs) {
+    const ran = await runWorkflow(world, event, await github.tip(branch), inputs);
+    expect(ran.jobs, ran.log).toEqual(jobs);
+    return ran.log;
+  }
+
+  async function push() {
+    const branch = `change-${++branches}`;
+    await run(`git add --all; git commit -qm '${branch}'; git push -q origin HEAD:refs/heads/${branch}`);
+    return branch;
+  }
+
+  const team = {
+    run,
+    push,
+    workflow,
+    async edit(path, change) {
+      const before = await readFile(join(project, path), 'utf8').catch(() => '');
+      expect(change(before)).not.toBe(before);
+      await writeFile(join(project, path), change(before));
+    },
+    async addCluster(name, options) {
+      await world.addCluster(name, options);
+      own[name] = await soon(async () => {
+        await clusters[name].flux.check();
+        return versionsIn(name);
+      });
+    },
+    /** A pull request with a green plan, and its merge. Without a branch, of all changes in the clone. Resolves to the logs. */
+    async merge(pushed, results = {}) {
+      const branch = pushed ?? (await push());
+      const plan = await workflow('pull_request', branch, { test: 'success', plan: results.plan ?? 'success' });
+      await github.merge(branch);
+      const { deploy = 'success', sync = 'success' } = results;
+      return { plan, sync: await workflow('push', 'main', { test: 'success', deploy, sync }) };
+    },
+    /** Runs a script that ends with `gh workflow run`, and then that run. */
+    async dispatch(script, jobs = { sync: 'success' }) {
+      await run(script);
+      return workflow('workflow_dispatch', 'main', jobs, github.dispatched.shift());
+    },
+    /** `admitted`, or the error. The first policy denies only with this label. */
+    pod: (cluster, privileged, name = 'web') =>
+      create(cluster, '/api/v1/namespaces/default/pods', {
+        metadata: { name, labels: { 'postern/enforce': 'true' } },
+        spec: { containers: [{ name: 'web', image: 'nginx:1.29', securityContext: { privileged } }] },
+      }),
+    ingress: (cluster, host) =>
+      create(cluster, '/apis/networking.k8s.io/v1/namespaces/default/ingresses', {
+        metadata: { name: 'web' },
+        spec: { rules: [{ host }] },
+      }),
+    /** Waits for Flux. Then each cluster has the team's objects as they were, and judges Pods. */
+    async expectEnforcing(denial = DENIAL) {
+      for (const name of Object.keys(clusters)) {
+        await soon(clusters[name].flux.check);
+        await soon(async () => expect(await team.pod(name, VIOLATOR)).toContain(denial));
+        expect(await team.pod(name, COMPLIANT)).toBe('admitted');
+        expect(await versionsIn(name)).toEqual(own[name]);
+      }
+    },
+    /** Waits until `status` is green for somebody without a kubeconfig. */
+    expectStatus: () =>
+      soon(async () => {
+        // A sender probes once a minute, and after a change of any webhook configuration. An empty one saves that minute.
+        const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
+        for (const { server } of Object.values(clusters))
+          await callApi(server, path, { metadata: { generateName: 'empty-' } });
+        await run('postern status', { KUBECONFIG: '/dev/null' });
+      }),
+    /** All of that, and the Pods are ready, `status` and the hourly `doctor` are green, and IAM has refused nothing. */
+    async expectHealthy() {
+      await team.expectEnforcing();
+      for (const { pods } of Object.values(clusters)) await soon(pods.check);
+      await team.expectStatus();
+      await workflow('schedule', 'main', { doctor: 'success' });
+      expect(github.dispatched).toEqual([]);
+      expect(Object.values(clusters).flatMap(({ pods }) => pods.crashes)).toEqual([]);
+      expect(world.aws.refused).toEqual([]);
+    },
+  };
+  return team;
+}
