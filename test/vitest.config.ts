@@ -6,7 +6,14 @@ import { defineConfig } from 'vitest/config';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** These start servers, or load built functions with their module state. Each file gets its own process. */
-const ISOLATED = ['test/{e2e,dist,compat,runtime/store,runtime/images}/**/*.test.ts'];
+const ISOLATED = ['test/runtime/{store,images}/**/*.test.ts'];
+/** These install packages, fuzz, simulate for long, start the command many times, or really sleep. `npm run test:fast` leaves them out. */
+const SLOW = [
+  'test/{chaos,compat,dist,e2e,fuzz,stress}/**/*.test.ts',
+  'test/{ci,manual,release}.test.ts',
+  'test/fleet/simulation/*.test.ts',
+  'test/fleet/operations/{model,write-limit}.test.ts',
+];
 const NODE = { testTimeout: 120_000, hookTimeout: 120_000, env: { AWS_EC2_METADATA_DISABLED: 'true' } };
 
 /** Everything runs in Node; what uses Web standards only runs in workerd too. */
@@ -32,12 +39,13 @@ export default defineConfig({
           ...NODE,
           name: 'node',
           include: ['test/**/*.test.ts'],
-          exclude: ISOLATED,
+          exclude: [...ISOLATED, ...SLOW],
           isolate: false,
           setupFiles: 'test/restore.ts',
         },
       },
-      { root, test: { ...NODE, name: 'node-isolated', include: ISOLATED } },
+      { root, test: { ...NODE, name: 'node-isolated', include: ISOLATED, exclude: SLOW } },
+      { root, test: { ...NODE, name: 'node-slow', include: SLOW } },
       {
         root,
         plugins: [

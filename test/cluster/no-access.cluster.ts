@@ -104,7 +104,7 @@ it('join, canary, shadow, promote, rollbacks, rotate, renew, outage, suspend, le
   await shell.write('fleet/dev.json', JSON.stringify({ labels: { env: 'dev' } }));
   await shell.write('fleet/prod.yaml', 'failClosed: true\nprefilter: false\n');
   await setPolicies(MAPS);
-  expect(await ci('sync', 1)).toMatch(/dev +exported.*prod +failed: it fails open until a probe/s);
+  expect(await ci('sync')).toMatch(/dev +exported.*prod +the next sync waits for .*it fails open until a probe/s);
   await apply('dev', 'prod');
   await states({ state: 'not verified' }, { state: 'not verified' });
   const [stopDevSender] = await Promise.all(['dev', 'prod'].map(startSender));

@@ -80,7 +80,7 @@ describe('help', () => {
   it('without a verb the overview goes to standard error, with code 2', async () => {
     const { code, out, err } = await run([]);
     expect({ code, out }).toEqual({ code: 2, out: '' });
-    expect(err).toContain('compile');
+    expect(err).toContain('sync');
     expect((await run(['--help'])).code).toBe(0);
   });
 

@@ -231,8 +231,8 @@ const DOCUMENTS = {
         },
       },
     },
-    free: /^(store|policies|url|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value))|localCertificate/,
-    names: /branch|credentials.*(token|key)|channel|prod$|service|excludedNamespaces|sourceRanges|kubernetes/,
+    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value))|localCertificate|credentials.*key/,
+    names: /credentials.*token|channel|prod$|service|excludedNamespaces|sourceRanges|kubernetes/,
     patterns: /excludedNamespaces/,
   },
   'tests.yaml': {
@@ -341,7 +341,7 @@ function* slipsIn(value, path, row, dice) {
     const below = path ? `${path}.${key}` : key;
     for (const [at, slipped] of slipsIn(inner, below, row, dice))
       yield [at, Array.isArray(value) ? value.with(Number(key), slipped) : { ...value, [key]: slipped }];
-    if (Array.isArray(value) || /labels$|spec.annotations$/.test(path)) continue;
+    if (Array.isArray(value) || /labels$|(spec|pod).annotations$|resources.(requests|limits)$/.test(path)) continue;
     const { [key]: _, ...rest } = value;
     const keys = [...spellings(key, path === 'clusters'), ...(key === 'annotations' ? ['labels'] : [])];
     for (const other of keys) yield [below, { ...rest, [other]: inner }];

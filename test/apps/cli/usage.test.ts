@@ -18,7 +18,7 @@ it.each([
   ['sync -dryrun', 'unknown flag `-dryrun`; did you mean `--dry-run`?'],
   ['sync -out=clusters', 'unknown flag `-out`; did you mean `--out`?'],
   ['check -namespace shop', 'unknown flag `-namespace`; did you mean `--namespace`?'],
-  ['status -oxml', '--output must be one of text, json, not `xml`'],
+  ['status -oxml', '--output must be one of text, wide, json, not `xml`'],
   ['sync --dry', 'did you mean `--dry-run`?'],
   ['sync --roles plan --subject ci', '--subject must be user:<name>'],
   ['sync --roles plan --dry-run', 'leave out --dry-run'],

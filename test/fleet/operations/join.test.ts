@@ -165,6 +165,14 @@ describe('a rotation', () => {
     ]);
   });
 
+  it('ends without a sender too, after two syncs with access', async () => {
+    fleet.world.lost.add('probes/prod.json.gz');
+    await fleet.join({ rotates: true });
+    expect((await fleet.world.sync([MAPS])).clusters[0].waiting).toBeDefined();
+    expect((await fleet.world.sync([MAPS])).clusters[0].waiting).toBeUndefined();
+    expect([(await fleet.document()).keys.length, await fleet.verdicts()]).toEqual([1, ENFORCED]);
+  });
+
   it('is not begun twice', async () => {
     const { fields } = await fleet.join({ rotates: true });
     expect(await fleet.join({ rotates: true })).toMatchObject({ isStillRotating: true, objects: [], fields });

@@ -24,15 +24,21 @@ async function throttledWorld(names, onTestFinished) {
 it.concurrent('24 clusters: sync, rollback, rotate and facts all succeed', { timeout: 240_000 }, async (test) => {
   const names = Array.from({ length: 24 }, (_, index) => `c${index}`);
   const { world, double, sync } = await throttledWorld(names, test.onTestFinished);
-  const verdicts = async () => new Set(await Promise.all(names.map((name) => world.verdict(name, 'ConfigMap', 'bad'))));
+  const verdicts = async () => {
+    world.tick();
+    return new Set(await Promise.all(names.map((name) => world.verdict(name, 'ConfigMap', 'bad'))));
+  };
+  // A review waits for the store only for half of its timeout, and then decides by the last revision. On a busy machine, 24 reads in one
+  // process take longer than that, so the first reviews after a change can still get the old verdict.
+  const expectAll = (verdict) => test.expect.poll(verdicts, { timeout: 60_000 }).toEqual(new Set([verdict]));
   await sync([USES_FACTS]);
   await world.publish([policy('maps', 'namespaceObject != null')]);
-  expect(await verdicts()).toEqual(new Set(['admitted']));
+  await expectAll('admitted');
   await world.move({ kind: 'rollback' });
   await Promise.all([...names, ...names].map((name) => sendFacts(world.fleet(), name)));
   await sync([USES_FACTS], { rotates: true });
   await Promise.all(['c0', 'c1', 'c2'].map((name) => rotateToken(world.fleet({ sleep }), name, {})));
-  expect(await verdicts()).toEqual(new Set(['denied']));
+  await expectAll('denied');
   expect(double.log.filter((line) => line.endsWith(' 429'))).not.toEqual([]);
   expect(JSON.parse(Buffer.from((await world.bucket.get('notes/lease.json')).bytes)).released).toBe(true);
 });

@@ -6,7 +6,7 @@ import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '../certificate.ts';
 
 export const CERTIFICATE_FLAGS = {
   'renew-certificate': { help: 'replace the self-signed certificate of the function without a gap; needs no tls.key' },
-  'certificate-delivered': {
+  'certificate-applied': {
     formerly: 'applied',
     help: 'with --renew-certificate: what this machine cannot see has got the files of the last run',
   },

@@ -103,8 +103,8 @@ export const sync: Verb = defineVerb({
       throw new InputError('give only one of --shadow and --no-publish');
     if (args.given('impact') && !isDryRun && !args.given('shadow'))
       throw new InputError('--impact looks at a change before it is enforced: add --dry-run or --shadow');
-    if (args.given('certificate-delivered') && !args.given('renew-certificate'))
-      throw new InputError('--certificate-delivered is for --renew-certificate');
+    if (args.given('certificate-applied') && !args.given('renew-certificate'))
+      throw new InputError('--certificate-applied is for --renew-certificate');
     const extra = args.given('renew-certificate') && NOT_WITH_RENEWAL.find((flag) => args.given(flag));
     if (extra)
       throw new InputError(`--renew-certificate changes only the certificate, in all clusters: leave out --${extra}`);
@@ -137,7 +137,7 @@ export const sync: Verb = defineVerb({
     };
     if (renews)
       return renewCertificate(
-        { open: () => fleetOf(args, io), sync: run, isApplied: args.given('certificate-delivered') },
+        { open: () => fleetOf(args, io), sync: run, isApplied: args.given('certificate-applied') },
         io,
       );
     return run(args.given('adopt') ? await adopt(opened, isDryRun, say) : opened);

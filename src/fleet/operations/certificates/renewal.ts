@@ -90,7 +90,7 @@ export async function continueRenewal(fleet: Fleet, isApplied: boolean): Promise
   // In the run that switches, nobody can have deployed the new files yet.
   const isVouchedFor = isApplied && !next && (await hasService(fleet));
   if (!isVouchedFor && !(await awaitPresented(fleet)))
-    return `${NOT_PRESENTED}${(await hasService(fleet)) ? '; this machine cannot see a Service, so then add --certificate-delivered' : ''}`;
+    return `${NOT_PRESENTED}${(await hasService(fleet)) ? '; this machine cannot see a Service, so then add --certificate-applied' : ''}`;
   await fleet.writeFile(pathOf(fleet.project, 'tls.crt'), String((await readFiles(fleet)).trusted[0]), {});
   return undefined;
 }
@@ -118,7 +118,7 @@ async function clustersWithout(
   if (behind.length > 0)
     return `${someOf(behind.sort(), 'clusters')} must first get the webhooks that trust the new certificate`;
   if (unseen.length === 0 || isApplied) return undefined;
-  return `nothing shows that ${someOf(unseen.sort(), 'clusters')} got the webhooks that trust the new certificate: once that is so, add --certificate-delivered`;
+  return `nothing shows that ${someOf(unseen.sort(), 'clusters')} got the webhooks that trust the new certificate: once that is so, add --certificate-applied`;
 }
 
 async function switchToNext(fleet: Fleet): Promise<void> {

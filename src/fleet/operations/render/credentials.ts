@@ -40,12 +40,12 @@ function ownCredentials(
   const olderTokens = usesOnly(observed, newest.token)
     ? []
     : [...new Set(known)].filter((token) => token !== newest.token && token !== callerDigest);
+  // Without a sender that reports, the old key ends with the old token.
+  const usesNewestKey = observed.sender ? observed.sender.key === newest.key : olderTokens.length === 0;
   // A key can write reports, and so could keep itself valid. Deleting it in Git ends it at once.
   const olderKeys = declared
     .map(({ key }) => key)
-    .filter(
-      (key) => key !== newest.key && observed.sender?.key !== newest.key && (before?.keys?.includes(key) ?? true),
-    );
+    .filter((key) => key !== newest.key && !usesNewestKey && (before?.keys?.includes(key) ?? true));
   const isRotating = olderTokens.length > 0 || olderKeys.length > 0;
   const credentials = { tokens: [...secrets.tokens, ...olderTokens, newest.token], isRotating, senderKey: newest.key };
   // `join` has adopted the key of a sender that runs. One of an older release would stop at a document with `keys`.
