@@ -4,6 +4,7 @@ import type { Manifest } from '#compiler/manifest';
 import { documentsOf, type Entry, entryOf, type FrontEnd, groupKind, type Inventory, leftOut } from './entry.ts';
 import { fromNativePolicy, isNativePolicy } from './from-native.ts';
 import { constraintKind, fromConstraint } from './gatekeeper/constraint.ts';
+import { auditedExemptions } from './gatekeeper/match.ts';
 import { fromMutator } from './gatekeeper/mutator.ts';
 import { attempt, Input, refuse } from './input.ts';
 import { withLibraries } from './kyverno/cel-libraries.ts';
@@ -45,13 +46,7 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
   [/^constraints\./, whole(fromConstraint)],
   [/^mutations\./, whole(fromMutator)],
   [/\/ConstraintTemplate$/, unusedTemplate],
-  [
-    /\/Config$/,
-    (config) =>
-      config.manifest.name === 'config'
-        ? []
-        : remark(config, 'it has no effect: Gatekeeper only reads the Config named `config`'),
-  ],
+  [/\/Config$/, configRemarks],
   [
     /\/ExpansionTemplate$/,
     stays('expansion: the imported constraints judge Pods when they are created, but not the workloads'),
@@ -94,6 +89,19 @@ function mutatingPolicy(policy: Input, inventory: Inventory): readonly Entry[] {
 
 function remark(source: Input, text: string): readonly Entry[] {
   return [{ source, policies: [], notes: [text] }];
+}
+
+/** Its exemptions go into each policy. */
+function configRemarks(config: Input, inventory: Inventory): readonly Entry[] {
+  if (config.manifest.name !== 'config')
+    return remark(config, 'it has no effect: Gatekeeper only reads the Config named `config`');
+  const audited = auditedExemptions(inventory).join(', ');
+  return audited === ''
+    ? []
+    : remark(
+        config,
+        `Gatekeeper still audits ${audited}. The imported policies leave them out, so no audit names their violators`,
+      );
 }
 
 function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[] {

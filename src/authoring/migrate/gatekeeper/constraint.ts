@@ -1,18 +1,24 @@
-/** A constraint with its template. CEL is kept, and gets the parameters as a variable (Gatekeeper pkg/drivers/k8scel); Rego is translated. */
-
-import { withDefaults } from '#engine/kubernetes';
-import { type Json, own, stringAt, stringifyJson } from '#engine/values';
+import { type Json, stringAt, stringifyJson } from '#engine/values';
 import { authoredChecks, authoredConditions, authoredList } from '../authored.ts';
 import { documentsOf, type Inventory, specOf } from '../entry.ts';
 import { attempt, type Input, type Note, refuse } from '../input.ts';
 import { call, literal } from '../ir/expr.ts';
 import { DYN } from '../ir/types.ts';
 import { type KindSelector, noteUnresolved, unique } from '../kinds.ts';
-import { compact, type Draft, type Logic } from '../native.ts';
+import type { Draft, Logic } from '../native.ts';
 import { fromRego, type RegoSource } from '../rego/index.ts';
+import { reachesString } from '../rego/reached-strings.ts';
 import type { MatchedRequest } from '../request.ts';
-import { gatekeeperSelection, matchedKinds, subjectFor } from './match.ts';
+import {
+  gatekeeperSelection,
+  leavingNamespaces,
+  matchedKinds,
+  noteSystemNamespaces,
+  type Selection,
+  subjectFor,
+} from './match.ts';
 import { nearestPolicy } from './nearest.ts';
+import { parametersOf } from './parameters.ts';
 import { withSubresources } from './subresources.ts';
 
 const ACTIONS = { deny: 'Deny', warn: 'Warn', dryrun: 'Audit' };
@@ -49,20 +55,21 @@ export function fromConstraint(constraint: Input, inventory: Inventory, note: No
   noteUnresolved(subject.resources, note);
   if (subject.resources.some(({ operations }) => operations.includes('CONNECT')))
     note("it matches CONNECT, which Gatekeeper's webhook only gets if it is set up for that");
-  const { matchConstraints, conditions } = gatekeeperSelection(spec.match, subject, 'webhook', inventory, selectors);
-  const parameters = parametersOf(spec.parameters, crd);
+  const selection = gatekeeperSelection(spec.match, subject, 'webhook', inventory, selectors);
+  const parameters = parametersOf(spec.parameters, crd, note);
+  noteSystemNamespaces(spec.match, note);
   const { failurePolicy, ...logic }: Translated = rego
-    ? withNearestPolicy(kind, () => fromRego(rego, subject, parameters, inventory, note))
+    ? withNearestPolicy(kind, () => fromRego(rego, subject, parameters ?? {}, inventory, note))
     : fromCel(cel ?? target, subject, parameters);
-  return [
-    {
-      ...logic,
-      name: `${kind}-${name}`,
-      spec: { failurePolicy, matchConstraints },
-      conditions: [...conditions, ...(logic.conditions ?? [])],
-      bindings: [{ validationActions: actionsOf(spec.enforcementAction, spec.scopedEnforcementActions) }],
-    },
-  ];
+  const draftOf = (suffix: string, { matchConstraints, conditions }: Selection): Draft => ({
+    ...logic,
+    name: `${kind}-${name}${suffix}`,
+    spec: { failurePolicy, matchConstraints },
+    conditions: [...conditions, ...(logic.conditions ?? [])],
+    bindings: [{ validationActions: actionsOf(spec.enforcementAction, spec.scopedEnforcementActions) }],
+  });
+  const leaving = leavingNamespaces(spec.match, subject, selection);
+  return [draftOf('', selection), ...(leaving ? [draftOf('-leaving', leaving)] : [])];
 }
 
 type Translated = Logic & { readonly failurePolicy?: Json };
@@ -94,11 +101,11 @@ function regoSource(engine: Input | undefined, fields: Record<'rego' | 'libs', I
   return { rego, libs: libs.items() };
 }
 
-/** Gatekeeper's webhook decides whether DELETE arrives, and by default it does not. Rego that names it expects it. */
+/** Gatekeeper's webhook decides whether DELETE arrives, and by default it does not. A rule in use that names it expects it. */
 function operationsOf(operations: Input, rego: RegoSource | undefined, note: Note): readonly string[] {
   if (!operations.isEmpty)
     return operations.strings().flatMap((one) => (one === '*' ? ['CREATE', 'UPDATE', 'DELETE'] : [one]));
-  if (!names(rego, /["`]DELETE["`]/)) return ['CREATE', 'UPDATE'];
+  if (!rego || !reachesString(rego, 'DELETE')) return ['CREATE', 'UPDATE'];
   note("it matches DELETE because its Rego names it; Gatekeeper's webhook only gets that if it is set up for it");
   return ['CREATE', 'UPDATE', 'DELETE'];
 }
@@ -118,12 +125,6 @@ function withNearestPolicy(kind: string, translate: () => Logic): Logic {
     refusal.message += nearestPolicy(kind);
     throw refusal;
   });
-}
-
-/** The API server only fills in defaults below a field that is there, or has a default itself. */
-function parametersOf(parameters: Input, crd: Input): Json {
-  const schema = { properties: { parameters: crd.at('spec', 'validation', 'openAPIV3Schema').object() } };
-  return own(withDefaults(compact({ parameters: parameters.value }), schema), 'parameters') ?? {};
 }
 
 function actionsOf(action: Input, scoped: Input): readonly string[] {

@@ -1,17 +1,19 @@
 /** `match` of constraints and mutators, and the exemptions of `Config` (Gatekeeper pkg/mutation/match and pkg/controller/config). */
 
-import { type JsonObject, stringAt } from '#engine/values';
+import { NAMESPACE_NAME } from '#engine/kubernetes';
+import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { documentsOf, type Inventory, specOf } from '../entry.ts';
-import type { Input } from '../input.ts';
-import { FALSE, TRUE } from '../ir/expr.ts';
+import type { Input, Note } from '../input.ts';
+import { FALSE, identifier, TRUE } from '../ir/expr.ts';
 import { and, compare, not, or } from '../ir/logic.ts';
 import { hasWildcard, like, likeAny } from '../ir/strings.ts';
-import type { Expr } from '../ir/types.ts';
-import { satisfies } from '../ir/value.ts';
+import { DYN, type Expr } from '../ir/types.ts';
+import { fieldOf, known, satisfies } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
 import { isUnresolved, type KindSelector, type Resource, resourceRules, resourcesFor, unique } from '../kinds.ts';
 import { type Condition, compact, namespaceRequirement } from '../native.ts';
 import { type MatchedRequest, metadataOf, namespaceName, selects, subjectOf } from '../request.ts';
+import { objectType } from '../schemas.ts';
 import { SUBRESOURCES } from './subresources.ts';
 
 const MATCH = [
@@ -123,6 +125,62 @@ export function gatekeeperSelection(
       },
     ],
   };
+}
+
+/**
+ * For an update of a Namespace, Gatekeeper applies `namespaceSelector` to the old labels too, and the API server only to the new ones. So
+ * a tenant could take its Namespace out of a constraint. This selects the updates that `selection` misses; `undefined` if there are none.
+ */
+export function leavingNamespaces(
+  input: Input,
+  { resources }: MatchedRequest,
+  selection: Selection,
+): Selection | undefined {
+  const { namespaceSelector, scope } = input.fields(MATCH);
+  const isJudged = resources.some(
+    ({ group, kind, operations }) =>
+      ['', '*'].includes(group) && ['Namespace', '*'].includes(kind) && operations.includes('UPDATE'),
+  );
+  if (!isJudged || namespaceSelector.isEmpty || scope.value === 'Namespaced') return undefined;
+  const isSelected = (object: string): Expr =>
+    selects(namespaceSelector, fieldOf(known(identifier(object, objectType(DYN))), 'metadata', 'labels'));
+  const byName = objectsAt(objectAt(selection.matchConstraints, 'namespaceSelector'), 'matchExpressions').filter(
+    ({ key }) => key === NAMESPACE_NAME,
+  );
+  return {
+    matchConstraints: compact({
+      ...selection.matchConstraints,
+      resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['namespaces'] }],
+      namespaceSelector: byName.length > 0 ? { matchExpressions: byName } : undefined,
+    }),
+    conditions: [
+      ...selection.conditions,
+      { name: 'was-selected', expression: and(isSelected('oldObject'), not(isSelected('object'))) },
+    ],
+  };
+}
+
+/** postern's webhooks leave these out unless a cluster's `excludedNamespaces` says otherwise. */
+const SYSTEM_NAMESPACES = ['kube-system', 'kube-node-lease'];
+
+export function noteSystemNamespaces(match: Input, note: Note): void {
+  const patterns = match
+    .at('namespaces')
+    .strings()
+    .filter((one) => one !== '*');
+  const fits = (name: string, pattern: string): boolean =>
+    pattern === name || (hasWildcard(pattern) && name.includes(pattern.replaceAll('*', '')));
+  const named = SYSTEM_NAMESPACES.filter((name) => patterns.some((pattern) => fits(name, pattern)));
+  if (named.length > 0)
+    note(
+      `it is for ${named.join(' and ')}, which postern leaves out by default: set \`excludedNamespaces\` of each cluster without it`,
+    );
+}
+
+/** The namespaces that a Config exempts from the webhook, and that Gatekeeper still audits. */
+export function auditedExemptions(inventory: Inventory): readonly string[] {
+  const [ofWebhook = [], ofAudit = []] = ['webhook', 'audit'].map((process) => exemptNamespaces(process, inventory));
+  return ofWebhook.filter((name) => !ofAudit.includes(name));
 }
 
 /** Gatekeeper only reads the Config named `config`. */

@@ -1,10 +1,21 @@
 /** Assign, AssignMetadata, ModifySet and AssignImage (Gatekeeper pkg/mutation/mutators). */
 
-import { type Inventory, specOf } from '../entry.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { isList, type Json, stringAt } from '#engine/values';
+import { documentsOf, type Inventory, specOf } from '../entry.ts';
 import { type Input, type Note, refuse } from '../input.ts';
 import { listOf, literal, method, same, TRUE } from '../ir/expr.ts';
-import { concat, isIn, not, sizeOf } from '../ir/logic.ts';
-import { itemTarget, iterationOver, patchOf, patchStep, repeated, type Step, type Target } from '../ir/patch.ts';
+import { and, concat, isIn, not, or, sizeOf } from '../ir/logic.ts';
+import {
+  itemTarget,
+  iterationOver,
+  onlyIf,
+  patchOf,
+  patchStep,
+  repeated,
+  type Step,
+  type Target,
+} from '../ir/patch.ts';
 import { type Expr, STRING } from '../ir/types.ts';
 import { known, orElse } from '../ir/value.ts';
 import { kindTest } from '../kind-test.ts';
@@ -13,12 +24,18 @@ import type { Draft } from '../native.ts';
 import { type MatchedRequest, metadataOf } from '../request.ts';
 import { pathTestsOf, segmentsOf, type Walk, walkSteps } from './location.ts';
 import { gatekeeperSelection, matchedKinds, subjectFor } from './match.ts';
+import { storedValue } from './stored-value.ts';
 
-type Setter = (parameters: Input, subject: MatchedRequest) => Pick<Walk, 'update' | 'fresh'>;
+/** `stored` gives a value as the API server stores it at the location, for each kind. */
+type Setter = (
+  parameters: Input,
+  subject: MatchedRequest,
+  stored: (value: Json) => readonly Json[],
+) => Pick<Walk, 'update' | 'fresh'>;
 
 const SETTERS: ReadonlyMap<string, Setter> = new Map<string, Setter>([
   ['Assign', assign],
-  ['AssignMetadata', (parameters, subject) => ({ ...assign(parameters, subject), update: () => [] })],
+  ['AssignMetadata', (parameters, subject) => ({ ...assign(parameters, subject, () => []), update: () => [] })],
   ['ModifySet', modifySet],
   ['AssignImage', assignImage],
 ]);
@@ -39,22 +56,50 @@ export function fromMutator(mutator: Input, inventory: Inventory, note: Note): r
   noteUnresolved(subject.resources, note);
   const { matchConstraints, conditions } = gatekeeperSelection(match, subject, 'mutation-webhook', inventory);
   const segments = segmentsOf(location);
-  const walk = { segments, tests: pathTestsOf(parameters.at('pathTests'), segments), ...setter(parameters, subject) };
+  const stored = (value: Json): readonly Json[] =>
+    location.within(() => selectors.map((one) => storedValue(one, segments, value)));
+  const walk = {
+    segments,
+    tests: pathTestsOf(parameters.at('pathTests'), segments),
+    ...setter(parameters, subject, stored),
+  };
+  // The API server runs a policy again only if it has run before. So a label that another mutator adds is tested inside the mutation.
+  const late = waitsForLabel(match, inventory) ? conditions.filter((one) => one.name === 'labels') : [];
+  const steps = walkSteps(walk, { ...known(subject.object), pointer: literal('') });
   return [
     {
       name: `${kind}-${name}`,
       // Gatekeeper runs all mutators until nothing changes.
       spec: { failurePolicy: 'Fail', reinvocationPolicy: 'IfNeeded', matchConstraints },
-      conditions: [{ name: 'apply-to', expression: isMetadata ? TRUE : kindTest(selectors, subject) }, ...conditions],
+      conditions: [
+        { name: 'apply-to', expression: isMetadata ? TRUE : kindTest(selectors, subject) },
+        ...conditions.filter((one) => !late.includes(one)),
+      ],
       mutations: [
         {
           patchType: 'JSONPatch',
-          expression: patchOf(walkSteps(walk, { ...known(subject.object), pointer: literal('') })),
+          expression: patchOf(onlyIf(and(...late.map(({ expression }) => expression)), steps)),
         },
       ],
       bindings: [{}],
     },
   ];
+}
+
+/** Whether a mutator selects objects by a label that an AssignMetadata adds. */
+function waitsForLabel(match: Input, inventory: Inventory): boolean {
+  const selector = match.at('labelSelector');
+  const keys = [
+    ...Object.keys(selector.at('matchLabels').object()),
+    ...selector
+      .at('matchExpressions')
+      .items()
+      .map((one) => one.at('key').string()),
+  ];
+  const locations = documentsOf(inventory, 'mutations.gatekeeper.sh/AssignMetadata').map(({ manifest }) =>
+    stringAt(manifest.object, 'spec', 'location').replace(/["']/g, ''),
+  );
+  return keys.some((key) => locations.includes(`metadata.labels.${key}`));
 }
 
 function appliedKinds(input: Input): readonly KindSelector[] {
@@ -68,31 +113,39 @@ function appliedKinds(input: Input): readonly KindSelector[] {
     );
 }
 
-function assign(parameters: Input, subject: MatchedRequest): ReturnType<Setter> {
+function assign(...[parameters, subject, stored]: Parameters<Setter>): ReturnType<Setter> {
   const { value, fromMetadata, externalData } = parameters
     .fields(['assign'], ['pathTests'])
     .assign.fields(['value', 'fromMetadata', 'externalData']);
   if (externalData.isGiven) externalData.refuse('look-up: a native policy cannot call a provider');
   if (value.isGiven === fromMetadata.isGiven)
     parameters.refuse('expected either `assign.value` or `assign.fromMetadata`');
+  // It refuses a field that the kind lacks.
+  stored(value.value ?? '');
   const fresh = value.isGiven
     ? literal(value.value)
     : orElse(metadataOf(subject, fromMetadata.fields(['field']).field.choice(['name', 'namespace'])), '');
   return { fresh, update: ({ pointer }) => [patchStep('replace', pointer, fresh)] };
 }
 
-function modifySet(parameters: Input): ReturnType<Setter> {
+function modifySet(...[parameters, , stored]: Parameters<Setter>): ReturnType<Setter> {
   const { operation, values } = parameters.fields(['operation', 'values'], ['pathTests']);
-  const given = values
-    .fields(['fromList'])
-    .fromList.items()
-    .map(({ value }) => literal(value));
-  const items = given.filter((item, index) => given.findIndex((other) => same(other, item)) === index);
+  const given = values.fields(['fromList']).fromList.items();
+  const distinct = (all: readonly Expr[]): readonly Expr[] =>
+    all.filter((item, index) => all.findIndex((other) => same(other, item)) === index);
+  const items = distinct(given.map(({ value }) => literal(value)));
+  // An item that was added has its defaults by the next run, and must not be added again.
+  const isThere = (item: Expr, list: Expr): Expr => {
+    const { value = null } = given.find((one) => same(literal(one.value), item)) ?? {};
+    const forms = stored([value]).flatMap((some) => (isList(some) ? some.slice(0, 1) : []));
+    const defaulted = forms.filter((form) => !isDeepStrictEqual(form, value));
+    return or(...distinct([item, ...defaulted.map((form) => literal(form))]).map((form) => isIn(form, list)));
+  };
   if (operation.choice(['merge', 'prune'], 'merge') === 'merge')
     return {
       fresh: listOf(items),
       update: ({ expr, pointer }) =>
-        items.map((item) => patchStep('add', concat(pointer, '/-'), item, not(isIn(item, expr)))),
+        items.map((item) => patchStep('add', concat(pointer, '/-'), item, not(isThere(item, expr)))),
     };
   const update = (list: Target): readonly Step[] => {
     const iteration = iterationOver(list.expr);

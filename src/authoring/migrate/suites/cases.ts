@@ -38,6 +38,11 @@ export function fileReader(file: string, io: Io): Suite['read'] {
   };
 }
 
-export function namespaceObject(name: string, labels: JsonObject): JsonObject {
-  return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: { ...labels, [NAMESPACE_NAME]: name } } };
+export function namespaceObject(name: string, labels: JsonObject, annotations: JsonObject = {}): JsonObject {
+  const metadata = {
+    name,
+    labels: { ...labels, [NAMESPACE_NAME]: name },
+    ...(Object.keys(annotations).length > 0 && { annotations }),
+  };
+  return { apiVersion: 'v1', kind: 'Namespace', metadata };
 }

@@ -29,7 +29,13 @@ export async function gatorCases(document: Input, { entries, read, note }: Suite
       const others = (await Promise.all(inventory.items().map(read))).flat();
       const namespaces = others
         .filter((one) => one.at('kind').value === 'Namespace')
-        .map((one) => namespaceObject(one.at('metadata', 'name').string(), one.at('metadata', 'labels').object()));
+        .map((one) =>
+          namespaceObject(
+            one.at('metadata', 'name').string(),
+            one.at('metadata', 'labels').object(),
+            one.at('metadata', 'annotations').object(),
+          ),
+        );
       const params = others.filter((one) => one.at('kind').value !== 'Namespace').map(({ value }) => value);
       const allowed = assertions.items().every((one) => /^(no|false|0)$/.test(String(one.at('violations').value)));
       if (allowed && assertions.items().every((one) => one.at('message').isGiven))

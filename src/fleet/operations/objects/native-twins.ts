@@ -6,7 +6,7 @@ import { type ClusterReader, hasCode } from '#authoring/cluster';
 import { shellCommand, someOf } from '#authoring/output';
 import { replacementBy } from '#compiler/webhook';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { Archive, View } from '../archive/archive.ts';
 import { isOwn } from './objects.ts';
 
@@ -53,7 +53,7 @@ export async function nativeTwins(
       if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
       else
         found.push(
-          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(kind, name, routing.excluded, copy.isSkippedInOutage)}`,
+          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(policy, routing.excluded, copy.isSkippedInOutage)}`,
         );
     }
   }
@@ -61,10 +61,22 @@ export async function nativeTwins(
 }
 
 /** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
-function howToDelete(kind: string, name: string, excluded: readonly string[], isSkippedInOutage: boolean): string {
-  const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
+function howToDelete(policy: JsonObject, excluded: readonly string[], isSkippedInOutage: boolean): string {
+  const command = shellCommand([
+    'kubectl',
+    'delete',
+    stringAt(policy, 'kind').toLowerCase(),
+    stringAt(policy, 'metadata', 'name'),
+  ]);
+  const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
+  const hasWildcard = rules.some(
+    ({ resources }) => isList(resources) && resources.some((one) => String(one).startsWith('*')),
+  );
   const gaps = [
     ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
+    ...(hasWildcard
+      ? ['for what its wildcard does not send, such as nodes and leases (docs/deploy/clusters.md#what-is-never-sent)']
+      : []),
     ...(isSkippedInOutage ? ['while the function is down (docs/guides/fail-modes.md)'] : []),
   ];
   const after = gaps.length > 0 ? `. Then nothing enforces it ${gaps.join(', or ')}` : '';

@@ -9,7 +9,7 @@ import type { Inventory } from '../inventory.ts';
 import { at, type Clause, type Rule, stringIn } from '../syntax/ast.ts';
 import type { Program } from '../syntax/program.ts';
 import { merged } from '../values/merge.ts';
-import { collectionOf, type Entry, type Value } from '../values/value.ts';
+import { collectionOf, type Entry, type Value, withinLimit } from '../values/value.ts';
 import { solve } from './bodies.ts';
 import { checkConflicts } from './conflicts.ts';
 import { type Evaluator, type Scope, withName } from './scope.ts';
@@ -53,7 +53,7 @@ export function evaluatorFor(program: Program, input: Value, inventory: Inventor
       const rules = program.rules(name);
       const builtin = rules.length === 0 ? builtinNamed(name) : undefined;
       if (evaluator.arity(name) !== args.length) refuse(`\`${shortName(name)}\` gets the wrong number of arguments`);
-      if (builtin) return builtin.translate(args, note);
+      if (builtin) return builtin.translate(args.map(withinLimit), note);
       if (args.length === 0) return evaluator.rule(name) ?? NONE;
       return inside(name, () => resultOf(name, rules, args, evaluator));
     },

@@ -1,6 +1,7 @@
 /** The values of Rego while a template is translated. What is known of them stays visible, so that it can be folded. */
 
 import { Double, encodeUtf8, isList, isObject, type Json, normalizeInt, numberOf, order } from '#engine/values';
+import { refuse } from '../../input.ts';
 import { TRUE } from '../../ir/expr.ts';
 import type { Expr } from '../../ir/types.ts';
 import { all, branchesOf, type Flow, mapLeaves, one, type Precision } from '../flow/flow.ts';
@@ -68,13 +69,36 @@ export function computed(expr: Expr): Value {
   return isList(expr.value) || isObject(expr.value) ? fromJson(expr.value) : { kind: 'computed', expr };
 }
 
+/** Throws `Unsupported` when the array is too large. */
 export function tuple(items: readonly Value[]): Value {
-  return { kind: 'tuple', items };
+  return withinLimit({ kind: 'tuple', items });
+}
+
+/** In items and characters. A template that doubles a constant in each line would otherwise use up all memory. */
+const MOST_CONSTANT_SIZE = 1_000_000;
+/** Values share their parts, so each is measured once. */
+const SIZES = new WeakMap<Value, number>();
+
+/** Returns the value. Throws `Unsupported` when its constant parts are too large. */
+export function withinLimit<One extends Value>(value: One): One {
+  return constantSize(value) > MOST_CONSTANT_SIZE ? refuse('a constant would be too large') : value;
+}
+
+function constantSize(value: Value): number {
+  if (value.kind === 'computed') return typeof value.expr.value === 'string' ? 1 + value.expr.value.length : 1;
+  if (value.kind === 'collection') return 1;
+  const parts = value.kind === 'tuple' ? value.items : [...value.fields.values()].map((field) => field.value);
+  const size = SIZES.get(value) ?? parts.reduce((sum, part) => sum + constantSize(part), 1);
+  SIZES.set(value, size);
+  return size;
 }
 
 export function struct(entries: readonly (readonly [string, Value])[]): Struct {
   const sorted = entries.toSorted(([a], [b]) => compareText(a, b));
-  return { kind: 'struct', fields: new Map(sorted.map(([key, value]) => [key, { present: TRUE, value }])) };
+  return withinLimit({
+    kind: 'struct',
+    fields: new Map(sorted.map(([key, value]) => [key, { present: TRUE, value }])),
+  });
 }
 
 export function fromJson(value: Json): Value {

@@ -1,0 +1,45 @@
+/** Whether a string stands in the rules that `violation` can reach. A library has many rules that a template never uses. */
+import { attempt } from '../input.ts';
+import type { RegoSource } from './index.ts';
+import { type Body, partsOf, type Statement, stringIn, type Term } from './syntax/ast.ts';
+import { programOf } from './syntax/program.ts';
+
+/** True also when the rules cannot be read. Their translation then reports why. */
+export function reachesString({ rego, libs }: RegoSource, wanted: string): boolean {
+  const search = (): boolean => {
+    const program = programOf(rego, libs);
+    const names = new Set([program.entry]);
+    // A Set's iterator also visits what is added meanwhile.
+    for (const name of names)
+      for (const { parameters, key, value, body } of program.rules(name).flatMap(({ clauses }) => clauses))
+        for (const term of [...parameters, key, value, ...termsIn(body)].flatMap(withInnerTerms)) {
+          if (stringIn(term) === wanted) return true;
+          for (const used of ruleNamesIn(term)) names.add(used);
+        }
+    return false;
+  };
+  return attempt(search, () => true);
+}
+
+function termsIn(body: Body | readonly Statement[]): readonly Term[] {
+  return body.flatMap((statement: Statement): readonly Term[] => {
+    if (statement.kind === 'term') return [statement.term];
+    if (statement.kind === 'not') return termsIn([statement.statement]);
+    if (statement.kind === 'every') return [statement.domain, ...termsIn(statement.body)];
+    if (statement.kind === 'some') return [statement.key, statement.value, statement.domain];
+    return 'left' in statement ? [statement.left, statement.right] : [];
+  });
+}
+
+function withInnerTerms(term: Term): readonly Term[] {
+  const inner = term.kind === 'comprehension' ? [term.key, term.value, ...termsIn(term.body)] : partsOf(term);
+  return [term, ...inner.flatMap(withInnerTerms)];
+}
+
+/** Any prefix of `data.lib.core.operation[0]` can be the name of the rule. */
+function ruleNamesIn(term: Term): readonly string[] {
+  if (term.kind === 'call') return [term.name];
+  if (term.kind !== 'reference' || term.head.kind !== 'root' || term.head.name !== 'data') return [];
+  const path = term.path.map(stringIn);
+  return path.map((_, index) => ['data', ...path.slice(0, index + 1)].join('.'));
+}
