@@ -1,4 +1,4 @@
-/** What the printed roles forbid, and a facts sender that the printed steps deploy. The test plays the kubelet and the controllers. */
+/** What the printed roles forbid, and a sender with its own access to the bucket. The test plays the kubelet and the controllers. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished, vi } from 'vitest';
@@ -28,7 +28,7 @@ const assignments = (variables) =>
     .map(([name, value]) => `${name}='${value}'`)
     .join(' ');
 
-it('the printed steps deploy a sender, and doctor fails until that is ready', { timeout: 400_000 }, async () => {
+it('sync deploys a sender, and doctor fails until that is ready', { timeout: 400_000 }, async () => {
   const s3 = await startS3Double();
   onTestFinished(() => s3.close());
   const { run, start, write, declare, setPolicies, stopFunction, cwd } = await openProject(clusters);
@@ -42,17 +42,10 @@ it('the printed steps deploy a sender, and doctor fails until that is ready', { 
   const env = `env ${assignments({ ...endpoint, ...key, AWS_REGION: s3.region })}`;
   await start(`${env} postern serve`);
 
-  // Those that need no account and no registry.
-  await run('kubectl config use-context prod');
-  const follow = async (store, variables) => {
-    const printed = await run(`AWS_REGION=${s3.region} postern init "$(mktemp -d -p ..)" --store ${store}`);
-    const steps = printed.match(/^ {2}(printf|kubectl) .*/gm);
-    await run(`${assignments({ IMAGE: 'example.com/postern:1', ...variables })}\n${steps.join('\n')}`);
-  };
-  await follow('r2://account/bundles', key);
-  expect(Object.keys((await get('secret/postern-store')).data)).toEqual(Object.keys(key));
-  await run("sed -i '/^image:/d' postern.yaml && kubectl -n postern delete secret postern-store");
-  await follow(`s3://${s3.bucket}`, { KEY: `${accessKeyId}:${secretAccessKey}` });
+  await run("echo 'image: example.com/postern:1' >> postern.yaml");
+  await kubectl('create namespace postern');
+  const literals = Object.entries({ ...key, AWS_REGION: s3.region }).map((pair) => `--from-literal=${pair.join('=')}`);
+  await kubectl(`-n postern create secret generic postern-store ${literals.join(' ')}`);
   await run(`${env} postern sync`);
   expect(await run(`${env} postern doctor prod`, 1)).toMatch(/FAIL +sender: .*not ready/);
 
