@@ -105,11 +105,6 @@ const by =
     return meaning(read.value);
   };
 
-/**
- * `clean` has every field of `schema`, except for the `alternatives` that another row has.
- * The patterns match paths: `only` the fields that postern defines, `free` those that take any
- * text, and `names` those where another valid name is no slip that a reader could know. `patterns` are those that take `*`.
- */
 const POD = {
   annotations: { note: 'text' },
   labels: { team: 'platform' },
@@ -118,6 +113,11 @@ const POD = {
   resources: { requests: { cpu: '10m' }, limits: { memory: '1Gi' } },
 };
 
+/**
+ * `clean` has every field of `schema`, except for the `alternatives` that another row has.
+ * The patterns match paths: `only` the fields that postern defines, `free` those that take any
+ * text, and `names` those where another valid name is no slip that a reader could know. `patterns` are those that take `*`.
+ */
 const DOCUMENTS = {
   Exception: {
     schema: EXCEPTION_SCHEMA,
