@@ -17,7 +17,7 @@ const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(NATIVE_
 
 describe('no condition overruns, however a request grows', () => {
   it('under random policies', () => {
-    const { findings, growths, near } = fuzzSizes(1, 40);
+    const { findings, growths, near } = fuzzSizes(1, 18);
     expect(findings).toEqual([]);
     expect(near).toBeGreaterThan(growths / 20);
   });

@@ -52,8 +52,6 @@ function allContainers({ path, key, shape }: Place): Place {
   };
 }
 
-export const isAllContainers = ({ path }: Place): boolean => path.at(-1) === CONTAINERS;
-
 /** The same place, but absent unless it has this type. */
 export function onlyAs(place: Place, type: 'list' | 'map'): Place {
   const { key, node, isPresent, shape } = place;

@@ -21,7 +21,7 @@ const FIRST = { outer: 2, inner: 8, string: 64 };
 const DOUBLINGS = 5;
 
 /** Of the limit, for asking. A large object pays that in vain. */
-const ASKING_SHARE = 0.05;
+const ASKING_SHARE = 0.01;
 
 export interface CheapQuestion {
   /** Where it is false, the cost and that of asking are together within the limit. It never fails. */
