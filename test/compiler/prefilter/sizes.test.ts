@@ -15,6 +15,9 @@ import { compliantIngress, compliantRole, compliantTemplate, LARGE, shippedDenyi
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 const allShipped = once(() => judgeOf(compile(withDomains(shippedDenying(NATIVE_POLICIES, 200), 100))));
 
+/** The requests of an imported case have only what a real API server needs to replay them. */
+const withCreates = ({ objects, requests }) => ({ objects, requests: requests.map(({ object }) => create(object)) });
+
 describe('no condition overruns, however a request grows', () => {
   it('under random policies', () => {
     const { findings, growths, near } = fuzzSizes(1, 18);
@@ -40,7 +43,7 @@ describe('no condition overruns, however a request grows', () => {
 
   it.each([
     ['each shipped policy', () => shippedCases()],
-    ['imported policies', () => importedCases(NAMES)],
+    ['imported policies', () => importedCases(NAMES).map(withCreates)],
   ])('under %s', (_, casesOf) => {
     const [source, result] = [random(1), { growths: 0, near: 0, findings: [] }];
     for (const { objects, requests } of casesOf().filter((one) => one.requests.length > 0)) {
