@@ -3,7 +3,7 @@ import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedRe
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule } from '#engine/kubernetes';
-import type { JsonObject } from '#engine/values';
+import { editAt, type JsonObject, valueAt } from '#engine/values';
 import type { ObjectToJudge } from './results.ts';
 import { representatives } from './workloads.ts';
 
@@ -20,8 +20,8 @@ export interface ClusterScope {
 interface Unlisted {
   readonly name: string;
   readonly error: InputError;
-  /** Whether a rule could match one of them. */
-  readonly isMatched: boolean;
+  /** Whether one of these rules could match one of the objects, or what they create. */
+  isNeededBy(rules: readonly NamedRule[]): boolean;
 }
 
 /** One for each object that was read. `toJudge` is absent where `byTemplate` leaves the object out. */
@@ -55,24 +55,57 @@ export async function* objectsInCluster(
 ): AsyncGenerator<Listed> {
   const { served, unavailable } = await client.resources();
   for (const name of unavailable) {
-    const isMatched = rules.some(({ apiGroups = [] }) =>
-      apiGroups.some((group) => group === '*' || name.startsWith(`${group}/`)),
-    );
-    yield { name, error: new InputError('this API of the cluster does not answer'), isMatched };
+    const isNeededBy = (some: readonly NamedRule[]): boolean =>
+      some.some(({ apiGroups = [] }) => apiGroups.some((group) => group === '*' || name.startsWith(`${group}/`)));
+    yield { name, error: new InputError('this API of the cluster does not answer'), isNeededBy };
   }
-  const workloads = withWorkloads && matchesDependents(rules) ? WORKLOAD_RESOURCES : [];
   const representative = byTemplate ? representatives() : (object: JsonObject) => object;
   for (const one of served) {
     if (namespace && !one.namespaced) continue;
-    if (!couldMatch(rules, one.group, one.resource) && !workloads.includes(resourceText(one))) continue;
-    for await (const found of objectsOf(client, one, namespace)) {
-      if (found instanceof InputError) yield { name: resourceText(one), error: found, isMatched: true };
+    const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(resourceText(one));
+    const isNeededBy = (some: readonly NamedRule[]): boolean =>
+      couldMatch(some, one.group, one.resource) || (isWorkload && matchesDependents(some));
+    if (!isNeededBy(rules)) continue;
+    for await (const found of objectsInVersion(client, one, rules, namespace)) {
+      if (found instanceof InputError) yield { name: resourceText(one), error: found, isNeededBy };
       else {
-        const object = representative(found);
+        const object = representative(withoutDebugContainers(found));
         yield { toJudge: object && { object, resource: one.resource } };
       }
     }
   }
+}
+
+/** `kubectl debug` adds ephemeral containers to a running Pod. No new Pod can have one. */
+function withoutDebugContainers(object: JsonObject): JsonObject {
+  if (object['kind'] !== 'Pod' || valueAt(object, 'spec', 'ephemeralContainers') === undefined) return object;
+  return editAt(object, ['spec'], ({ ephemeralContainers: _, ...spec }) => spec);
+}
+
+/**
+ * In a version that all rules for the resource name, because the API server converts it and postern cannot. Without such a version that
+ * the cluster serves, in the preferred one: a policy that needs another is then undecided.
+ */
+async function* objectsInVersion(
+  client: ClusterLister,
+  served: ServedResource,
+  rules: readonly NamedRule[],
+  namespace: string | undefined,
+): AsyncGenerator<JsonObject | InputError> {
+  const named = rules
+    .filter((rule) => couldMatch([rule], served.group, served.resource))
+    .map(({ apiVersions = [] }) => apiVersions);
+  const suitsAll = (version: string): boolean => named.every((some) => some.includes(version) || some.includes('*'));
+  const isPreferred = served.version === undefined || suitsAll(served.version);
+  for (const version of isPreferred ? [] : new Set(named.flat().filter(suitsAll))) {
+    const objects = objectsOf(client, { ...served, version }, namespace);
+    const first = await objects.next();
+    if (first.done) return;
+    if (first.value instanceof InputError) continue;
+    yield first.value;
+    return yield* objects;
+  }
+  yield* objectsOf(client, served, namespace);
 }
 
 /** The objects of `PLUGIN_RESOURCES`. `onFailure` gets each resource that cannot be listed. */

@@ -19,6 +19,8 @@ export interface DraftOptions {
   /** The last day: `2027-03-31`. */
   readonly expires: string;
   readonly owner: string | undefined;
+  /** Without `owner`, this label of a namespace names it, as in the report. */
+  readonly ownerLabel?: string;
   readonly view: ViewRequest;
   /** The names of the exceptions that exist, also expired ones. */
   readonly taken: readonly string[];
@@ -72,11 +74,34 @@ export async function draftsFor(
       `These objects broke the policy before ${today}, and were gone on that day. Keep those that come back, such as Helm hooks.`,
     ],
   ] as const;
+  const owners = violators.length + gone.length > 0 ? await ownersIn(targets, options, note) : undefined;
   const drafts = reasons.flatMap(([found, reason]) =>
-    draftScopes(found).map((scope) => exceptionFor(scope, reason, taken, options)),
+    draftScopes(found).map((scope) =>
+      exceptionFor(scope, reason, taken, { ...options, owner: options.owner ?? owners?.get(scope.namespace) }),
+    ),
   );
   for (const line of notes) io.err(`${line}\n`);
   return { drafts, statuses: gone.length > 0 ? new Set([...statuses, 'allowed']) : statuses };
+}
+
+/** By namespace. Somebody who may read only one namespace cannot list them, so a failure is a note. */
+async function ownersIn(
+  targets: Targets,
+  { owner, ownerLabel }: DraftOptions,
+  note: (line: string) => void,
+): Promise<ReadonlyMap<string, string>> {
+  if (owner !== undefined || ownerLabel === undefined) return new Map();
+  const namespaces = await targets.namespaces().catch((error: unknown) => {
+    if (!(error instanceof InputError)) throw error;
+    note(
+      `each draft names its namespace as the owner, because the label ${ownerLabel} cannot be read: ${error.message}`,
+    );
+    return [];
+  });
+  const owners = namespaces.map(
+    (one) => [stringAt(one, 'metadata', 'name'), stringAt(one, 'metadata', 'labels', ownerLabel)] as const,
+  );
+  return new Map(owners.filter(([, team]) => team !== ''));
 }
 
 /** The exceptions for violators that are known already. */
@@ -108,6 +133,10 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;
       assumed.add(result);
+      for (const { policy } of result.findings.filter(({ action }) => action === 'DependsOnWriter'))
+        note(
+          `${policy} depends on the writer, and an exception would admit every user, so it gets none: ${result.name}`,
+        );
       violators.push(...exceptable(result, policies, note));
       const { object } = result.subject;
       const namespace = stringAt(object, 'metadata', 'namespace');

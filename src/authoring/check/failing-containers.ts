@@ -16,9 +16,9 @@ type Failure = Pick<Decision, 'policy' | 'check'>;
 /** Runs the validating policies on the request, with each of its objects changed. `undefined` if that cannot be decided. */
 export type Revalidate = (change: (object: JsonObject | null) => JsonObject | null) => Promise<Outcome | undefined>;
 
-/** Whether a decision is a violation that no exception covers. */
-export function isUncovered({ ignored, message }: Pick<Decision, 'ignored' | 'message'>): boolean {
-  return !ignored && notedExceptions(message).length === 0;
+/** Whether a decision is a violation that no exception covers. An exception makes a warning of it, so a note in a denial is only quoted. */
+export function isUncovered({ ignored, action, message }: Decision): boolean {
+  return !ignored && (action === 'Deny' || action === 'Error' || notedExceptions(message).length === 0);
 }
 
 /**

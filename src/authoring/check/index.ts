@@ -10,6 +10,7 @@ export {
   printDrafts,
   requireExpiry,
 } from './draft-exceptions.ts';
+export { NOT_DECODED } from './error-texts.ts';
 export { explainObjects } from './explain.ts';
 export { failuresText, fleetExitCode, type InCluster, inClusters } from './fleet-check.ts';
 export { checkCluster, FLEET_FORMATS, printFleetCheck } from './fleet-report.ts';
@@ -23,3 +24,4 @@ export { openRepository } from './repository.ts';
 export { type Finding, isSkipped, type Judged, type ObjectToJudge, type Result, resultOf, skipped } from './results.ts';
 export { type LiveCluster, openTargets, requireTargetOptions, type TargetOptions, type Targets } from './targets.ts';
 export { type Workload, workloadOf, workloadText } from './workloads.ts';
+export { dependsOnWriter } from './writers.ts';

@@ -25,7 +25,7 @@ import {
   type CompiledPolicies,
   type Decision,
   isImageWarning,
-  UnaskedRegistry,
+  type Outcome,
   type Undecided,
   type Verdict,
 } from '#engine/policy';
@@ -33,7 +33,9 @@ import { editAt, type JsonObject, objectAt, stringAt, stringifyJson } from '#eng
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
+import { NOT_DECODED, publishedMessage } from './error-texts.ts';
 import { failingContainers, isUncovered } from './failing-containers.ts';
+import { withoutForgedNotes } from './forged-notes.ts';
 import {
   type Finding,
   isSkipped,
@@ -47,7 +49,9 @@ import {
   type Violator,
 } from './results.ts';
 import type { Targets } from './targets.ts';
+import { isRecordOf, type Said, skippedFinding, undecidedFindings } from './undecided-findings.ts';
 import { isBootstrapped, namesToExcept } from './violators.ts';
+import { dependsOnWriter, knownWriter } from './writers.ts';
 
 export interface PolicySet {
   readonly compiled: CompiledPolicies;
@@ -55,12 +59,12 @@ export interface PolicySet {
   readonly objects?: readonly JsonObject[];
   /** Whether results get `violators`, which takes more evaluations. */
   readonly isDraft?: boolean;
+  /** Leaves out the texts of errors that can quote an object: for messages that are stored or published. */
+  readonly withoutDetails?: boolean;
 }
 
 export interface JudgeOptions {
   readonly engine?: Engine;
-  /** Leaves out the `detail` of errors, which can quote the object: for messages that are stored or published. */
-  readonly withoutDetails?: boolean;
   /** Gets each answer of the engine. `dependent` is as in `Finding`. */
   readonly watch?: ((answer: Admission | Undecided, dependent: string | undefined) => void) | undefined;
 }
@@ -80,8 +84,11 @@ interface Context extends JudgeOptions {
   knowsLabels(namespace: string): boolean;
   readonly user: Targets['user'];
   readonly brokenPromises: PromiseCheck;
-  /** The policies, if exceptions are drafted for them. */
-  readonly drafting: CompiledPolicies | undefined;
+  readonly compiled: CompiledPolicies;
+  readonly isDraft: boolean;
+  readonly withoutDetails: boolean;
+  /** The engine for the same policies without their exceptions. */
+  unexcepted(): Engine;
 }
 
 /** All that decides about an object. Without `facts` it is plain data. */
@@ -93,21 +100,22 @@ export interface Setup extends Required<PolicySet> {
 /** Rejects with `InputError`. */
 export async function setupFor(
   targets: Targets,
-  { compiled, objects = [], isDraft = false }: PolicySet,
+  { compiled, objects = [], isDraft = false, withoutDetails = false }: PolicySet,
 ): Promise<Setup> {
   const around = await targets.surroundings(compiled);
-  return { ...around, compiled, isDraft, objects: [...objects, ...around.objects], user: targets.user };
+  return { ...around, compiled, isDraft, withoutDetails, objects: [...objects, ...around.objects], user: targets.user };
 }
 
 /** `note` gets lines for standard error. */
 export function judgeFor(
-  { compiled, objects, facts, user, isDraft }: Setup,
+  { compiled, objects, facts, user, isDraft, withoutDetails }: Setup,
   note: (text: string) => void,
-  { engine = loadEngine(compiled), watch, withoutDetails = false }: JudgeOptions = {},
+  { engine = loadEngine(compiled), watch }: JudgeOptions = {},
 ): Judge {
   const simulation = simulate(compiled, objects);
   const onUnknownField = (manifest: JsonObject, warning: string): void =>
     note(`${oneLine(`${nameOf(manifest)}: ${warning}`)}: the API server drops it\n`);
+  let unexcepted: Engine | undefined;
   const context: Context = {
     engine,
     watch,
@@ -121,7 +129,12 @@ export function judgeFor(
     knowsLabels: (namespace) => facts !== undefined || simulation.snapshot.namespaces?.has(namespace) === true,
     user,
     brokenPromises: promiseCheck(compiled),
-    drafting: isDraft ? compiled : undefined,
+    compiled,
+    isDraft,
+    unexcepted() {
+      unexcepted ??= loadEngine({ ...compiled, activeExceptions: [] }, { lazy: true });
+      return unexcepted;
+    },
   };
   return async (given) => {
     const subject = isSkipped(given) ? given : placed(given, context);
@@ -166,11 +179,17 @@ async function judge(
   context: Context,
 ): Promise<Result> {
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
-  const own = await ask({ user: context.user, ...change, ...(resource ? { resource } : {}) }, undefined, context);
+  const isStored = resource !== undefined;
+  const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
+  const user = known ?? context.user;
+  // An exception holds for every writer, so a draft must not rely on that of --as either.
+  const isWriterUnknown = !known && (context.isDraft || (isStored && user === undefined));
+  const test = { ...(user && { user }), ...change, ...(resource && { resource }) };
+  const own = await ask(test, { isStored, isWriterUnknown }, context);
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
     return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, nameOf(object));
   const owner = oldObject && !createsAnew(oldObject, object) ? undefined : own.stored;
-  const answers = [own, ...(await ofDependents(owner, context))];
+  const answers = [own, ...(await ofDependents(owner, isStored, context))];
   const findings = strongest(answers.flatMap((answer) => answer.findings));
   const { name = '', namespace = '', uid = '' } = objectAt(object, 'metadata') ?? {};
   const prefix = stringAt(object, 'metadata', 'generateName');
@@ -200,15 +219,19 @@ async function judge(
   };
 }
 
-async function ofDependents(owner: JsonObject | null | undefined, context: Context): Promise<readonly Answer[]> {
+async function ofDependents(
+  owner: JsonObject | null | undefined,
+  isStored: boolean,
+  context: Context,
+): Promise<readonly Answer[]> {
   if (!owner) return [];
   const answers: Answer[] = [];
   for (const { object, user } of dependentsOf(owner)) {
     const { group, resource } = resourceOfObject(object, context.kinds).resource;
     const answer = couldMatch(resource === 'replicasets' ? context.replicaSetRules : context.rules, group, resource)
-      ? await ask({ object, user }, owner, context)
+      ? await ask({ object, user }, { creator: owner, isStored, isWriterUnknown: false }, context)
       : { findings: [], stored: object };
-    answers.push(answer, ...(await ofDependents(answer.stored, context)));
+    answers.push(answer, ...(await ofDependents(answer.stored, isStored, context)));
   }
   return answers;
 }
@@ -227,50 +250,66 @@ interface Answer {
   readonly patch?: readonly DiffOperation[] | undefined;
 }
 
-/** `creator` is the object for which a controller sends the request. */
+/** Where a request comes from. */
+interface Origin {
+  /** The object for which a controller sends it. */
+  readonly creator?: JsonObject;
+  /** It is made from an object of a cluster. Each binding that matches one is judged or named, whatever its action. */
+  readonly isStored: boolean;
+  /** Its user is made up, so a verdict that depends on the user is no violation. */
+  readonly isWriterUnknown: boolean;
+}
+
 async function ask(
   test: JsonObject,
-  creator: JsonObject | undefined,
-  {
-    engine,
-    kinds,
-    facts,
-    watch,
-    withoutDetails,
-    drafting,
-    brokenPromises,
-    namespaceSensitiveRules: sensitive,
-    labelSensitiveRules: labelSensitive,
-  }: Context,
+  { creator, isStored, isWriterUnknown }: Origin,
+  context: Context,
 ): Promise<Answer> {
+  const { engine, kinds, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
   const dependent = creator && stringAt(test, 'object', 'kind');
   const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
-  const worded = ({ detail, ...decision }: Decision): Omit<Finding, 'isAboutPods'> =>
-    detail === undefined || withoutDetails ? decision : { ...decision, message: detail };
+  const isOfWriter = (one: Decision): boolean => isWriterUnknown && isUncovered(one) && dependsOnWriter(compiled, one);
+  const worded = (decision: Decision): Said => {
+    const { detail, ...said } = decision;
+    const message = withoutDetails ? publishedMessage(decision) : (detail ?? said.message);
+    return isOfWriter(decision)
+      ? { ...said, action: 'DependsOnWriter', message: `depends on the writer: ${message}` }
+      : { ...said, message };
+  };
   try {
     const submission = submit(test, kinds);
     const { request } = submission;
     const result = await admission(engine, request, facts, submission);
     watch?.(result, dependent);
-    if (result.kind === 'undecided')
-      return {
-        findings: undecidedFindings(result, worded).map((one) => ({ ...one, ...about })),
-        stored: request.object,
-      };
-    const { decisions, patch, verdict } = combined(result);
-    const findings = decisions.map((decision): Finding => Object.assign(worded(decision), about));
+    const decisionsOf = (outcome: Outcome): Promise<readonly Decision[]> =>
+      withoutForgedNotes(outcome.decisions, async () => {
+        const trial = await admission(context.unexcepted(), request, facts, submission);
+        return (trial.kind === 'undecided' ? trial.partial : combined(trial))?.decisions ?? [];
+      });
+    const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly Said[] => {
+      const gaps = isStored ? undecided : [];
+      const judged = decisions.filter((decision) => !gaps.some((gap) => isRecordOf(gap, decision)));
+      return [...judged.map(worded), ...gaps.map(skippedFinding)];
+    };
+    if (result.kind === 'undecided') {
+      const said = await undecidedFindings(result, async (partial) => findingsOf(await decisionsOf(partial), partial));
+      return { findings: said.map((one) => ({ ...one, ...about })), stored: request.object };
+    }
+    const whole = combined(result);
+    const [{ patch, verdict }, decisions] = [whole, await decisionsOf(whole)];
+    const findings = findingsOf(decisions, result.outcome).map((one): Finding => Object.assign(one, about));
     for (const broken of patch.length > 0 ? await brokenPromises(request, facts) : [])
       findings.push({ ...broken, action: 'Error', ...about });
     const namespace = request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
     const violators: Violator[] = [];
-    if (drafting) {
+    if (isDraft) {
       const object = result.validated ?? request.object ?? null;
-      const containersOf = failingContainers(object, drafting, async (change) => {
+      const containersOf = failingContainers(object, compiled, async (change) => {
         const changed = { ...request, object: change(object), oldObject: change(request.oldObject ?? null) };
         const trial = await admission(engine, changed, facts, { phases: ['validate'] });
         return trial.kind === 'undecided' ? undefined : trial.outcome;
       });
-      for (const { policy, check } of decisions.filter(isUncovered)) {
+      for (const { policy, check } of decisions.filter((one) => isUncovered(one) && !isOfWriter(one))) {
         const containers = await containersOf({ policy, ...(check && { check }) });
         const scope = { policy, namespace, ...(check && { check }), ...(containers && { containers }) };
         for (const one of namesToExcept(request.object ?? request.oldObject ?? {}, creator))
@@ -282,34 +321,19 @@ async function ask(
     return {
       findings: [...findings, ...imageFindings(verdict).map((one) => ({ ...one, ...about }))],
       violators,
-      dependsOnNamespace: isMatchedBy(sensitive),
-      dependsOnLabels: isMatchedBy(labelSensitive),
+      dependsOnNamespace: isMatchedBy(context.namespaceSensitiveRules),
+      dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
       stored: result.validated ?? request.object,
       patch: result.allowed ? patch : [],
     };
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
-    return { findings: [{ policy: '', action: 'Error', message: error.message, ...about }], refusal: error.message };
+    const message = withoutDetails ? NOT_DECODED : error.message;
+    return { findings: [{ policy: '', action: 'Error', message, ...about }], refusal: message };
   }
 }
 
 /** The warnings that the webhook gives for images whose registry has not answered. */
-function imageFindings({ rawWarnings }: Verdict): readonly Omit<Finding, 'isAboutPods'>[] {
+function imageFindings({ rawWarnings }: Verdict): readonly Said[] {
   return rawWarnings.filter(isImageWarning).map((message) => ({ policy: '', action: 'Warn', message }));
-}
-
-/** Bindings that verify images are skipped in every run without the flag, so the findings of the others are kept. */
-function undecidedFindings(
-  { message, skipped: bindings = [], partial }: Undecided,
-  worded: (decision: Decision) => Omit<Finding, 'isAboutPods'>,
-): readonly Omit<Finding, 'isAboutPods'>[] {
-  if (!partial || !bindings.every(({ cause }) => cause instanceof UnaskedRegistry))
-    return [{ policy: '', action: 'Undecided', message }];
-  return [
-    ...bindings.map(
-      ({ policy, binding, cause }) =>
-        ({ policy, action: 'Undecided', message: `binding ${binding} is skipped: ${cause.message}` }) as const,
-    ),
-    ...partial.decisions.map(worded),
-  ];
 }

@@ -1,6 +1,6 @@
 /** Results as objects of the OpenReports API and of its predecessor, each small enough for `kubectl apply`. */
 import { cutUtf8, goJson, type JsonObject, objectAt, stringAt, utf8Length } from '#engine/values';
-import { isFailure, isSkipped, type Result, textOf } from './results.ts';
+import { type Finding, isFailure, isSkipped, type Result, textOf } from './results.ts';
 
 /** `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
 const MAX_REPORT_BYTES = 200 * 1024;
@@ -73,11 +73,16 @@ function entriesOf(one: Result, classes: PolicyClasses): readonly JsonObject[] {
     return [{ policy: 'skipped', result: 'skip', message: cutUtf8(`${one.name}: ${one.reason}`, MAX_MESSAGE_BYTES) }];
   return one.findings.map((finding) => ({
     policy: finding.policy || 'undecided',
-    result: isFailure(finding) ? (finding.action === 'Undecided' ? 'error' : 'fail') : 'warn',
+    result: resultIn(finding),
     message: cutUtf8(textOf(finding), MAX_MESSAGE_BYTES),
     ...classOf(classes.get(finding.policy)),
     resources: [referenceTo(one.subject.object)],
   }));
+}
+
+function resultIn(finding: Finding): string {
+  if (isFailure(finding)) return finding.action === 'Undecided' ? 'error' : 'fail';
+  return finding.action === 'DependsOnWriter' ? 'skip' : 'warn';
 }
 
 function classOf({ severity, category }: PolicyClass = { severity: '', category: '' }): JsonObject {

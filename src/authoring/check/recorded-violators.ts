@@ -15,6 +15,7 @@ import {
 } from '#engine/policy';
 import type { Violation } from '#runtime/bundle';
 import type { Violator } from './results.ts';
+import { dependsOnWriter } from './writers.ts';
 
 /** The objects of each namespace that the cluster has now; the key of cluster-scoped ones is empty. */
 export type Existing = ReadonlyMap<string, readonly NamedObject[]>;
@@ -23,9 +24,10 @@ export type Existing = ReadonlyMap<string, readonly NamedObject[]>;
 export function goneViolators(
   records: readonly Violation[],
   existing: Existing,
-  { validating, customResources, activeExceptions = [] }: CompiledPolicies,
+  compiled: CompiledPolicies,
   note: (line: string) => void,
 ): readonly Violator[] {
+  const { validating, customResources, activeExceptions = [] } = compiled;
   const kinds = new Map(
     [...BUILTIN_RESOURCES, ...customResources].map(({ resource, group, kind }) => [
       group === '' ? resource : `${resource}.${group}`,
@@ -43,6 +45,10 @@ export function goneViolators(
     );
     if (isExcepted || (check !== undefined && !checksOf(policy).includes(check))) return [];
     const [kind, subject] = [kinds.get(record.resource), `${record.resource} ${namespace && `${namespace}/`}${name}`];
+    if (dependsOnWriter(compiled, { policy: policy.name, ...(check && { check }) })) {
+      note(`recorded, but ${policy.name} depends on the writer, so it gets no exception: ${subject}`);
+      return [];
+    }
     if (kind === undefined || name === '') {
       note(`recorded, but its kind or name is not known, so it gets no exception from ${policy.name}: ${subject}`);
       return [];

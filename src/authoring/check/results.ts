@@ -28,7 +28,7 @@ export interface Judged {
   readonly name: string;
   /** Its `object` has only the type, name, namespace and uid, so that results take little memory. */
   readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
-  readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided';
+  readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided' | 'depends on the writer';
   readonly findings: readonly Finding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
   readonly violators?: readonly Violator[];
@@ -55,7 +55,8 @@ export interface Violator extends NamedObject {
 export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
-  readonly action: Decision['action'] | 'Undecided';
+  /** `DependsOnWriter`: the check fails for a made-up user, and could pass for the real one. That is no violation. */
+  readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter';
   readonly message: string;
   /** Whether it is about the Pods that the object would create. */
   readonly isAboutPods: boolean;
@@ -94,7 +95,8 @@ export function resultOf(findings: readonly Finding[]): Judged['result'] {
   if (has('Deny') || has('Error')) return 'denied';
   if (has('Undecided')) return 'undecided';
   if (has('Warn')) return 'warned';
-  return has('Audit') ? 'audited' : 'allowed';
+  if (has('Audit')) return 'audited';
+  return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
 }
 
 export function isFailure({ action, ignored }: Finding): boolean {
@@ -126,7 +128,7 @@ export function exitCodeFor(statuses: ReadonlySet<Status>): ExitCode {
   return [...statuses].every((status) => status === 'harmless') ? 2 : 0;
 }
 
-const ACTIONS: readonly Finding['action'][] = ['Undecided', 'Deny', 'Error', 'Warn', 'Audit'];
+const ACTIONS: readonly Finding['action'][] = ['Undecided', 'Deny', 'Error', 'Warn', 'Audit', 'DependsOnWriter'];
 
 /** A policy can deny, warn and audit with one message, for a workload and again for its Pods. Only the strongest of them is kept. */
 export function strongest(findings: readonly Finding[]): readonly Finding[] {

@@ -34,8 +34,10 @@ export interface Targets {
   surroundings(
     compiled: CompiledPolicies,
   ): Promise<{ readonly objects: readonly JsonObject[]; readonly facts?: FactSource }>;
-  /** A name, or `{username, groups}`. */
-  readonly user: string | JsonObject;
+  /** The Namespaces of the files or of the cluster. Rejects with `InputError`. */
+  namespaces(): Promise<readonly JsonObject[]>;
+  /** A name, or `{username, groups}`. Without `--as` there is none, and requests are made for `tester`. */
+  readonly user: string | JsonObject | undefined;
 }
 
 /** `sets` are the policies that will judge. Throws `InputError`. */
@@ -57,6 +59,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
         const oldObject = isSkipped(one) ? undefined : before.get(identityOf(one));
         yield oldObject ? { ...one, oldObject } : one;
       }
+    },
+    async namespaces() {
+      if (cluster) return kubectlClient(io, cluster.context).list({ resource: 'namespaces' });
+      const all = [...repository(CONTEXT_KINDS.namespaces)].flatMap((one) => (isSkipped(one) ? [] : [one.object]));
+      return all.filter(({ kind }) => kind === 'Namespace');
     },
     async surroundings(compiled) {
       const policies = loadPolicies(compiled, { lazy: true });
@@ -87,9 +94,11 @@ async function* subjectsInCluster(
   io: Io,
 ): AsyncGenerator<ObjectToJudge | Skipped> {
   const client = kubectlClient(io, cluster.context);
+  const rules = sets.flatMap(boundRules);
   io.progress('reading the objects');
-  for await (const one of objectsInCluster(client, sets.flatMap(boundRules), { ...cluster, namespace })) {
-    if ('error' in one) yield skipped(one.isMatched ? 'unchecked' : 'harmless', one.error.message, undefined, one.name);
+  for await (const one of objectsInCluster(client, rules, { ...cluster, namespace })) {
+    if ('error' in one)
+      yield skipped(one.isNeededBy(rules) ? 'unchecked' : 'harmless', one.error.message, undefined, one.name);
     else if (one.toJudge) yield one.toJudge;
   }
 }
@@ -137,7 +146,7 @@ function namespaceOf({ object, target }: ObjectToJudge): string {
   return stringAt(object, 'metadata', 'namespace') || (target?.namespace ?? 'default');
 }
 
-function userOf(name: string | undefined, groups: readonly string[]): string | JsonObject {
-  if (name === undefined) return 'tester';
+function userOf(name: string | undefined, groups: readonly string[]): Targets['user'] {
+  if (name === undefined) return undefined;
   return groups.length === 0 ? name : { username: name, groups: [...groups, 'system:authenticated'] };
 }

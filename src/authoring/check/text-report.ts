@@ -12,6 +12,7 @@ const COLOURS = {
   undecided: 'red',
   warned: 'yellow',
   audited: 'cyan',
+  'depends on the writer': 'cyan',
   allowed: 'green',
   skipped: 'yellow',
 } as const;
@@ -73,7 +74,7 @@ function countFindings({ findings }: Judged, policies: Map<string, Counts>): voi
     const counts = policies.get(policy) ?? [0, 0, 0];
     const column = isFailure(finding) ? 0 : action === 'Warn' ? 1 : 2;
     policies.set(policy, counts);
-    if (ignored || seen[column].has(policy)) continue;
+    if (ignored || action === 'DependsOnWriter' || seen[column].has(policy)) continue;
     seen[column].add(policy);
     counts[column]++;
   }

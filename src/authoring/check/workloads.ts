@@ -54,7 +54,8 @@ export function workloadText({ kind, namespace, name }: Omit<Workload, 'apiVersi
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
-function controllerOf(object: JsonObject): JsonObject | undefined {
+/** The owner reference of its controller. */
+export function controllerOf(object: JsonObject): JsonObject | undefined {
   return objectsAt(object, 'metadata', 'ownerReferences').find((one) => one['controller'] === true);
 }
 

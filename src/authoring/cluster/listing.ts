@@ -29,7 +29,39 @@ export async function discover(io: Io, context: string): Promise<Discovery> {
   };
   const table = await kubectl(io, context, ['api-resources', '--verbs=list', '--no-headers'], '', isEnough);
   const rows = table.split('\n').map((row) => row.trim());
-  return { served: rows.filter((row) => row !== '').map(servedIn), unavailable };
+  const served = rows.filter((row) => row !== '').map(servedIn);
+  return {
+    served,
+    unavailable: unavailable.length > 0 ? unavailable : await silentApis(rawReader(io, context), served),
+  };
+}
+
+/** These built-in groups have only reviews, which cannot be listed. */
+const UNLISTED_GROUPS = ['authentication.k8s.io', 'authorization.k8s.io'];
+
+/** kubectl 1.33 and later leave out an aggregated API that is down, without an error. `/apis` still has its group. Throws `ClusterError`. */
+async function silentApis(read: ReadText, served: readonly ServedResource[]): Promise<readonly string[]> {
+  const known = new Set([...UNLISTED_GROUPS, ...served.map(({ group }) => group)]);
+  const missing = objectsAt(documentIn(await read('/apis')), 'groups')
+    .filter((group) => !known.has(stringAt(group, 'name')))
+    .map((group) => stringAt(group, 'preferredVersion', 'groupVersion'));
+  const silent: string[] = [];
+  for (const apiVersion of missing) {
+    await read(`/apis/${apiVersion}`).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+      silent.push(apiVersion);
+    });
+  }
+  return silent;
+}
+
+function documentIn(text: string): JsonObject | undefined {
+  try {
+    return objectAt(parseJson(text));
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    throw new ClusterError('other', 'the answer to /apis is not JSON');
+  }
 }
 
 /** A row that is only a name, such as `deployments.apps`, gives a resource without a version. */

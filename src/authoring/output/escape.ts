@@ -7,18 +7,22 @@ const INVISIBLE = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 /** The start of what GitHub Actions takes for a command when a line of a log begins with it. */
 const WORKFLOW_COMMAND = /:(?<!\S:)(?=:[a-z-]{4})/gi;
 
+/** The start of `##[error]`, `##vso[` or `##teamcity[`, which GitHub Actions, Azure Pipelines and TeamCity obey anywhere in a line. */
+const LOG_COMMAND = /#(?=#(?:vso|teamcity)?\[)/gi;
+
 /** A text for one line of a terminal. Line breaks and tabs become a space, other control characters `\u001b`. */
 export function oneLine(text: string): string {
   return text
     .replace(/[\t\r\n][\t\r\n ]*/g, ' ')
     .replace(INVISIBLE, unicodeEscape)
-    .replace(WORKFLOW_COMMAND, unicodeEscape);
+    .replace(WORKFLOW_COMMAND, unicodeEscape)
+    .replace(LOG_COMMAND, unicodeEscape);
 }
 
-/** Streams that pass no control character but line breaks, tabs and the colours of `paint`. JSON keeps its value. */
+/** Streams that pass no control character but line breaks, tabs and the colours of `paint`, and no `LOG_COMMAND`. JSON keeps its value. */
 export function withoutControls(io: Io): Io {
   const clean = (text: string, hasColours: boolean): string =>
-    text.replace(hasColours ? CONTROL_BUT_COLOUR : CONTROL, unicodeEscape);
+    text.replace(hasColours ? CONTROL_BUT_COLOUR : CONTROL, unicodeEscape).replace(LOG_COMMAND, unicodeEscape);
   return {
     ...io,
     out: (text) => io.out(typeof text === 'string' ? clean(text, io.colours) : text),

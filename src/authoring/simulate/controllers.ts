@@ -3,20 +3,22 @@
  *
  * Kubernetes: pkg/controller (deployment, replicaset, statefulset, daemon, job, cronjob, volume/ephemeral).
  */
-import { HASH_LABELS, MAX_GENERATE_NAME } from '#engine/policy';
+import { CREATES, HASH_LABELS, MAX_GENERATE_NAME } from '#engine/policy';
 import { editAt, goJson, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import { daemonPod, jobPod, ownedBy, plainPod, REVISION_HASH, statefulPod, withMetadata } from './workload-pods.ts';
+
+export type User = { readonly username: string; readonly groups: readonly string[] };
 
 export interface Dependent {
   readonly object: JsonObject;
   /** The service account of the controller. */
-  readonly user: { readonly username: string; readonly groups: readonly string[] };
+  readonly user: User;
 }
 
+type Controller = readonly [account: string, create: (owner: JsonObject) => readonly JsonObject[], namespace?: string];
+
 /** By `<apiVersion>/<kind>` of the owner. */
-const CONTROLLERS: Readonly<
-  Record<string, readonly [account: string, create: (owner: JsonObject) => readonly JsonObject[], namespace?: string]>
-> = {
+const CONTROLLERS: Readonly<Record<string, Controller>> = {
   'apps/v1/Deployment': ['deployment-controller', (owner) => [replicaSet(owner)]],
   'apps/v1/ReplicaSet': ['replicaset-controller', (owner) => [plainPod(owner)]],
   'v1/ReplicationController': ['replication-controller', (owner) => [plainPod(owner)]],
@@ -36,12 +38,25 @@ export const WORKLOAD_RESOURCES: readonly string[] = Object.keys(CONTROLLERS).ma
 
 /** What a controller creates directly for an object; of many replicas, the first. */
 export function dependentsOf(owner: JsonObject): readonly Dependent[] {
-  const controller = CONTROLLERS[`${stringAt(owner, 'apiVersion')}/${stringAt(owner, 'kind')}`];
+  const controller = controllerFor(owner);
   if (!controller) return [];
-  const [account, create, namespace = 'kube-system'] = controller;
+  const [, create] = controller;
+  return create(owner).map((object) => ({ object, user: userOf(controller) }));
+}
+
+/** Who creates an object of a kind for the owner of this reference; `undefined` if no simulated controller does. */
+export function controllerUser(reference: JsonObject, kind: string): User | undefined {
+  const controller = controllerFor(reference);
+  return controller && CREATES.get(stringAt(reference, 'kind'))?.includes(kind) ? userOf(controller) : undefined;
+}
+
+function controllerFor(owner: JsonObject): Controller | undefined {
+  return CONTROLLERS[`${stringAt(owner, 'apiVersion')}/${stringAt(owner, 'kind')}`];
+}
+
+function userOf([account, , namespace = 'kube-system']: Controller): User {
   const groups = ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, 'system:authenticated'];
-  const user = { username: `system:serviceaccount:${namespace}:${account}`, groups };
-  return create(owner).map((object) => ({ object, user }));
+  return { username: `system:serviceaccount:${namespace}:${account}`, groups };
 }
 
 /** The Pod that a workload leads to, if no policy changes the objects between them; `undefined` for other objects. */

@@ -1,6 +1,6 @@
 export { type AssumedCluster, assumedCluster } from './assumed-cluster.ts';
 export { clusterView, parseCluster, type ViewRequest, withoutNamespaces } from './cluster-view.ts';
-export { createsAnew, dependentsOf, podOf, WORKLOAD_RESOURCES } from './controllers.ts';
+export { controllerUser, createsAnew, dependentsOf, podOf, type User, WORKLOAD_RESOURCES } from './controllers.ts';
 export { explainerOf, storyOf } from './explained.ts';
 export { type Kinds, kindsOf, typeOf } from './kinds.ts';
 export { type PromiseCheck, promiseCheck } from './promises.ts';

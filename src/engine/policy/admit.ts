@@ -53,14 +53,14 @@ function admitValidating(input: Input): Answer {
   const journal: Journal = { decisions: [], records: [] };
   if (excludedFromPolicies(attributes.resource.group, attributes.resource.resource)) return outcome({ journal });
   const dispatch = openDispatch('validate', input, journal);
-  const { denials, rawWarnings, auditAnnotations, status } = dispatchValidating(dispatch);
+  const { denials, rawWarnings, auditAnnotations, status, undecided } = dispatchValidating(dispatch);
   const [first] = denials;
   const decided = outcome({
     status: status ?? (first && denialStatus(attributes, first)),
     rawWarnings,
     auditAnnotations,
     passes: 1,
-    journal,
+    journal: undecided.length > 0 ? { ...journal, undecided } : journal,
   });
   const needs = dispatch.collector.needs();
   if (decided.verdict.allowed) return needs ?? unlessSkipped(decided, skipped);
@@ -154,7 +154,7 @@ interface OutcomeParts {
   readonly passes?: number;
   readonly rawWarnings?: readonly string[];
   readonly auditAnnotations?: Verdict['auditAnnotations'];
-  readonly journal: Journal;
+  readonly journal: Journal & Pick<Outcome, 'undecided'>;
 }
 
 function outcome({

@@ -20,6 +20,8 @@ export interface Outcome {
   readonly decisions: readonly Decision[];
   /** The evaluated expressions and the successful mutations, in order. */
   readonly records: readonly DecisionRecord[];
+  /** Validating: the bindings that could not be decided, also those that the verdict does not depend on. Absent if there is none. */
+  readonly undecided?: readonly Skipped[];
 }
 
 /** Something that a policy decided and operators want to know. */

@@ -20,8 +20,9 @@ export function lacksAudits({ clusters }: Standing): boolean {
 /** The number of violations, and how many clusters have a complete, recent audit. Without that, 0 could look like a clean fleet. */
 export function standingHeadline({ clusters }: Standing): string {
   const violations = clusters.reduce((sum, { results }) => sum + (results ? violationsIn(results) : 0), 0);
+  const undecided = clusters.reduce((sum, { results }) => sum + (results?.undecided ?? 0), 0);
   const current = clusters.filter(({ state }) => state === 'current').length;
-  return `${plural(violations, 'standing violation')}; a whole and recent audit of ${current} of ${plural(clusters.length, 'cluster')}`;
+  return `${plural(violations, 'standing violation')}${undecided > 0 ? `, ${undecided} undecided` : ''}; a whole and recent audit of ${current} of ${plural(clusters.length, 'cluster')}`;
 }
 
 /** Those that have rows. `now` is in milliseconds since the epoch. */

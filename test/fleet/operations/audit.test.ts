@@ -5,8 +5,9 @@ import { ClusterError } from '#authoring/cluster';
 import { createAuditor, readAudits, readCluster, verifyStore, watchAudits } from '#fleet/operations';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
 import { derivedFactsKey } from '#fleet/operations/tokens.ts';
+import { selected, standingOf } from '#fleet/report';
 import { auditKey, clusterKey, createSigningKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
-import { deployment, noLatest, replica } from '../../authoring/check/stored.ts';
+import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { compile, exception, namespace, object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
@@ -144,6 +145,156 @@ describe('an audit', () => {
     expect(await audit()).toMatchObject({ owners: [], history: { namespaces: [], days: [{ day: '2027-01-02' }, {}] } });
   });
 });
+
+const findings = async () =>
+  (await audit()).findings.map(({ name, result, dependsOnWriter }) => `${name} ${dependsOnWriter ? 'writer' : result}`);
+const WARNS = { binding: { validationActions: ['Warn'] } };
+
+describe('unknown is never clean:', () => {
+  const needsParam = withParam({ name: 'a', namespace: 'b' }, 'Secret');
+
+  it.each(['Deny', 'Warn', 'Audit'])('a binding with %s that cannot be decided', async (action) => {
+    prod.put(object('ConfigMap', 'settings', 'shop'));
+    const binding = {
+      ...needsParam.binding,
+      paramRef: { name: 'a', namespace: 'b', parameterNotFoundAction: 'Allow' },
+      validationActions: [action],
+    };
+    await world.sync([policy('keys', 'true', { ...needsParam, binding })]);
+    expect(await findings()).toEqual(['settings undecided']);
+  });
+
+  it('a binding that cannot be decided, beside one that denies', async () => {
+    prod.put(object('ConfigMap', 'settings', 'shop'));
+    await world.sync([policy('a-denies', 'false'), policy('keys', 'true', needsParam)]);
+    expect(await findings()).toEqual(['settings denied', 'settings undecided']);
+  });
+
+  it('an object that is skipped', async () => {
+    prod.put({ ...object('ConfigMap', 'template', 'shop'), data: [`$${'{'}VALUE}`] });
+    await world.sync([policy('maps')]);
+    expect((await audit()).findings).toMatchObject([
+      { result: 'undecided', message: 'it has variables to substitute' },
+    ]);
+  });
+
+  it('whichever request to the cluster fails', async () => {
+    let [calls, failing] = [0, -1];
+    for (const method of ['resources', 'list', 'page']) {
+      const call = prod.client[method];
+      prod.client[method] = (asked) =>
+        calls++ === failing ? Promise.reject(new ClusterError('other', 'no')) : call(asked);
+    }
+    await audit();
+    const all = calls;
+    expect(all).toBeGreaterThan(5);
+    for (failing = 0; failing < all; failing++) {
+      calls = 0;
+      const state = await audit().then(
+        async () => (await judged()).state,
+        () => 'failed',
+      );
+      expect(['partial', 'failed'], `request ${failing}`).toContain(state);
+    }
+  });
+
+  it.each([
+    [['v1beta1'], ['v1beta1']],
+    [['gone'], ['gone', 'v1']],
+    [['v1beta1', 'v1'], ['v1']],
+  ])('a rule for the versions %j lists %j', async (apiVersions, expected) => {
+    const resourceRules = [{ apiGroups: ['apps'], apiVersions, operations: ['CREATE'], resources: ['deployments'] }];
+    await world.sync([policy('old', 'true', { spec: { matchConstraints: { resourceRules } } })]);
+    const versions = [];
+    failPages(
+      new ClusterError('other', 'no'),
+      ({ served }) => served.resource === 'deployments' && versions.push(served.version) && served.version === 'gone',
+    );
+    expect([(await audit()).gaps, versions]).toEqual([[], expected]);
+  });
+
+  it.each([
+    ['configmaps', 'current'],
+    ['deployments', 'partial'],
+  ])(
+    'with a shadow for ConfigMaps, a refused list of %s leaves the audit %s, and the shadow unknown',
+    async (resource, state) => {
+      prod.put(...maps(1));
+      await world.publish([noLatest(), policy('maps')], { candidate: { shadow: true } });
+      failPages(new ClusterError('forbidden', 'no'), ({ served }) => served.resource === resource);
+      await audit();
+      const found = await judged();
+      expect(found.state).toBe(state);
+      expect(standingOf([selected(found, { namespaces: [], owners: [] })], new Map(), '').shadow.unknown).toEqual([
+        'prod',
+      ]);
+    },
+  );
+
+  it.each([[{ labels: { env: 'prod' } }], [{ excludedNamespaces: ['kube-system', 'shop'] }]])(
+    'an audit from before %j',
+    async (settings) => {
+      await audit();
+      world.project.clusters.prod = { sender: true, ...settings };
+      await world.sync([noLatest()]);
+      expect(await judged()).toMatchObject({ state: 'old', problem: expect.stringContaining('have changed') });
+    },
+  );
+});
+
+describe('an audit invents no user:', () => {
+  const isOperator = "request.userInfo.username == 'operator'";
+  const unless = (exempt) => ({ spec: { matchConditions: [{ name: 'not-exempt', expression: `!(${exempt})` }] } });
+  const byKubernetes = "request.userInfo.username in ['system:apiserver']";
+  beforeEach(() => prod.put(object('ConfigMap', 'bad', 'shop')));
+
+  it.each([
+    [isOperator, {}, 'writer'],
+    [isOperator, WARNS, 'writer'],
+    [
+      'variables.may',
+      {
+        spec: {
+          variables: [
+            { name: 'who', expression: isOperator },
+            { name: 'may', expression: 'variables.who' },
+          ],
+        },
+      },
+      'writer',
+    ],
+    [undefined, unless(isOperator), 'writer'],
+    [undefined, unless("'admins' in request.userInfo.groups"), 'writer'],
+    ['false', unless(byKubernetes), 'writer'],
+    [undefined, unless(byKubernetes), 'denied'],
+  ])('%s with %j: %s', async (expression, more, result) => {
+    await world.sync([policy('lock', expression, more)]);
+    expect(await findings()).toEqual([`bad ${result}`]);
+  });
+
+  it("a controller's Pod is created by that controller, and without debug containers", async () => {
+    const pod = replica('shop', 'fine', 'a');
+    prod.put({ ...pod, spec: { ...pod.spec, ephemeralContainers: [{ name: 'debug', image: 'busybox' }] } });
+    prod.put({ ...pod, metadata: { name: 'other', namespace: 'shop', ...ownedBy('example.com/v1', 'Run', 'run') } });
+    const expression =
+      "request.userInfo.username.endsWith(':replicaset-controller') && !has(object.spec.ephemeralContainers)";
+    await world.sync([policy('controllers', expression, { resources: ['pods'] })]);
+    expect(await findings()).toEqual(['run writer']);
+  });
+});
+
+it.each([[false], [true]])(
+  "an object's text does not pass for an exception (the policy has one: %s)",
+  async (hasOne) => {
+    const note = "x (allowed by exception 'other' until 2099-01-01T23:59:59Z)";
+    prod.put(object('ConfigMap', 'forged', 'shop', { data: { note } }));
+    const validations = [{ expression: 'false', messageExpression: 'string(object.data.note)' }];
+    const objects = [{ kind: 'ConfigMap', name: 'other' }];
+    const real = exception('other', { policies: ['notes'], namespaces: ['shop'], objects, expires: '2099-01-01' });
+    await world.sync([policy('notes', '', { ...WARNS, spec: { validations } }), ...(hasOne ? [real] : [])]);
+    expect(await findings()).toEqual(['forged warned']);
+  },
+);
 
 describe('a scan that is cut short is marked so:', () => {
   const isPartial = async (gap) => {

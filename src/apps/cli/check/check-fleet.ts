@@ -41,7 +41,6 @@ type FleetArguments = Arguments<
   | 'draft-exceptions'
   | 'kubernetes'
   | 'outage'
-  | 'output'
 >;
 
 /** The names of the clusters that the flags choose. Throws `InputError`, also for flags that do not go with them. */
@@ -82,8 +81,8 @@ export async function checkFleet(
   ): Promise<readonly InCluster<Found>[]> =>
     inClusters(names, async (name, own) => work(await open(args, project, name, all, own), own), io);
   if (expires !== undefined) {
-    const drafted = await inEach(({ targets, policies, draftOptions }, own) =>
-      draftsFor(targets, policies, draftOptions(expires), own),
+    const drafted = await inEach(async ({ targets, policies, draftOptions }, own) =>
+      draftsFor(targets, policies, await draftOptions(expires), own),
     );
     printDrafts(
       drafted.flatMap((one) => ('found' in one ? one.found.drafts : [])),

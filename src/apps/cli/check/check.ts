@@ -59,7 +59,10 @@ export const check: Verb = defineVerb({
       value: 'date',
       help: 'print exceptions for the checks that fail today, which hold until this day',
     },
-    owner: { value: 'name', help: 'with --draft-exceptions: their owner; by default the namespace' },
+    owner: {
+      value: 'name',
+      help: 'with --draft-exceptions: their owner; by default the label `team` of the namespace, or its name',
+    },
     output: { short: 'o', value: 'format', choices: ['text', ...Object.keys(REPORTS)], help: 'format of the report' },
   },
   examples: [
@@ -100,7 +103,7 @@ export const check: Verb = defineVerb({
       subjects: line && (await subjectsOfLine(line, options.cluster.context, io)),
     };
     const { targets, policies, draftOptions, outageOptions } = await openCheck(args, found, judging, cluster, io);
-    if (expires !== undefined) return draftExceptions(targets, policies, draftOptions(expires), io);
+    if (expires !== undefined) return draftExceptions(targets, policies, await draftOptions(expires), io);
     if (args.given('outage'))
       return checkOutage(targets, policies, { options: await outageOptions(), isJson: format === 'json' }, io);
     if (!line && !args.given('explain')) return checkObjects(targets, policies, format, io);

@@ -9,7 +9,7 @@ import { PROJECT_FLAG } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { judgingCluster } from './judging-cluster.ts';
 import { policySetNamed } from './policy-source.ts';
-import { TARGET_FLAGS, targetOptions } from './targets.ts';
+import { isPublished, TARGET_FLAGS, targetOptions } from './targets.ts';
 
 export const diff: Verb = defineVerb({
   name: 'diff',
@@ -41,16 +41,13 @@ export const diff: Verb = defineVerb({
     if (before === undefined || after === undefined || more.length > 0)
       throw new InputError('give two sets of policies, and the objects with --over or --context');
     const { kubernetes, enforced } = await judgingCluster(args, io);
+    const options = targetOptions(args, args.texts('over'), io);
     const read = async (name: string): Promise<PolicySet> => {
       const set = await policySetNamed(name, args, kubernetes, io);
-      return { ...set, compiled: enforced(set.compiled) };
+      return { ...set, compiled: enforced(set.compiled), withoutDetails: isPublished(args, options.cluster) };
     };
     const [old, current] = [await read(before), await read(after)];
-    const targets = await openTargets(
-      targetOptions(args, args.texts('over'), io),
-      [old.compiled, current.compiled],
-      io,
-    );
+    const targets = await openTargets(options, [old.compiled, current.compiled], io);
     const comparison = await compare(targets, old, current, io);
     const output = args.text('output');
     io.out(COMPARISON_REPORTS[output === 'markdown' || output === 'json' ? output : 'text'](comparison, io));

@@ -10,20 +10,23 @@ import {
   withRegistries,
 } from '#authoring/check';
 import type { Io } from '#authoring/output';
+import { DEFAULT_OWNER_LABEL } from '#fleet/operations/stored/connection.ts';
+import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
+import { readProject } from '../project-flag.ts';
 import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
 import { recordedViolations } from './recorded-violations.ts';
-import { type TARGET_FLAGS, targetOptions } from './targets.ts';
+import { isPublished, type TARGET_FLAGS, targetOptions } from './targets.ts';
 
-export type CheckFlag = keyof typeof TARGET_FLAGS | 'owner' | 'project' | 'verify-images';
+export type CheckFlag = keyof typeof TARGET_FLAGS | 'output' | 'owner' | 'project' | 'verify-images';
 
 export interface OpenedCheck {
   readonly targets: Targets;
   /** As the cluster enforces them. */
   readonly policies: PolicySet;
   /** For `--draft-exceptions`. `expires` is the last day. */
-  draftOptions(expires: string): DraftOptions;
+  draftOptions(expires: string): Promise<DraftOptions>;
   /** For `--outage`. It reads the webhooks that the cluster has now. */
   outageOptions(): Promise<OutageOptions>;
 }
@@ -36,18 +39,24 @@ export async function openCheck(
   cluster: LiveCluster | undefined,
   io: Io,
 ): Promise<OpenedCheck> {
-  const policies = { ...all, compiled: enforced(all.compiled) };
+  const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isPublished(args, cluster) };
   const targets = await openTargets({ ...targetOptions(args, args.paths, io), cluster }, [policies.compiled], io);
   return {
     targets: args.given('verify-images') ? withRegistries(targets, policies, io) : targets,
     policies,
-    draftOptions: (expires) => ({
+    draftOptions: async (expires) => ({
       expires,
       owner: args.text('owner'),
+      ownerLabel: await ownerLabelOf(args),
       view,
       taken: (all.compiled.exceptions ?? []).map(({ name }) => name),
       recorded: cluster && (() => recordedViolations(args, view, io)),
     }),
     outageOptions: async () => (cluster ? withInstalled(webhooks, cluster.context, io) : webhooks),
   };
+}
+
+async function ownerLabelOf(args: Arguments<'project'>): Promise<string> {
+  const project = (await findProject(args.text('project'))) ? await readProject(args) : undefined;
+  return project?.ownerLabel ?? DEFAULT_OWNER_LABEL;
 }

@@ -49,6 +49,11 @@ export function targetOptions(
   };
 }
 
+/** CI publishes the formats other than text, so the errors in them must not quote the objects of a cluster. */
+export function isPublished(args: Arguments<'output'>, cluster: LiveCluster | undefined): boolean {
+  return cluster !== undefined && (args.text('output') ?? 'text') !== 'text';
+}
+
 export function liveCluster(context: string, io: Io): LiveCluster {
   return { context, facts: (needed) => factsOf(context, needed, io) };
 }

@@ -1,6 +1,7 @@
 /** For the console: why a workload of an audit violates its policies, and an exception for it. */
 import {
   type DraftOptions,
+  dependsOnWriter,
   draftsFor,
   draftsOfViolators,
   explainObjects,
@@ -91,7 +92,7 @@ async function fromCluster(
 /** An audit does not say which containers fail, so this draft covers all of them. */
 function fromAudit(
   findings: readonly AuditFinding[],
-  { validating }: CompiledPolicies,
+  compiled: CompiledPolicies,
   options: DraftOptions,
 ): readonly object[] {
   const violators = findings
@@ -100,8 +101,10 @@ function fromAudit(
     .filter(({ result }) => result !== 'excepted' && result !== 'undecided')
     // An error outside of the checks would get an exception for all of them.
     .filter(({ policy, check }) =>
-      validating.some((one) => one.name === policy && (check !== '' || one.validations.length === 1)),
+      compiled.validating.some((one) => one.name === policy && (check !== '' || one.validations.length === 1)),
     )
+    // The audit of an older sender has these as denials.
+    .filter(({ policy, check }) => !dependsOnWriter(compiled, { policy, ...(check && { check }) }))
     .map(({ kind, namespace, name, policy, check }) => ({ kind, namespace, name, policy, ...(check && { check }) }));
   return draftsOfViolators(violators, options);
 }

@@ -32,8 +32,8 @@ function resultsOf({ problem, audit, findings }: Selected): readonly Result[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),
-    ...findings.map(({ policy, result, message, ...workload }) =>
-      judgedAs(workload, { policy, action: ACTIONS[result], message }),
+    ...findings.map(({ policy, result, message, dependsOnWriter, ...workload }) =>
+      judgedAs(workload, { policy, action: dependsOnWriter ? 'DependsOnWriter' : ACTIONS[result], message }),
     ),
   ];
 }

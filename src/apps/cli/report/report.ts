@@ -24,7 +24,7 @@ export const report: Verb = defineVerb({
     'the objects that would be hit if a policy denied that only warns today, and the policies that no request matched. The',
     'function keeps this only if POSTERN_VIOLATIONS is `true` (docs/guides/exceptions.md).',
     'For audited clusters it also counts the violations of stored objects: by owner, policy, check, severity and control',
-    '(docs/guides/audit.md). Exit code 3: an audit is missing, old, unsigned or cut short.',
+    '(docs/guides/audit.md). Exit code 3: an audit is missing, old, unsigned or cut short, or a finding is undecided.',
   ].join(' '),
   flags: {
     project: PROJECT_FLAG,
@@ -92,7 +92,11 @@ export const report: Verb = defineVerb({
       { now, days, summary, hasRequests: found.length > 0, native, audits, standing, infos, isFiltered },
       io,
     );
-    if (!standing || !lacksAudits(standing)) return 0;
+    const isUndecided = audits.some(({ findings }) =>
+      findings.some((one) => one.result === 'undecided' && !one.dependsOnWriter),
+    );
+    if (!standing || !(lacksAudits(standing) || isUndecided)) return 0;
+    if (isUndecided && !format.includesNotes) io.err('some findings are undecided\n');
     if (!format.includesNotes) for (const note of standingNotes(standing)) io.err(`${oneLine(note)}\n`);
     return format.neverFails ? 0 : 3;
   },

@@ -13,6 +13,7 @@ import { exceptionNote } from '../matching/exceptions.ts';
 import { matchPolicy } from '../matching/match-policy.ts';
 import type { MatchedAs } from '../matching/match-request.ts';
 import { type Param, paramName } from '../matching/params.ts';
+import type { Skipped } from '../outcome.ts';
 import { type Excepted, exceptionsFor } from './apply-exceptions.ts';
 import {
   type Annotations,
@@ -30,6 +31,7 @@ export interface ValidatingResult {
   readonly denials: readonly Denial[];
   readonly rawWarnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
+  readonly undecided: readonly Skipped[];
   /** Denies the request whatever the failure policies are. */
   readonly status?: Status;
 }
@@ -40,6 +42,7 @@ interface Decisions {
   readonly rawWarnings: string[];
   readonly annotations: Annotations;
   readonly audited: AuditedFailure[];
+  readonly undecided: Skipped[];
 }
 
 /** Ends the phase with a status. */
@@ -52,11 +55,11 @@ class PhaseEnded extends Error {
 }
 
 export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
-  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: annotations(), audited: [] };
+  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: annotations(), audited: [], undecided: [] };
   let status: Status | undefined;
   try {
     for (const loaded of candidates(dispatch, dispatch.set.validating)) {
-      attempt(dispatch, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
+      attempt(dispatch, decisions, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
       if (decisions.denials.length === 0) continue;
       if (dispatch.set.stopsAtDenial || dispatch.skipped.at(-1)?.cause instanceof OutOfWork) break;
     }
@@ -64,7 +67,7 @@ export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
     if (!(thrown instanceof PhaseEnded)) throw thrown;
     status = thrown.status;
   }
-  const { denials, rawWarnings, audited } = decisions;
+  const { denials, rawWarnings, audited, undecided } = decisions;
   if (dispatch.images) rawWarnings.push(...dispatch.images.warnings);
   const { everyFailureAudited } = dispatch.set.rules;
   // k8s: the list of all failures is published at the end of the phase, the first one alone at once
@@ -72,7 +75,13 @@ export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
     const published = audited.slice(0, everyFailureAudited ? MAX_AUDITED : 1);
     decisions.annotations.add(VALIDATION_FAILURE, failureAnnotation(published));
   }
-  return { denials, rawWarnings, auditAnnotations: decisions.annotations.all(), ...(status ? { status } : {}) };
+  return {
+    denials,
+    rawWarnings,
+    undecided,
+    auditAnnotations: decisions.annotations.all(),
+    ...(status ? { status } : {}),
+  };
 }
 
 /** The most failures that one annotation lists. */
@@ -84,6 +93,7 @@ const MAX_AUDITED = 50;
  */
 function attempt(
   { collector, trace, skipped }: Dispatch,
+  { undecided }: Decisions,
   policy: CompiledValidatingPolicy,
   binding: CompiledValidatingBinding | undefined,
   part: () => void,
@@ -94,7 +104,9 @@ function attempt(
     const concerned = binding ? [binding] : policy.bindings;
     if (!isInability(thrown)) throw thrown;
     const source = { policy: policy.name, binding: binding?.name };
-    if (concerned.some((one) => canDeny(policy, one))) skipped.push({ ...source, cause: thrown });
+    const found = { ...source, cause: thrown };
+    undecided.push(found);
+    if (concerned.some((one) => canDeny(policy, one))) skipped.push(found);
     else trace(source).failed(thrown.message, true);
   }
 }
@@ -119,11 +131,11 @@ function dispatchPolicy(dispatch: Dispatch, loaded: LoadedValidatingPolicy, deci
       dispatch.trace({ policy: policy.name, binding }).failed(text, ignored);
       if (!ignored) decisions.denials.push({ policy: policy.name, binding, message: text });
     },
-    attempt: (binding, part) => attempt(dispatch, policy, binding, part),
+    attempt: (binding, part) => attempt(dispatch, decisions, policy, binding, part),
     applies: (binding, as, params) => {
       const environment = environmentOf(dispatch, loaded, as);
       for (const param of params) {
-        attempt(dispatch, policy, binding, () => {
+        attempt(dispatch, decisions, policy, binding, () => {
           const source = { policy: policy.name, binding: binding.name, param: paramName(param) };
           const trace = dispatch.trace(source);
           const { work, scopes } = dispatch;

@@ -36,7 +36,14 @@ const AUDIT = v.object({
   /** As in `Scan`. */
   objects: COUNT,
   judged: COUNT,
-  gaps: v.array(v.object({ code: v.picklist(GAP_CODES), what: v.string(), reason: v.string() })),
+  gaps: v.array(
+    v.object({
+      code: v.picklist(GAP_CODES),
+      what: v.string(),
+      reason: v.string(),
+      isOfShadow: v.exactOptional(v.literal(true)),
+    }),
+  ),
   findings: listOf<AuditFinding>(isFinding, 'findings'),
   /** For each namespace that has an owner. A list, because `constructor` is a valid name. */
   owners: listOf<readonly [namespace: string, owner: string]>(isOwner, 'namespaces with their owners'),

@@ -1,5 +1,5 @@
 /** What an audit keeps of a verdict: names and messages, and no part of the object. */
-import type { Judged, Workload } from '#authoring/check';
+import { type Judged, NOT_DECODED, type Workload } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
 
@@ -14,6 +14,8 @@ export interface Objection {
   readonly check: string;
   readonly result: (typeof RESULTS)[number];
   readonly message: string;
+  /** The check could pass for the real writer. The result is `undecided`, which older commands can read. */
+  readonly dependsOnWriter?: true;
 }
 
 export interface AuditFinding extends Workload, Objection {}
@@ -33,12 +35,12 @@ export interface Gap {
   /** A resource, an API, `facts` or `the scan`. */
   readonly what: string;
   readonly reason: string;
+  /** Only the shadow needs what is missing. Older commands count it against the whole audit. */
+  readonly isOfShadow?: true;
 }
 
 /** A `messageExpression` can give 5 KiB, which 20,000 findings would turn into 100 MB. */
 const MAX_MESSAGE_BYTES = 500;
-/** The text of the API server would quote the object. */
-const NOT_DECODED = 'the object cannot be read as its kind; `postern check` says why';
 
 /** Errors that `failurePolicy: Ignore` lets pass are left out. */
 export function objectionsOf({ findings }: Judged): readonly Objection[] {
@@ -49,7 +51,8 @@ export function objectionsOf({ findings }: Judged): readonly Objection[] {
       // A message can quote an object, so the note of an exception does not count in a denial.
       const isExcepted = RESULT_OF[action] !== 'denied' && notedExceptions(message).length > 0;
       const result = isExcepted ? 'excepted' : RESULT_OF[action];
-      return { policy, check, result, message: keepingNote(message, (text) => cutUtf8(text, MAX_MESSAGE_BYTES)) };
+      const kept = keepingNote(message, (text) => cutUtf8(text, MAX_MESSAGE_BYTES));
+      return { policy, check, result, message: kept, ...(action === 'DependsOnWriter' && { dependsOnWriter: true }) };
     });
 }
 
@@ -57,6 +60,7 @@ const RESULT_OF = {
   Deny: 'denied',
   Error: 'denied',
   Undecided: 'undecided',
+  DependsOnWriter: 'undecided',
   Warn: 'warned',
   Audit: 'audited',
 } as const;
@@ -81,9 +85,14 @@ export function withObjections(known: readonly Objection[], more: readonly Objec
     const other = kept[index];
     // A copy, because a string can keep the text of its whole page alive.
     if (!other) kept.push(structuredClone(one));
-    else if (RESULTS.indexOf(one.result) < RESULTS.indexOf(other.result)) kept[index] = structuredClone(one);
+    else if (rankOf(one) < rankOf(other)) kept[index] = structuredClone(one);
   }
   return kept;
+}
+
+/** A verdict for a known writer, such as the controller of the Pods, says more than one that depends on the writer. */
+function rankOf({ result, dependsOnWriter }: Objection): number {
+  return dependsOnWriter ? RESULTS.length : RESULTS.indexOf(result);
 }
 
 export function isSameCheck(one: Objection, other: Objection): boolean {

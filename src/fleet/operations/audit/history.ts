@@ -12,9 +12,9 @@ export function isViolation({ result }: Pick<AuditFinding, 'result'>): boolean {
   return result !== 'undecided' && result !== 'excepted';
 }
 
-/** Secrets are left out by design. They are named, but they must not hide a scan that failed. */
+/** Secrets are left out by design. They are named, but they must not hide a scan that failed. Nor does a shadow's gap count. */
 export function isComplete(gaps: readonly Gap[]): boolean {
-  return gaps.every(({ code }) => code === 'secrets');
+  return gaps.every(({ code, isOfShadow }) => code === 'secrets' || isOfShadow);
 }
 
 /** The history of the audit before, with the new audit in place of any other of its day. */

@@ -16,6 +16,8 @@ export interface ScanRequest {
   readonly next?: CompiledPolicies | undefined;
   /** It reads what these match, and the workloads that lead to that. */
   readonly rules: readonly NamedRule[];
+  /** Where `next` is a shadow: the rules of `present`. A gap that these do not need is the shadow's. */
+  readonly enforcedRules?: readonly NamedRule[];
   /** It stops at so many objections, of both sets together. */
   readonly mostFindings: number;
   /** Called now and then with the number of objects so far. It returns why the scan must stop, if it must. */
@@ -39,14 +41,16 @@ const NO_VERDICTS: Verdicts = { present: [], next: [], patched: [] };
 
 /** Throws `InputError` when the cluster does not say which resources it has. */
 export async function scanCluster(reader: AuditReader, around: Surroundings, request: ScanRequest): Promise<Scan> {
-  const { present, next, rules, mostFindings } = request;
+  const { present, next, rules, enforcedRules, mostFindings } = request;
   const judge = verdictsBy(present, next, around);
   const workloads = new Map<string, Verdicts>();
   const gaps = [...around.gaps];
   let [objects, judged, kept] = [0, 0, 0];
   for await (const listed of objectsInCluster(reader, rules, { withWorkloads: true, byTemplate: true })) {
     if ('error' in listed) {
-      if (listed.isMatched) gaps.push(gapOf(listed.name, listed.error));
+      const isOfShadow = enforcedRules && !listed.isNeededBy(enforcedRules);
+      if (listed.isNeededBy(rules))
+        gaps.push({ ...gapOf(listed.name, listed.error), ...(isOfShadow && { isOfShadow }) });
       continue;
     }
     if (objects % BATCH === 0) await setImmediate();
@@ -117,13 +121,16 @@ function answersBy(
   { facts, objects }: Surroundings,
 ): (one: ObjectToJudge) => Promise<Answer> {
   let [patch, kind] = [new Map<string, string>(), ''];
-  const judge = judgeFor({ compiled, objects, facts, user: 'tester', isDraft: false }, () => undefined, {
-    withoutDetails: true,
-    watch(answer, dependent = kind) {
-      for (const operation of answer.kind === 'admission' ? combined(answer).patch : [])
-        patch.set(`${dependent} ${operation.path}`, stringifyJson(operation));
+  const judge = judgeFor(
+    { compiled, objects, facts, user: undefined, isDraft: false, withoutDetails: true },
+    () => undefined,
+    {
+      watch(answer, dependent = kind) {
+        for (const operation of answer.kind === 'admission' ? combined(answer).patch : [])
+          patch.set(`${dependent} ${operation.path}`, stringifyJson(operation));
+      },
     },
-  });
+  );
   return async (subject) => {
     [patch, kind] = [new Map(), String(subject.object['kind'])];
     const result = await judge(subject);

@@ -13,7 +13,7 @@ import { firstEndOfExceptions } from './findings.ts';
 import { nextHistory } from './history.ts';
 import { auditReader } from './reader.ts';
 import { scanCluster } from './scan.ts';
-import { readSurroundings, refuseOtherUid } from './surroundings.ts';
+import { readSurroundings, refuseOtherUid, withShadowGaps } from './surroundings.ts';
 
 export const AUDIT_INTERVAL_MS = 3_600_000;
 /** After a gap that may pass, such as rights that GitOps has not applied yet. It doubles with each further one. */
@@ -74,7 +74,9 @@ export function createAuditor(
       onOutcome?.(error.message);
       throw error;
     });
-    const forbidden = audit?.gaps.filter(({ code }) => code === 'forbidden').map(({ reason }) => reason);
+    const forbidden = audit?.gaps
+      .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
+      .map(({ reason }) => reason);
     if (forbidden) onOutcome?.(forbidden.join('; ') || undefined);
     if (!audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) last = { ...last, failures: 0 };
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
@@ -101,12 +103,16 @@ async function sendAudit(
   const next = views.shadow && (await policiesIn(fleet, name, views.shadow, version));
   const sets = next ? [present, next] : [present];
   const reader = auditReader(fleet, context);
-  const around = await readSurroundings(reader, sets, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
+  const read = (some: typeof sets) =>
+    readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
+  const all = await read(sets);
+  const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
   refuseOtherUid(name, record.uid, around);
   const { changes, ...scan } = await scanCluster(reader, around, {
     present,
     next,
     rules: sets.flatMap(auditedRules),
+    enforcedRules: auditedRules(present),
     mostFindings: MOST_FINDINGS,
     onProgress(objects) {
       fleet.progress(`audited ${objects} objects`);

@@ -29,7 +29,7 @@ export interface ClusterAudit {
   readonly problem?: string;
   /** Present for `current`, `partial` and `old`. Its `shadow` is absent once the channel has another one, or none. */
   readonly audit?: Audit;
-  /** The channel has a shadow that the audit has not compared. */
+  /** The channel has a shadow that the audit has not compared, or not for all objects. */
   readonly lacksShadow?: true;
 }
 
@@ -85,10 +85,13 @@ function judgeAudit(
   const head = { cluster: name, ...(views?.shadow && { lacksShadow: true as const }) };
   if (!found) return { ...head, state: 'missing', problem: `it has no audit yet; ${LOGS}` };
   if (found instanceof Error) return { ...head, state: 'unusable', problem: found.message };
-  const { shadow, ...rest } = found;
+  const { shadow, ...rest } = { ...found, gaps: found.gaps.filter(({ isOfShadow }) => !isOfShadow) };
+  const isShadowWhole = found.gaps.every(({ isOfShadow }) => !isOfShadow);
   const isOutdated = canonicalJson(found.view) !== canonicalJson(views?.present ?? null);
   const hasShadow = !isOutdated && shadow && canonicalJson(shadow.view) === canonicalJson(views?.shadow ?? null);
-  const known = hasShadow ? { cluster: name, audit: found } : { ...head, audit: rest };
+  const known = hasShadow
+    ? { ...(isShadowWhole ? { cluster: name } : head), audit: { ...rest, shadow } }
+    : { ...head, audit: rest };
   const problem =
     timeProblem(found, now) ??
     (isOutdated ? `its audit is of revision ${found.revision}, and the policies have changed since` : undefined) ??

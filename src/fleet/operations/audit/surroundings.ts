@@ -45,6 +45,15 @@ export async function readSurroundings(
   return { facts: sourceOf(document), objects, namespaces, owners: new Map(owners), gaps };
 }
 
+/** Marks the gaps that only a shadow has. `all` was read with the shadow, and `enforced` without it. */
+export function withShadowGaps(all: Surroundings, enforced: Surroundings): Surroundings {
+  const isOfBoth = (gap: Gap): boolean =>
+    enforced.gaps.some(({ what, reason }) => what === gap.what && reason === gap.reason);
+  // The scan uses the facts of `all`. A failure that has passed since may have cost the enforced policies a fact, too.
+  const isOfShadow = (gap: Gap): boolean => gap.what === 'facts' && gap.code === 'forbidden' && !isOfBoth(gap);
+  return { ...all, gaps: all.gaps.map((gap) => (isOfShadow(gap) ? { ...gap, isOfShadow: true } : gap)) };
+}
+
 /** The objects of another cluster must not count as this one's. `uid` is that of its namespace kube-system. Throws `InputError`. */
 export function refuseOtherUid(name: string, uid: string | undefined, { namespaces }: Surroundings): void {
   const found = stringAt(namespaces.get('kube-system'), 'metadata', 'uid');

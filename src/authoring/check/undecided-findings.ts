@@ -1,0 +1,28 @@
+/** The findings for what the engine could not decide. */
+import { type Decision, type Outcome, UnaskedRegistry, type Undecided } from '#engine/policy';
+import type { Finding } from './results.ts';
+
+/** A finding before it is known which object it is about. */
+export type Said = Omit<Finding, 'isAboutPods'>;
+
+type UndecidedBinding = NonNullable<Outcome['undecided']>[number];
+
+/** For a request without a verdict. Bindings that verify images are skipped in every run without the flag, so the findings of the others are kept. */
+export async function undecidedFindings(
+  { message, skipped = [], partial }: Undecided,
+  findingsOf: (outcome: Outcome) => Promise<readonly Said[]>,
+): Promise<readonly Said[]> {
+  if (!partial || !skipped.every(({ cause }) => cause instanceof UnaskedRegistry))
+    return [{ policy: '', action: 'Undecided', message }];
+  return [...skipped.map(skippedFinding), ...(await findingsOf(partial))];
+}
+
+export function skippedFinding({ policy, binding, cause }: UndecidedBinding): Said {
+  const what = binding === undefined ? 'the policy' : `binding ${binding}`;
+  return { policy, action: 'Undecided', message: `${what} is skipped: ${cause.message}` };
+}
+
+/** The engine records a binding that it cannot decide, and that could not deny, as an ignored error. */
+export function isRecordOf({ policy, binding, cause }: UndecidedBinding, decision: Decision): boolean {
+  return decision.policy === policy && decision.binding === binding && decision.message === cause.message;
+}

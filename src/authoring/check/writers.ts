@@ -1,0 +1,79 @@
+/** A stored object does not say who wrote it. This file says where the writer is known all the same, and which verdicts depend on one. */
+import { controllerUser, type User } from '#authoring/simulate';
+import { type CompiledPolicies, type CompiledValidatingPolicy, checkOf, type Decision } from '#engine/policy';
+import { isList, isObject, type Json, type JsonObject, stringAt } from '#engine/values';
+import { isBootstrapped } from './violators.ts';
+import { controllerOf } from './workloads.ts';
+
+const API_SERVER: User = { username: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
+
+/** k8s: the names of the roles and bindings that the API server writes (rbac/bootstrappolicy). Anybody can copy their label. */
+const BOOTSTRAP_NAME = /^(?:system:.*|cluster-admin|admin|edit|view|extension-apiserver-authentication-reader)$/;
+
+/** The user that creates a stored object, if that is a part of Kubernetes or a simulated controller. */
+export function knownWriter(object: JsonObject): User | undefined {
+  if (isBootstrapped(object) && BOOTSTRAP_NAME.test(stringAt(object, 'metadata', 'name'))) return API_SERVER;
+  const controller = controllerOf(object);
+  return controller && controllerUser(controller, stringAt(object, 'kind'));
+}
+
+const READS_WRITER = /\b(?:userInfo|authorizer)\b/;
+const READS_OBJECTS = /\b(?:object|oldObject|namespaceObject)\b/;
+/** A comment, or a string literal with its text in the group 1 or 2. */
+const COMMENT_OR_STRING = /\/\/.*|'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"/g;
+/** The users and groups of Kubernetes' own components. What they write is known by `knownWriter`. */
+const COMPONENT = /^system:(?:apiserver$|kube-|nodes$|node:|serviceaccounts?:kube-system(?::|$))/;
+
+/**
+ * Whether a failed check could pass for the same object if somebody else wrote it. It reads only the policy's text, and in doubt it says yes.
+ *
+ * - `request.userInfo.username == 'operator'` as the validation: yes.
+ * - A match condition that exempts the operator, by a literal or by a param: yes.
+ * - A match condition that exempts only Kubernetes itself, or a param's empty list of users: no, if the validation is about the object.
+ */
+export function dependsOnWriter(
+  { validating, params }: CompiledPolicies,
+  failure: Pick<Decision, 'policy' | 'check'>,
+): boolean {
+  const policy = validating.find(({ name }) => name === failure.policy);
+  if (!policy) return false;
+  const validations = policy.validations
+    .filter((one) => failure.check === undefined || checkOf(one) === failure.check)
+    .map(({ expression }) => withVariables(expression.source, policy));
+  if (validations.some((text) => READS_WRITER.test(text))) return true;
+  const conditions = policy.matchConditions
+    .map(({ expression }) => withVariables(expression.source, policy))
+    .filter((text) => READS_WRITER.test(text));
+  if (conditions.length === 0) return false;
+  if (!validations.every((text) => READS_OBJECTS.test(text))) return true;
+  const own = params.filter(({ kind }) => kind === policy.paramKind?.kind);
+  const hasUnknownParams = own.length === 0 && policy.bindings.some(({ paramRef }) => paramRef);
+  return conditions.some((text) => {
+    if (READS_OBJECTS.test(text) || /\bauthorizer\b/.test(text) || namesSomebody(text)) return true;
+    const words = new Set(text.match(/[\w-]+/g));
+    return words.has('params') && (hasUnknownParams || own.some((param) => hasValueAt(param, words)));
+  });
+}
+
+/** The text of an expression, followed by those of the variables that it reads. */
+function withVariables(source: string, { variables }: CompiledValidatingPolicy): string {
+  // A variable reads only earlier ones.
+  return variables.reduceRight(
+    (text, { name, expression }) => (text.includes(`variables.${name}`) ? `${text}\n${expression.source}` : text),
+    source,
+  );
+}
+
+/** Whether an expression has a literal that could be a user or a group outside of Kubernetes. Separators such as `'\n'` are none. */
+function namesSomebody(source: string): boolean {
+  return [...source.matchAll(COMMENT_OR_STRING)]
+    .map(([, single, double]) => (single ?? double ?? '').replace(/\\./g, ''))
+    .some((literal) => /[\p{L}\d]/u.test(literal) && !COMPONENT.test(literal));
+}
+
+/** Whether a param has a string that is not blank in a field with one of these names. `field` is the one that holds `value`. */
+function hasValueAt(value: Json | undefined, names: ReadonlySet<string>, field = ''): boolean {
+  if (isList(value)) return value.some((item) => hasValueAt(item, names, field));
+  if (isObject(value)) return Object.entries(value).some(([key, item]) => hasValueAt(item, names, key));
+  return names.has(field) && typeof value === 'string' && value.trim() !== '';
+}

@@ -1,0 +1,80 @@
+/** `check --context`: what a stored object does not say, and what it must not give away. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { postern } from '#apps/cli/postern.ts';
+import { namespace, object, policy } from '../../fleet/operations/manifests.ts';
+import { testIo } from './fake-io.ts';
+import { fakeKubectl } from './fake-kubectl.ts';
+
+const folder = await mkdtemp(join(tmpdir(), 'postern-stored-'));
+afterAll(() => rm(folder, { recursive: true }));
+
+const objects = [object('ConfigMap', 'settings', 'shop', { data: { key: 'hunter2' } })];
+const PATH = await fakeKubectl(folder, {
+  prod: { objects },
+  teams: { objects: [...objects, namespace('shop', { team: 'checkout' })] },
+  down: { objects, forbidden: ['v1beta9'] },
+});
+const groups = [{ name: 'example.com', preferredVersion: { groupVersion: 'example.com/v1beta9' } }];
+for (const context of ['prod', 'down'])
+  await writeFile(join(folder, 'bin', context, 'apis'), JSON.stringify({ groups }));
+
+const LOCK = policy('lock', "request.userInfo.username == 'operator'");
+
+async function check(items, ...args) {
+  await writeFile(join(folder, 'policies.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  const io = testIo('', { PATH });
+  const code = await postern(['check', '-f', join(folder, 'policies.json'), ...args], io);
+  return { code, out: io.output(), err: io.errors() };
+}
+
+it.each([
+  [[], 0, '1 object: 1 depends on the writer'],
+  [['--as', 'jane'], 1, '1 object: 1 denied'],
+  [['--as', 'operator'], 0, '1 object: 1 allowed'],
+])('a policy about the writer, with %j', async (args, code, summary) => {
+  expect(await check(LOCK, '--context', 'prod', ...args)).toMatchObject({
+    code,
+    out: expect.stringContaining(summary),
+  });
+});
+
+it.each([[[]], [['--as', 'jane']]])('a draft opens no lock, with %j', async (args) => {
+  const { out, err } = await check(LOCK, '--context', 'prod', '--draft-exceptions', '2099-01-01', ...args);
+  expect(out).not.toContain('Exception');
+  expect(err).toContain('lock depends on the writer, and an exception would admit every user');
+});
+
+it.each(['text', 'json', 'junit', 'sarif', 'github', 'openreports'])(
+  'only text has a value in an error: %s',
+  async (format) => {
+    const { code, out } = await check(
+      policy('keys', 'object.data[object.data.key] == "x"'),
+      '--context',
+      'prod',
+      '-o',
+      format,
+    );
+    expect([code, out.includes('hunter2')]).toEqual([1, format === 'text']);
+  },
+);
+
+it.each([
+  ['prod', 0],
+  ['down', 3],
+])('an API that kubectl leaves out without an error, in %s: %i', async (context, code) => {
+  const resourceRules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'], resources: ['*'] }];
+  const any = policy('any', 'true', { spec: { matchConstraints: { resourceRules } } });
+  expect((await check(any, '--context', context)).code).toBe(code);
+});
+
+it.each([
+  [['--context', 'teams'], 'checkout'],
+  [['--context', 'teams', '--owner', 'me'], 'me'],
+  [['--context', 'prod'], 'shop'],
+])('a draft with %j has the owner %s', async (args, owner) => {
+  const { out } = await check(policy('none', 'false'), '--draft-exceptions', '2099-01-01', ...args);
+  expect(out).toContain(`owner: ${owner}\n`);
+});

@@ -1,0 +1,41 @@
+/** Who wrote a stored object, which verdicts depend on that, and what a published error says. */
+import { expect, it } from 'vitest';
+import { publishedMessage } from '#authoring/check/error-texts.ts';
+import { dependsOnWriter, knownWriter } from '#authoring/check/writers.ts';
+import { oneLine } from '#authoring/output';
+import { compile, object, policy, withParam } from '../../fleet/operations/manifests.ts';
+
+it.each([
+  [{ users: '', namespaces: 'kube-system' }, false],
+  [{ users: 'operator' }, true],
+  [undefined, true],
+])('a policy that exempts the users of the param %j depends on the writer: %s', (data, expected) => {
+  const { spec, binding } = withParam({ name: 'exempt', namespace: 'shop' }, 'ConfigMap');
+  const expression = "!(request.userInfo.username in params.?data.?users.orValue('').split('\\n'))";
+  const exempting = policy('p', undefined, {
+    binding,
+    spec: { ...spec, matchConditions: [{ name: 'a', expression }] },
+  });
+  const compiled = compile([exempting, ...(data ? [object('ConfigMap', 'exempt', 'shop', { data })] : [])]);
+  expect(dependsOnWriter(compiled, { policy: 'p' })).toBe(expected);
+});
+
+it.each([
+  ['system:node', 'rbac-defaults', 'system:apiserver'],
+  ['system:node', 'other', undefined],
+  ['my-role', 'rbac-defaults', undefined],
+])('the role %s with the label %s is written by %s', (name, label, username) => {
+  const metadata = { name, labels: { 'kubernetes.io/bootstrapping': label } };
+  expect(knownWriter({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata })?.username).toBe(
+    username,
+  );
+});
+
+it('a mutation that fails gives its cause, and no path', () => {
+  const cause = 'JSON Patch: replace operation does not apply: doc is missing key';
+  expect(publishedMessage({ message: 'JSON Patch', detail: `${cause}: /hunter2: missing value` })).toBe(cause);
+});
+
+it.each(['##[error]', '##vso[task.complete]', '##teamcity[a]'])('%s in a message is no command for CI', (text) => {
+  expect(oneLine(`a ${text}`)).toBe(`a \\u0023${text.slice(1)}`);
+});
