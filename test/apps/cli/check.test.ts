@@ -346,7 +346,7 @@ describe('--explain', () => {
   it('says that a subresource needs a whole review', async () => {
     const { code, err } = await check(['--decision', LINE.replace('"pods"', '"pods/exec"'), join(folder, 'web.yaml')]);
     expect(code).toBe(2);
-    expect(err).toContain('`postern eval --explain` takes a whole review');
+    expect(err).toContain('write the request as a test, and run `postern test`');
   });
 
   it('says what the line does not have, and how to get it', async () => {
