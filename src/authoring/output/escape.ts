@@ -15,8 +15,7 @@ export function oneLine(text: string): string {
   return text
     .replace(/[\t\r\n][\t\r\n ]*/g, ' ')
     .replace(INVISIBLE, unicodeEscape)
-    .replace(WORKFLOW_COMMAND, unicodeEscape)
-    .replace(LOG_COMMAND, unicodeEscape);
+    .replace(WORKFLOW_COMMAND, unicodeEscape);
 }
 
 /** Streams that pass no control character but line breaks, tabs and the colours of `paint`, and no `LOG_COMMAND`. JSON keeps its value. */

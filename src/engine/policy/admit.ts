@@ -53,14 +53,14 @@ function admitValidating(input: Input): Answer {
   const journal: Journal = { decisions: [], records: [] };
   if (excludedFromPolicies(attributes.resource.group, attributes.resource.resource)) return outcome({ journal });
   const dispatch = openDispatch('validate', input, journal);
-  const { denials, rawWarnings, auditAnnotations, status, undecided } = dispatchValidating(dispatch);
+  const { denials, rawWarnings, auditAnnotations, status } = dispatchValidating(dispatch);
   const [first] = denials;
   const decided = outcome({
     status: status ?? (first && denialStatus(attributes, first)),
     rawWarnings,
     auditAnnotations,
     passes: 1,
-    journal: undecided.length > 0 ? { ...journal, undecided } : journal,
+    journal,
   });
   const needs = dispatch.collector.needs();
   if (decided.verdict.allowed) return needs ?? unlessSkipped(decided, skipped);
@@ -130,6 +130,7 @@ function openDispatch(phase: Phase, { set, attributes, facts, work, skipped }: I
     facts: factsReader(facts),
     collector: needsCollector(),
     skipped,
+    journal,
     access: accessValues(attributes, facts),
     images: set.compiled.attestors && new ImageFacts(set.compiled.attestors, facts.images),
     objects: objectFacts(attributes, facts, work),
@@ -154,7 +155,7 @@ interface OutcomeParts {
   readonly passes?: number;
   readonly rawWarnings?: readonly string[];
   readonly auditAnnotations?: Verdict['auditAnnotations'];
-  readonly journal: Journal & Pick<Outcome, 'undecided'>;
+  readonly journal: Journal;
 }
 
 function outcome({

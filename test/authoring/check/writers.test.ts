@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { publishedMessage } from '#authoring/check/error-texts.ts';
 import { dependsOnWriter, knownWriter } from '#authoring/check/writers.ts';
-import { oneLine } from '#authoring/output';
+import { withoutControls } from '#authoring/output';
+import { testIo } from '../../apps/cli/fake-io.ts';
 import { compile, object, policy, withParam } from '../../fleet/operations/manifests.ts';
 
 it.each([
@@ -37,5 +38,7 @@ it('a mutation that fails gives its cause, and no path', () => {
 });
 
 it.each(['##[error]', '##vso[task.complete]', '##teamcity[a]'])('%s in a message is no command for CI', (text) => {
-  expect(oneLine(`a ${text}`)).toBe(`a \\u0023${text.slice(1)}`);
+  const io = testIo();
+  withoutControls(io).out(`a ${text}`);
+  expect(io.output()).toBe(`a \\u0023${text.slice(1)}`);
 });

@@ -23,7 +23,7 @@ import type { AppliedMutations, Patcher } from '../mutating/patcher.ts';
 import type { Phase, Skipped } from '../outcome.ts';
 import type { AccessValues } from './authorizer-values.ts';
 import type { LastScopes, NamespaceViews } from './environment.ts';
-import type { Trace, TraceContext } from './trace.ts';
+import type { Journal, Trace, TraceContext } from './trace.ts';
 
 /** One pass over the policies of a phase. */
 export interface Dispatch {
@@ -34,6 +34,7 @@ export interface Dispatch {
   readonly collector: NeedsCollector;
   /** The bindings that could not be decided so far. */
   readonly skipped: Skipped[];
+  readonly journal: Journal;
   readonly access: AccessValues;
   /** Absent for policies that ask nothing about images. */
   readonly images: ImageFacts | undefined;

@@ -2,12 +2,13 @@
 
 import { CelError, type Result } from '#engine/cel/runtime.ts';
 import { keepingNote } from '../matching/exceptions.ts';
-import type { Decision, DecisionRecord } from '../outcome.ts';
+import type { Decision, DecisionRecord, Skipped } from '../outcome.ts';
 
 /** What all evaluations of a request have recorded so far. */
 export interface Journal {
   readonly decisions: Decision[];
   readonly records: DecisionRecord[];
+  undecided?: readonly Skipped[];
 }
 
 export interface TraceContext {

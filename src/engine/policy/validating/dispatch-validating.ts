@@ -13,7 +13,6 @@ import { exceptionNote } from '../matching/exceptions.ts';
 import { matchPolicy } from '../matching/match-policy.ts';
 import type { MatchedAs } from '../matching/match-request.ts';
 import { type Param, paramName } from '../matching/params.ts';
-import type { Skipped } from '../outcome.ts';
 import { type Excepted, exceptionsFor } from './apply-exceptions.ts';
 import {
   type Annotations,
@@ -31,7 +30,6 @@ export interface ValidatingResult {
   readonly denials: readonly Denial[];
   readonly rawWarnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
-  readonly undecided: readonly Skipped[];
   /** Denies the request whatever the failure policies are. */
   readonly status?: Status;
 }
@@ -42,7 +40,6 @@ interface Decisions {
   readonly rawWarnings: string[];
   readonly annotations: Annotations;
   readonly audited: AuditedFailure[];
-  readonly undecided: Skipped[];
 }
 
 /** Ends the phase with a status. */
@@ -55,11 +52,11 @@ class PhaseEnded extends Error {
 }
 
 export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
-  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: annotations(), audited: [], undecided: [] };
+  const decisions: Decisions = { denials: [], rawWarnings: [], annotations: annotations(), audited: [] };
   let status: Status | undefined;
   try {
     for (const loaded of candidates(dispatch, dispatch.set.validating)) {
-      attempt(dispatch, decisions, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
+      attempt(dispatch, loaded.policy, undefined, () => dispatchPolicy(dispatch, loaded, decisions));
       if (decisions.denials.length === 0) continue;
       if (dispatch.set.stopsAtDenial || dispatch.skipped.at(-1)?.cause instanceof OutOfWork) break;
     }
@@ -67,7 +64,7 @@ export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
     if (!(thrown instanceof PhaseEnded)) throw thrown;
     status = thrown.status;
   }
-  const { denials, rawWarnings, audited, undecided } = decisions;
+  const { denials, rawWarnings, audited } = decisions;
   if (dispatch.images) rawWarnings.push(...dispatch.images.warnings);
   const { everyFailureAudited } = dispatch.set.rules;
   // k8s: the list of all failures is published at the end of the phase, the first one alone at once
@@ -75,13 +72,7 @@ export function dispatchValidating(dispatch: Dispatch): ValidatingResult {
     const published = audited.slice(0, everyFailureAudited ? MAX_AUDITED : 1);
     decisions.annotations.add(VALIDATION_FAILURE, failureAnnotation(published));
   }
-  return {
-    denials,
-    rawWarnings,
-    undecided,
-    auditAnnotations: decisions.annotations.all(),
-    ...(status ? { status } : {}),
-  };
+  return { denials, rawWarnings, auditAnnotations: decisions.annotations.all(), ...(status ? { status } : {}) };
 }
 
 /** The most failures that one annotation lists. */
@@ -92,8 +83,7 @@ const MAX_AUDITED = 50;
  * It counts as skipped only if it could have denied the request.
  */
 function attempt(
-  { collector, trace, skipped }: Dispatch,
-  { undecided }: Decisions,
+  { collector, trace, skipped, journal }: Dispatch,
   policy: CompiledValidatingPolicy,
   binding: CompiledValidatingBinding | undefined,
   part: () => void,
@@ -103,11 +93,10 @@ function attempt(
   } catch (thrown) {
     const concerned = binding ? [binding] : policy.bindings;
     if (!isInability(thrown)) throw thrown;
-    const source = { policy: policy.name, binding: binding?.name };
-    const found = { ...source, cause: thrown };
-    undecided.push(found);
+    const found = { policy: policy.name, binding: binding?.name, cause: thrown };
+    journal.undecided = [...(journal.undecided ?? []), found];
     if (concerned.some((one) => canDeny(policy, one))) skipped.push(found);
-    else trace(source).failed(thrown.message, true);
+    else trace(found).failed(thrown.message, true);
   }
 }
 
@@ -131,11 +120,11 @@ function dispatchPolicy(dispatch: Dispatch, loaded: LoadedValidatingPolicy, deci
       dispatch.trace({ policy: policy.name, binding }).failed(text, ignored);
       if (!ignored) decisions.denials.push({ policy: policy.name, binding, message: text });
     },
-    attempt: (binding, part) => attempt(dispatch, decisions, policy, binding, part),
+    attempt: (binding, part) => attempt(dispatch, policy, binding, part),
     applies: (binding, as, params) => {
       const environment = environmentOf(dispatch, loaded, as);
       for (const param of params) {
-        attempt(dispatch, decisions, policy, binding, () => {
+        attempt(dispatch, policy, binding, () => {
           const source = { policy: policy.name, binding: binding.name, param: paramName(param) };
           const trace = dispatch.trace(source);
           const { work, scopes } = dispatch;
