@@ -31,7 +31,7 @@ const CONTROLLERS: Readonly<Record<string, Controller>> = {
 };
 
 /** The resources whose controllers are simulated, as kubectl names them: `deployments.apps`. */
-export const WORKLOAD_RESOURCES: readonly string[] = Object.keys(CONTROLLERS).map((type) => {
+export const WORKLOAD_RESOURCES: readonly string[] = /* @__PURE__ */ Object.keys(CONTROLLERS).map((type) => {
   const [kind = '', , ...group] = type.split('/').reverse();
   return [`${kind.toLowerCase()}s`, ...group].join('.');
 });
