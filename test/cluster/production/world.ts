@@ -1,4 +1,5 @@
 /** All that a team has: an AWS account, a repository with its Flux files and workloads, clusters that apply them, and a laptop. */
+import { spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -20,8 +21,11 @@ import { startIsolation } from './isolation.ts';
 import { mustBash } from './shell.ts';
 import { startStandIns } from './stand-ins.ts';
 
-/** Absent without micromamba. */
-export const tools = await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2');
+const installed = await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2');
+const canSandbox =
+  installed && spawnSync(join(installed, 'bwrap'), ['--unshare-user', '--ro-bind', '/', '/', 'true']).status === 0;
+/** Absent without micromamba, and where the system allows no user namespaces: the tests are then skipped. */
+export const tools = canSandbox ? installed : undefined;
 
 const labels = { app: 'shop' };
 const WORKLOADS = [
