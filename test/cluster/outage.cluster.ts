@@ -66,7 +66,10 @@ it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))(
   async () => {
     const cluster = await startWithControllers();
     onTestFinished(cluster.stop);
-    const kubectl = (line, input = '') => cluster.kubectl(line.split(' '), input);
+    const kubectl = (line, input = '') =>
+      cluster
+        .kubectl(line.split(' '), input)
+        .catch(({ message }) => Promise.reject(new Error(`kubectl ${line}: ${message}`)));
     const create = (...objects) => kubectl('create -f -', listOf(objects));
     const pods = async () => JSON.parse(await kubectl('get pods -A -o json')).items;
     /** Waits until each application has so many Pods, and none of them is one of `before`. */

@@ -33,7 +33,7 @@ it('sync deploys a sender, and doctor fails until that is ready', { timeout: 400
   onTestFinished(() => s3.close());
   const { run, start, write, declare, setPolicies, stopFunction, cwd } = await openProject(clusters);
   await stopFunction();
-  await declare({ prod: { facts: 'snapshot', failClosed: true } });
+  await declare({ prod: { facts: 'snapshot', failClosed: true, credentials: [] } });
   await setPolicies(reading());
   await run(`sed -i 's|^store:.*|store: s3://${s3.bucket}|' postern.yaml`);
   const { accessKeyId, secretAccessKey } = s3.credentials;

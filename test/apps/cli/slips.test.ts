@@ -343,7 +343,10 @@ function* slipsIn(value, path, row, dice) {
       yield [at, Array.isArray(value) ? value.with(Number(key), slipped) : { ...value, [key]: slipped }];
     if (Array.isArray(value) || /labels$|(spec|pod).annotations$|resources.(requests|limits)$/.test(path)) continue;
     const { [key]: _, ...rest } = value;
-    const keys = [...spellings(key, path === 'clusters'), ...(key === 'annotations' ? ['labels'] : [])];
+    const keys = [
+      ...spellings(key, path === 'clusters'),
+      ...(key === 'annotations' && !path.endsWith('pod') ? ['labels'] : []),
+    ];
     for (const other of keys) yield [below, { ...rest, [other]: inner }];
     if (Array.isArray(inner) && inner.length > 0) yield [below, { ...rest, [key]: inner[0] }];
     if (inner?.constructor !== Object || Object.keys(inner).length === 0) continue;
