@@ -43,9 +43,11 @@ export function conditionsOf(tests: readonly Test[], { also, lookUp, ...sizes }:
   });
   return sets.map(({ resources, isInGroups, isOwn }, index) => {
     const own = tests.filter((one) => ['', ...resources].includes(resourceOf(one)));
-    // The first condition decides all that the others leave, so only those can drop the wildcards of other API groups.
-    const needed = index === 0 ? own : own.flatMap((one) => assuming(isInGroups, one));
-    const isOther = index === 0 ? joinChoices(or(...sets.slice(1).map((set) => set.isOwn))) : not(isOwn);
+    // The last condition decides all that the others leave, so only those can drop the wildcards of other API groups. Wildcards take a
+    // share of the cost limit, and Pod templates, which come first, need all of it.
+    const isLast = index === sets.length - 1;
+    const needed = isLast ? own : own.flatMap((one) => assuming(isInGroups, one));
+    const isOther = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isOwn))) : not(isOwn);
     const { marks, cost } = lookUp(needed);
     const naming = costOfNaming(needed.flatMap(({ when, objects }) => [when, objects]));
     const holds = runPasses(
@@ -88,7 +90,8 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
   const workloads = resources(tests.filter(({ of }) => of.template));
   const rest = resources(groupsOf(tests, ({ of }) => of.family).flat()).filter((name) => !workloads.includes(name));
   const size = Math.max(MOST_SETS, Math.ceil(rest.length / MOST_SETS));
-  return [workloads, ...groupsOf(rest, (name) => String(Math.floor(rest.indexOf(name) / size)))];
+  const others = groupsOf(rest, (name) => String(Math.floor(rest.indexOf(name) / size)));
+  return workloads.length === 0 ? others : [workloads, ...others];
 }
 
 /** It looks up the case of the request once, as the number `c`. */

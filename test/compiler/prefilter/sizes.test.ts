@@ -106,6 +106,14 @@ describe('under all shipped policies, an outage admits', () => {
       expect([calls.includes('fail'), errors], request.operation).toEqual([false, []]);
     }
   });
+
+  it('that Deployment also beside a rule for all resources of another API group', () => {
+    const matchConstraints = { resourceRules: [rule('*', ['rbac.authorization.k8s.io'])] };
+    const owned = policy('owned', "'team' in object.metadata.?labels.orValue({})", { matchConstraints });
+    const judge = judgeOf(compile([...shippedDenying(NATIVE_POLICIES, 200), ...owned]));
+    expect(judge.sent(update(workload(1_000), workload(950))).calls).not.toContain('fail');
+    expect(judge.sent(create(compliantRole(1))).calls).toContain('fail');
+  });
 });
 
 describe.each(GROWING)('%s', (_, objectsOf, requestOf, most) => {
