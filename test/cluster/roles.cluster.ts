@@ -42,6 +42,7 @@ it('sync deploys a sender, and doctor fails until that is ready', { timeout: 400
   const env = `env ${assignments({ ...endpoint, ...key, AWS_REGION: s3.region })}`;
   await start(`${env} postern serve`);
 
+  await run('kubectl config use-context prod');
   await run("echo 'image: example.com/postern:1' >> postern.yaml");
   await kubectl('create namespace postern');
   const literals = Object.entries({ ...key, AWS_REGION: s3.region }).map((pair) => `--from-literal=${pair.join('=')}`);

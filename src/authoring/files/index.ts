@@ -10,5 +10,5 @@ export { isOwnOutput, OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 export { findPackages, type Package, renderArguments, renderCommand, withParents } from './packages.ts';
 export { loadPolicyFiles } from './policy-files.ts';
 export { readDocument, readSettingsDocument } from './read-document.ts';
-export { decodeText, MAX_INPUT_BYTES, openText, readBytes, readStream, readText, textChunks } from './read-text.ts';
+export { decodeText, MAX_INPUT_BYTES, openText, readBytes, readText, textChunks } from './read-text.ts';
 export { writeWhole } from './write-whole.ts';

@@ -40,7 +40,7 @@ export { readSenderSettings } from './sender/settings.ts';
 export { watchAudits, watchFacts, watchProbes } from './sender/watch.ts';
 export { candidateText, existingChannel, iso, policiesOf, revisionOf } from './stored/channels.ts';
 export { changeCluster, clusterNames, readCluster } from './stored/clusters.ts';
-export { connectionOf, contextOf, declaredIn, labelsOf } from './stored/connection.ts';
+export { contextOf, declaredIn, labelsOf } from './stored/connection.ts';
 export { connectionSummary } from './stored/connection-summary.ts';
 export { withLease } from './stored/lease.ts';
 export { connectCluster, rotateToken } from './sync/by-hand.ts';

@@ -1,6 +1,6 @@
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaults } from './cluster-files.ts';
-export { type ClusterCredential, publicKeyOf, tokenVariable } from './credentials.ts';
+export { type ClusterCredential, tokenVariable } from './credentials.ts';
 export { declareClusters, declareFields, declareTimeout } from './declare.ts';
 export { repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';

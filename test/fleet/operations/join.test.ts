@@ -210,6 +210,10 @@ describe('a cluster with derived credentials', () => {
     expect(await fleet.textOf('facts.yaml')).not.toContain('postern-store');
   });
 
+  it('is refused under another name', async () => {
+    await expect(fleet.join({}, 'dev')).rejects.toThrow('is connected as `prod`');
+  });
+
   it('keeps the token that only its webhooks have', async () => {
     const token = tokenOf();
     fleet.prod.objects.delete('Secret flux-system/postern-token');
