@@ -179,7 +179,9 @@ describe.each([
       world.app = world.startFunction({ store: signedStore(withReserve(down, reserve), { trusted }) });
       await expectEnforcing();
       world.app = world.startFunction();
-      expect((await sync(WIDER)).warnings).toEqual([expect.stringContaining('run `postern reserve`')]);
+      expect((await sync(WIDER)).warnings).toEqual([
+        expect.stringContaining('does not know the newest webhooks; make a new one'),
+      ]);
     },
     async 'Somebody changed the bucket'() {
       await putDocument(world.bucket, clusterKey('prod'), toBytes('{}'));
