@@ -174,7 +174,10 @@ describe('files', () => {
     const bundle = join(folder, 'a.json.gz');
     await run('compile', join(folder, 'all/a.yaml'), '--out', bundle);
     const { code, err } = await run('compile', bundle);
-    expect([code, err]).toEqual([2, `postern: \`${bundle}\` is a bundle; \`postern inspect\` shows what is in it\n`]);
+    expect([code, err]).toEqual([
+      2,
+      `postern: \`${bundle}\` is a compiled bundle: give the YAML files that it was made from\n`,
+    ]);
   });
 
   it('a manifest for `eval`', async () => {
