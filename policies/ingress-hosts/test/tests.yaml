@@ -67,3 +67,11 @@ tests:
     spec:
       rules: [{host: example.org}]
   expect: {violations: ['shop.example.com belongs']}
+
+- name: a wildcard above its own domain
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: shop}
+    spec: {rules: [{host: "*.example.com"}]}
+  expect: {allowed: true, violations: []}
