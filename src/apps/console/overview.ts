@@ -21,7 +21,7 @@ export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix): H
   }
   if (Object.values(channels).some((channel) => 'problem' in channel))
     return { tone: 'bad', text: 'A channel cannot be read' };
-  if (clusters.length === 0) return { tone: 'none', text: 'There is no cluster yet' };
+  if (clusters.length === 0) return { tone: 'none', text: 'No cluster is connected yet' };
   const unverified = clusters.filter(({ state }) => state === 'not verified');
   if (unverified.length > 0) return { tone: 'warn', text: `${share(unverified)} could not be verified` };
   if (!healthy) return { tone: 'bad', text: 'The fleet needs attention' };

@@ -256,7 +256,7 @@ interface Origin {
   readonly creator?: JsonObject;
   /** It is made from an object of a cluster. Each binding that matches one is judged or named, whatever its action. */
   readonly isStored: boolean;
-  /** Its user is made up, so a verdict that depends on the user is no violation. */
+  /** The request has a placeholder user. A verdict that depends on the user then does not count as a violation. */
   readonly isWriterUnknown: boolean;
 }
 

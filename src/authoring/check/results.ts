@@ -55,7 +55,7 @@ export interface Violator extends NamedObject {
 export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
-  /** `DependsOnWriter`: the check fails for a made-up user, and could pass for the real one. That is no violation. */
+  /** `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user. It is not a violation. */
   readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter';
   readonly message: string;
   /** Whether it is about the Pods that the object would create. */

@@ -29,7 +29,7 @@ const WORDINGS: readonly (readonly [ClusterErrorCode, RegExp])[] = [
   ['not-served', /doesn't have a resource type/],
 ];
 
-/** The wordings of the RBAC authorizer, and of its check that nobody grants a right that they lack. */
+/** Matches two error messages of RBAC: the user lacks a right, or tries to grant a right that they do not have. */
 export function isRefusedByRbac({ message }: Error): boolean {
   return /cannot \w+ resource|attempting to grant RBAC permissions/.test(message);
 }

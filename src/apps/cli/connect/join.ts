@@ -58,7 +58,7 @@ export const joinFleet: Verb = defineVerb({
     const lines = [
       `${context}: ${observed.server}, Kubernetes ${observed.version}, ${observed.provider}`,
       ...objects.map((one) => `${isPrinted ? 'printed' : 'applied'} ${referenceText(referenceOf(one))}`),
-      ...(joined.isStillRotating ? ['the last rotation has not reached the webhooks yet, so there is no new one'] : []),
+      ...(joined.isStillRotating ? ['no new rotation was started, because the webhooks still use the old token'] : []),
       isChanged ? `wrote ${file}, which has no secret: ${nextStep(project)}` : `${file} is up to date`,
       ...(project.out === undefined ? [] : controllerLines(name, context, joined)),
       ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
