@@ -74,7 +74,8 @@ export function causeOf(
     const reason = 'a mutating policy must see it, and `failClosed` is set';
     const fix =
       'write what the patch adds into the manifest (`postern check --explain` shows it), or unset `failClosed`';
-    if (mutating.length === 0) return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
+    if (mutating.length === 0)
+      return { reason, fix: `${fix}. If no policy changes the object, ${TOO_LARGE}: make it smaller` };
     const names = someOf(mutating, 'bindings');
     return { reason, fix: `${fix}. Each request is sent for ${names}: see \`posternNeedsPatch\` and \`postern lint\`` };
   }

@@ -19,14 +19,16 @@ export interface FoundFile {
   readonly isDiscovered: boolean;
 }
 
-/** The extensions that kubectl reads, also in upper case, and the one name of a kustomization that has none. */
-const MANIFESTS = /\.(?:[yY][aA]?[mM][lL]|[jJ][sS][oO][nN])$|^Kustomization$/;
+/** The extensions that kubectl reads, and the one name of a kustomization that has none. */
+const MANIFESTS = /\.(?:ya?ml|json)$|^Kustomization$/;
+/** For policies, which postern itself delivers: `e.YAML` must not be left out. */
+export const MANIFESTS_IN_ANY_CASE = new RegExp(MANIFESTS, 'i');
 /** Near misses of those: `.yam`, `.ymal`, `.jsn`, a space at the end, and the `.txt` that Notepad adds. */
 const NEAR_MISSES = /\.(?:y[aml]{2,4}|js[no]{1,3})(?:\.txt| +)?$/i;
 
 /** Whether a file was probably meant as a manifest, but is not read under this name. */
 export function hasMistypedExtension(path: string): boolean {
-  return NEAR_MISSES.test(path) && !MANIFESTS.test(path);
+  return NEAR_MISSES.test(path) && !MANIFESTS_IN_ANY_CASE.test(path);
 }
 
 /** The YAML and JSON files at some paths, each once: in the order given, those of a folder by name. Throws `InputError`. */
@@ -34,9 +36,10 @@ export async function findManifests(
   paths: readonly string[],
   exclude: readonly string[],
   ignores: Search['ignores'],
+  names: RegExp = MANIFESTS,
 ): Promise<readonly FoundFile[]> {
   const isExcluded = excluding(exclude);
-  const search = { names: MANIFESTS, ignores: (path: string) => isExcluded(path) || ignores(path) };
+  const search = { names, ignores: (path: string) => isExcluded(path) || ignores(path) };
   const found = new Map<string, FoundFile>();
   for (const given of paths.filter((path) => !isExcluded(basename(path)))) {
     const files = given === '-' ? ['-'] : await filesAt(given, search);

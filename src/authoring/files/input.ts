@@ -5,7 +5,7 @@ import { type Io, oneLine, someOf } from '#authoring/output';
 import { readYaml } from '#compiler/manifest';
 import { InputError, type Source } from '#engine/diagnostics';
 import { groupBy, stringAt } from '#engine/values';
-import { excluding, filesAt, findManifests, hasMistypedExtension } from './find-files.ts';
+import { excluding, filesAt, findManifests, hasMistypedExtension, MANIFESTS_IN_ANY_CASE } from './find-files.ts';
 import { OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 import { findPackages, renderCommand } from './packages.ts';
 import { decodeText, readBytes, textChunks } from './read-text.ts';
@@ -28,11 +28,12 @@ export async function readManifests(
   exclude: readonly string[] = [],
 ): Promise<readonly ManifestFile[]> {
   const skipped: { readonly path: string; readonly reason: string }[] = [];
-  const files = await findManifests(paths, exclude, (path) => {
+  const ignores = (path: string): boolean => {
     if (isHidden(path)) return true;
     if (hasMistypedExtension(path)) skipped.push({ path, reason: 'the extension is not .yaml, .yml or .json' });
     return false;
-  });
+  };
+  const files = await findManifests(paths, exclude, ignores, MANIFESTS_IN_ANY_CASE);
   const packages = await findPackages(files.flatMap(({ path, isDiscovered }) => (isDiscovered ? [path] : [])));
   const own = await ownOutputAmong(files);
   const sources: ManifestFile[] = [];

@@ -79,6 +79,7 @@ async function run(seed, broken, count, trace) {
     log(`#${actor.id} starts at commit ${number}: ${JSON.stringify(flags)}`);
     const end = (outcome, result) => {
       log(`#${actor.id} ends: ${outcome}`);
+      for (const { name, failure } of result?.clusters ?? []) if (failure) log(`  ${name}: ${failure}`);
       Object.assign(actor, { outcome, result });
       if (result?.clusters?.some(({ actions }) => actions.includes('end the old token'))) count('rotation ends');
       count(`${actor.kind} ${outcome === 'ok' ? 'ok' : 'failed'}`);
