@@ -155,6 +155,17 @@ describe('a rotation', () => {
     await expect(fleet.report('previous-key.pem')).rejects.toThrow();
   });
 
+  it('keeps the old key while the sender signs with it, and does not accept it again later', async () => {
+    await fleet.join({ rotates: true });
+    const [first, second] = declared().credentials.map(({ key }) => key);
+    const keysAfterSync = () => fleet.sync([MAPS]).then(async () => (await fleet.document()).keys);
+    expect(await keysAfterSync()).toEqual([first, second]);
+    await fleet.deliver();
+    expect(await keysAfterSync()).toEqual([second]);
+    fleet.world.lost.add('probes/prod.json.gz');
+    expect(await keysAfterSync()).toEqual([second]);
+  });
+
   it('ends a key at once when Git no longer has it', async () => {
     await fleet.join({ rotates: true });
     declared().credentials.shift();
@@ -208,6 +219,17 @@ describe('a cluster with derived credentials', () => {
     await fleet.deliver();
     expect([await fleet.verdicts(), (await fleet.status()).state]).toEqual([ENFORCED, 'enforcing']);
     expect(await fleet.textOf('facts.yaml')).not.toContain('postern-store');
+  });
+
+  it('gets other changes while its join waits for a newer function', async () => {
+    await fleet.report();
+    await fleet.join();
+    fleet.declare({ timeoutSeconds: 7 });
+    const call = (path, ...rest) =>
+      path === '/formats' ? { status: 200, text: '{"documents":4}' } : fleet.ci().call(path, ...rest);
+    expect((await fleet.sync([MAPS], {}, { call })).failure).toContain('deploy first');
+    expect(await fleet.textOf('webhooks.yaml')).toContain('timeoutSeconds: 7');
+    expect(clusterFormatOf(await fleet.document())).toBeLessThan(5);
   });
 
   it('is refused under another name', async () => {

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
+import { InputError } from '#engine/diagnostics';
 import type { Channel, Cluster } from '#runtime/bundle';
 import { clusterFormatOf } from '#runtime/bundle';
 import type { Changes } from '../diff/diff.ts';
@@ -19,7 +20,9 @@ import { nativeTwins } from '../objects/native-twins.ts';
 import { refuseForeign } from '../objects/objects.ts';
 import type { ClusterRequest, Observation, Published, RenderInput } from '../render/input.ts';
 import { readCluster } from '../stored/clusters.ts';
-import { requireDeployed } from '../stored/deployed.ts';
+import { isJoined } from '../stored/connection.ts';
+import { reasonToDeploy } from '../stored/deployed.ts';
+import { without } from '../without.ts';
 import { observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
 import { lacksFlowControl, readPresent } from './present.ts';
@@ -57,8 +60,12 @@ export async function planCluster(
   const format = clusterFormatOf(plan.document);
   // A channel with labels shows that the function reads format 3.
   const known = Math.max(channel.labels ? 3 : 2, before ? clusterFormatOf(before) : 0);
-  if (format > known) await requireDeployed(fleet, format);
-  return plan;
+  const reason = format > known ? await reasonToDeploy(fleet, format) : undefined;
+  if (reason === undefined) return plan;
+  if (!before || !isJoined(request.settings)) throw new InputError(reason);
+  // A function that is down cannot say which formats it reads. The cluster keeps its derived credentials, so that it can still fail open.
+  const settings = without(request.settings, 'credentials');
+  return planCluster(fleet, { ...request, settings, joinFailure: reason }, channel, options);
 }
 
 /**

@@ -38,6 +38,8 @@ export interface ClusterRequest {
   readonly forgets?: boolean;
   /** The function is known to have the store routes, so a new sender needs no access to the bucket. */
   readonly hasStoreRoutes?: boolean;
+  /** Why `settings` lacks the `credentials` that Git has. The other changes are delivered, and then the sync fails with this reason. */
+  readonly joinFailure?: string;
 }
 
 /** The part of a cluster's document that its exported files can restore. */

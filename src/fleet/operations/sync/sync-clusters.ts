@@ -103,12 +103,12 @@ export function deliverClusters(
 
 async function resultOf(fleet: Fleet, { plan, actions, ...outcome }: Delivered): Promise<ClusterResult> {
   const {
-    request: { name },
+    request: { name, joinFailure },
     document,
     served,
     diagnostics,
     waitsFor,
-    obstacle,
+    obstacle = joinFailure,
   } = plan;
   return {
     name,
