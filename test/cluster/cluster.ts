@@ -98,6 +98,9 @@ export async function startCluster(
     'token-auth-file': file('tokens.csv'),
     'authorization-mode': 'RBAC',
     'service-cluster-ip-range': '10.0.0.0/24',
+    // These addresses are not on this machine. With this flag, a webhook behind a Service is called at its endpoints, and never at the
+    // address of the Service. A server with an egress proxy opens no connection itself, so it may ask the proxy for that address.
+    'enable-aggregator-routing': String(!('egress-selector-config-file' in serverFlags)),
     'disable-admission-plugins': 'ServiceAccount',
     'allow-privileged': 'true',
     ...serverFlags,
