@@ -37,12 +37,13 @@ const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
   testTimeout: 300_000,
   hookTimeout: 300_000,
+  setupFiles: ['test/time-each-file.ts'],
   env: { AWS_EC2_METADATA_DISABLED: 'true' },
   // Fewer garbage collections, and none that waits for a core of another worker.
   execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
 };
 /** Importing the sources takes longer than most files' tests, so they share a process. */
-const SHARED = { ...NODE, isolate: false, setupFiles: 'test/restore.ts' };
+const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test/restore.ts'] };
 
 /** Everything runs in Node; what uses Web standards only runs in workerd too. */
 export default defineConfig({

@@ -25,6 +25,7 @@ export default defineConfig({
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
     globalSetup: ['test/build-once.ts', 'test/cluster/setup.ts', 'test/short-lived-node.ts'],
+    setupFiles: 'test/time-each-file.ts',
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: GO_SETTINGS,
     // Each file has its own API servers, and often waits for them. It also needs its own process: some change the environment.
