@@ -4,7 +4,7 @@ import { posix, sep } from 'node:path';
 import { expect, test } from 'vitest';
 
 /** A part imports only itself and the parts before it. */
-const PARTS = ['engine', 'compiler', 'runtime', 'authoring', 'fleet', 'apps'];
+const PARTS = ['engine', 'compiler', 'runtime', 'authoring', 'fleet', 'sender', 'apps'];
 
 /** In fleet/operations, a folder or a file of the root imports only those before it. */
 const OPERATIONS = [
@@ -13,15 +13,15 @@ const OPERATIONS = [
     'retry.ts',
     'signals.ts',
     'tokens.ts',
-    'archive',
+    'bundles',
     'fleet.ts',
-    'stored',
+    'documents',
     'hints.ts',
     'older-formats',
-    'revisions',
+    'rollout',
   ],
-  ...['facts', 'objects', 'proof', 'audit', 'pods', 'export', 'certificates', 'move'],
-  ...['render', 'diff', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'sender', 'index.ts'],
+  ...['facts', 'objects', 'observe', 'audit', 'pods', 'gitops', 'certificates', 'publish'],
+  ...['render', 'diff', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'index.ts'],
 ];
 
 /** Files, what they must not import, and why. */
@@ -34,13 +34,13 @@ const FORBIDDEN = [
   [/^src\/runtime\/(?!serve\/node\/|settings\/|store\/(fs|s3)\.ts)/, /^(node:|@aws-sdk)/, 'the Worker has no Node'],
   [
     /^src\/fleet\/operations\/(render|diff)\//,
-    /^node:(?!path$)|\/stored\/(clusters|lease)\.ts$/,
+    /^node:(?!path$)|\/documents\/(clusters|lease)\.ts$/,
     'render and diff are pure',
   ],
   [/^src\/apps\/cli\//, /^(?!#|\.|node:)/, 'commands are thin'],
 ];
 
-const folderOf = (path) => (path.startsWith('src/') ? path.split('/', 3).join('/') : 'functions');
+const folderOf = (path) => /^src\/(sender|[^/]+\/[^/]+)/.exec(path)?.[0] ?? 'functions';
 
 /** Why `file` must not import `specifier`, or `undefined`. */
 function objection(file, specifier) {
@@ -58,7 +58,7 @@ function objection(file, specifier) {
   return FORBIDDEN.find(([files, imports]) => files.test(file) && imports.test(specifier))?.[2];
 }
 
-test('src has the six parts', () => {
+test('src has the seven parts', () => {
   expect(readdirSync('src').filter((name) => !name.endsWith('.json'))).toEqual(PARTS.toSorted());
 });
 
@@ -91,6 +91,7 @@ test.each([
   ['src/fleet/operations/render/render.ts', '../plan/plan.ts', false],
   ['src/fleet/operations/render/render.ts', 'node:fs', false],
   ['src/fleet/operations/sync/sync.ts', '../unlisted/file.ts', false],
+  ['src/fleet/operations/sync/sync.ts', '#sender', false],
   ['src/apps/cli/main.ts', 'yaml', false],
   ['functions/node.ts', '#authoring/files', false],
 ])('%s may import %s: %s', (file, specifier, allowed) => {

@@ -29,7 +29,8 @@ const LONG = [
   'test/apps/console/{console,fleet,playground}.test.ts',
   'test/fleet/scaffold/*.test.ts',
   // Real waits, Git, or hundreds of syncs.
-  'test/fleet/operations/{certificates,mirror,sender-pod,team}.test.ts',
+  'test/fleet/operations/{certificates,sender-pod,team}.test.ts',
+  'test/sender/mirror.test.ts',
   'test/fleet/project/checkout.test.ts',
   'test/apps/cli/{ci,fleet,images}.test.ts',
 ];

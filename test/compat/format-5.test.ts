@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { loadPolicies, viewOf } from '#engine/policy';
 import { fleetStatus, inventoryReader, readCluster, readInventory } from '#fleet/operations';
-import { createArchive } from '#fleet/operations/archive/archive.ts';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { clusterFormatOf, decodeBundle, factsKey, readChannel, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { decide } from '../engine/policy/policy-fixtures.ts';

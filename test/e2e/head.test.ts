@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { rotateToken } from '#fleet/operations';
-import { probeCluster } from '#fleet/operations/proof/probe.ts';
+import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { HEAD_KEY, publish, StoreError, toBytes, withHead } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { inEnv, namespace, policy } from '../fleet/operations/manifests.ts';

@@ -6,7 +6,7 @@ import { annotation, type ExitCode, placeOf, plain, plural, printDiagnostics } f
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
-import { namespacesWithoutPolicies } from '#fleet/operations/stored/connection.ts';
+import { namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
 import { findProject } from '#fleet/project';
 import type { Arguments } from './arguments.ts';
 import { declaredClusters } from './cluster-flag.ts';

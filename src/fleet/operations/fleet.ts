@@ -21,7 +21,7 @@ import {
 } from '#fleet/project';
 import type { BundleStore, Signer } from '#runtime/bundle';
 import { type Reply, type RequestOptions, sendRequest } from '#runtime/serve/node';
-import { type Archive, createArchive } from './archive/archive.ts';
+import { type Archive, createArchive } from './bundles/archive.ts';
 import { onSignal } from './signals.ts';
 
 export interface Fleet {

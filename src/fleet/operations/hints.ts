@@ -6,8 +6,8 @@ import { relative, resolve } from 'node:path';
 import { shellCommand } from '#authoring/output';
 import type { Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
+import { connectionOf, declaredIn } from './documents/connection.ts';
 import type { Fleet } from './fleet.ts';
-import { connectionOf, declaredIn } from './stored/connection.ts';
 
 type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
 

@@ -2,11 +2,12 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
-import { createAuditor, readAudits, readCluster, verifyStore, watchAudits } from '#fleet/operations';
+import { readAudits, readCluster, verifyStore } from '#fleet/operations';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
 import { derivedFactsKey } from '#fleet/operations/tokens.ts';
 import { selected, standingOf } from '#fleet/report';
 import { auditKey, clusterKey, createSigningKey, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
+import { createAuditor, watchAudits } from '#sender';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { compile, exception, namespace, object, policy, withParam } from './manifests.ts';

@@ -4,9 +4,10 @@ import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
-import { sendFacts, watchFacts } from '#fleet/operations';
+import { sendFacts } from '#fleet/operations';
 import { lookupChecks } from '#fleet/operations/health/lookup-checks.ts';
 import { factsKey } from '#runtime/bundle';
+import { watchFacts } from '#sender';
 import { mutation, namespace, object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 

@@ -15,13 +15,12 @@ import {
   fleetStatus,
   readCluster,
   sendFacts,
-  sendProbe,
   suspendExports,
   syncFleet,
   syncRoles,
-  watchProbes,
 } from '#fleet/operations';
 import { createSigningKey, probeKey, readSigningKey, signedStore } from '#runtime/bundle';
+import { sendProbe, watchProbes } from '#sender';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { build, compile, NATIVE, NOT_BAD, policy } from './manifests.ts';

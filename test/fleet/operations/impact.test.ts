@@ -5,11 +5,12 @@ import { impactMarkdown, impactOf, impactText } from '#apps/cli/fleet/impact-rep
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { storedRules } from '#authoring/check';
 import { ClusterError } from '#authoring/cluster';
-import { createAuditor, fleetImpact, syncFleet } from '#fleet/operations';
+import { fleetImpact, syncFleet } from '#fleet/operations';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';
 import { readSurroundings } from '#fleet/operations/audit/surroundings.ts';
 import { auditKey, toBytes } from '#runtime/bundle';
+import { createAuditor } from '#sender';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { deployment, noLatest, replica } from '../../authoring/check/stored.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';

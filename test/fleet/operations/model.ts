@@ -7,7 +7,7 @@ import { sourceOf } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 import { viewOf } from '#engine/policy';
 import { connectCluster, rotateToken, sendFacts } from '#fleet/operations';
-import { probeCluster } from '#fleet/operations/proof/probe.ts';
+import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { canonicalJson, digestFor, readChannel } from '#runtime/bundle';
 import { decide, loadEngine } from '#runtime/review';
 import { build, requestOf } from './manifests.ts';

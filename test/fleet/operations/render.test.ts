@@ -1,7 +1,7 @@
 /** `render` and `diff` are pure: each row gives an input, and what comes out. */
 import { describe, expect, it } from 'vitest';
 import { referenceOf, referenceText } from '#authoring/cluster';
-import { createArchive } from '#fleet/operations/archive/archive.ts';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { changeLines, diff, wantedWebhooks } from '#fleet/operations/diff/diff.ts';
 import { renderTarget } from '#fleet/operations/diff/sides.ts';
 import { installedAmong } from '#fleet/operations/objects/installed.ts';

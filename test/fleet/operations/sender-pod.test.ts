@@ -5,8 +5,8 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { reportedSenderChecks } from '#fleet/operations/health/sender-checks.ts';
+import { readProof, readSenderStatus } from '#fleet/operations/observe/proof.ts';
 import { senderAccount, senderManifests } from '#fleet/operations/pods/sender.ts';
-import { readProof, readSenderStatus } from '#fleet/operations/proof/proof.ts';
 import { clusterKey, createSigningKey, encodeCluster, publish, readSigningKey, signedStore } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
@@ -14,7 +14,7 @@ import { memoryStore } from '#runtime/store/memory.ts';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { newSigner } from '../../runtime/serve/joined.ts';
-import { startApiServer, status, TLS } from './api-server.ts';
+import { startApiServer, status, TLS } from '../../sender/api-server.ts';
 import { build, namespace, policy } from './manifests.ts';
 
 const soon = (check) => expect.poll(check, { timeout: 60_000, interval: 50 });

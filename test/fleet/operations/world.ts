@@ -1,7 +1,7 @@
 /** A whole fleet in one process: a signed store, the real function, clusters, and a clock that only moves when somebody waits. */
 
 import { connectCluster, makeMove, syncFleet } from '#fleet/operations';
-import { createArchive } from '#fleet/operations/archive/archive.ts';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { DISK } from '#fleet/operations/fleet.ts';
 import { createSealingKey, createSigningKey, readSigningKey, StoreError, signedStore, withHead } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';

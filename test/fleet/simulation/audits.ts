@@ -3,8 +3,9 @@
  * One that a reader calls `current` must still name exactly the objects that the cluster's present revision denies.
  */
 import { deepStrictEqual as equal, ok } from 'node:assert';
-import { createAuditor, readAudits } from '#fleet/operations';
+import { readAudits } from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
+import { createAuditor } from '#sender';
 import { fakeCluster } from '../operations/fake-cluster.ts';
 import { REQUESTS, STORED } from '../operations/model-steps.ts';
 import { NAMES } from './commits.ts';

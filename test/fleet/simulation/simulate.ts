@@ -5,8 +5,9 @@
 import { deepStrictEqual as equal, ok } from 'node:assert';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
-import { fleetStatus, makeMove, sendFacts, sendProbe, suspendCluster, syncFleet } from '#fleet/operations';
+import { fleetStatus, makeMove, sendFacts, suspendCluster, syncFleet } from '#fleet/operations';
 import { StoreError } from '#runtime/bundle';
+import { sendProbe } from '#sender';
 import { random as seeded } from '../../fuzz/random.ts';
 import { createAuditCheck } from './audits.ts';
 import { firstCommit, NAMES, nextCommit, weighted } from './commits.ts';

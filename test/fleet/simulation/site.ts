@@ -1,6 +1,6 @@
 /** What the operators share: a store, two instances of the function, the clusters, and the files of `sync --out`. */
 import { parseAllDocuments } from 'yaml';
-import { createArchive } from '#fleet/operations/archive/archive.ts';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { withDefaults } from '#fleet/project';
 import { createSealingKey, withHead } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';

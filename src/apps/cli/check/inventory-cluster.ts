@@ -4,7 +4,7 @@ import { sourceOf } from '#authoring/files';
 import { age, type Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { inventoryReader, readCluster, readFacts, readInventory } from '#fleet/operations';
-import { connectionOf } from '#fleet/operations/stored/connection.ts';
+import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { openProjectStore, type Project } from '#fleet/project';
 import { BundleError, StoreError } from '#runtime/bundle';
 

@@ -6,7 +6,7 @@ import { parseCluster, type ViewRequest, withoutNamespaces } from '#authoring/si
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, decidingLike } from '#engine/policy';
 import { readCluster } from '#fleet/operations';
-import { connectionOf, namespacesWithoutPolicies } from '#fleet/operations/stored/connection.ts';
+import { connectionOf, namespacesWithoutPolicies } from '#fleet/operations/documents/connection.ts';
 import { type DeclaredCluster, findProject, openProjectStore, type Project } from '#fleet/project';
 import { BundleError, isName, StoreError } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';

@@ -10,7 +10,7 @@ import {
   withRegistries,
 } from '#authoring/check';
 import type { Io } from '#authoring/output';
-import { DEFAULT_OWNER_LABEL } from '#fleet/operations/stored/connection.ts';
+import { DEFAULT_OWNER_LABEL } from '#fleet/operations/documents/connection.ts';
 import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { readProject } from '../project-flag.ts';

@@ -2,19 +2,8 @@
 
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import {
-  type Audit,
-  createAuditor,
-  FACTS_MAX_AGE_SECONDS,
-  isComplete,
-  queriesOf,
-  readSenderSettings,
-  runSender,
-  type Sent,
-  type SentProbe,
-  sendFacts,
-  sendProbe,
-} from '#fleet/operations';
+import { type Audit, FACTS_MAX_AGE_SECONDS, isComplete, queriesOf, type Sent, sendFacts } from '#fleet/operations';
+import { createAuditor, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';

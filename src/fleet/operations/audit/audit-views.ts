@@ -4,10 +4,10 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { type CompiledPolicies, decidingLike, viewOf } from '#engine/policy';
 import type { Project } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
-import type { View } from '../archive/archive.ts';
+import type { View } from '../bundles/archive.ts';
+import { connectionOf, declaredIn, namespacesWithoutPolicies, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
-import { connectionOf, declaredIn, namespacesWithoutPolicies, routingOptionsOf } from '../stored/connection.ts';
+import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 
 /** A bundle as one cluster enforces it. */
 export interface EnforcedView extends Required<View> {

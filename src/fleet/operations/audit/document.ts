@@ -21,6 +21,9 @@ import { reportSigners } from '../facts/signers.ts';
 import { type Change, EFFECTS } from './changes.ts';
 import { type AuditFinding, GAP_CODES, RESULTS } from './findings.ts';
 
+/** A sender audits its cluster so often, and after each revision. */
+export const AUDIT_INTERVAL_MS = 3_600_000;
+
 const COUNT = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const VIEW = v.object({ digest: v.string(), labels: v.record(v.string(), v.string()), excluded: v.array(v.string()) });
 

@@ -3,14 +3,13 @@ import pMap from 'p-map';
 import { age } from '#authoring/output';
 import type { Project } from '#fleet/project';
 import { type BundleStore, type Channel, type Cluster, canonicalJson, readChannel } from '#runtime/bundle';
+import { readClusters } from '../documents/clusters.ts';
+import { connectionOf, isAudited } from '../documents/connection.ts';
 import { IN_PARALLEL } from '../fleet.ts';
-import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, isAudited } from '../stored/connection.ts';
 import { auditViews } from './audit-views.ts';
-import { type Audit, readAudit } from './document.ts';
+import { AUDIT_INTERVAL_MS, type Audit, readAudit } from './document.ts';
 import { firstEndOfExceptions } from './findings.ts';
 import { isComplete } from './history.ts';
-import { AUDIT_INTERVAL_MS } from './send-audit.ts';
 
 /**
  * - `current`: a whole scan, of late, by the policies that the cluster should enforce.

@@ -16,11 +16,11 @@ import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Project, SECRETS } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
+import { readClusters } from '../documents/clusters.ts';
+import { connectionOf, contextOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL, urlOf } from '../fleet.ts';
-import { findWitness, isWitness } from '../proof/witness.ts';
+import { findWitness, isWitness } from '../observe/witness.ts';
 import { poll } from '../retry.ts';
-import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, contextOf } from '../stored/connection.ts';
 import { certificatesIn, hostOf, presentedChain } from './chain.ts';
 
 /** Makes a certificate and its key, in PEM. */

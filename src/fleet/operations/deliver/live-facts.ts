@@ -5,11 +5,11 @@ import { InputError } from '#engine/diagnostics';
 import { type Cluster, type LiveFacts, seal } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
+import { changeCluster } from '../documents/clusters.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
+import type { ProbeFailure } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { ProbeFailure } from '../proof/probe.ts';
-import { changeCluster } from '../stored/clusters.ts';
 
 export interface Checked {
   readonly cluster: Cluster;

@@ -4,16 +4,16 @@ import { type ObjectReference, referenceOf } from '#authoring/cluster';
 import { viewOf } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope } from '#runtime/facts';
-import type { FleetRouting } from '../archive/routings.ts';
-import { tokenPlaceholder } from '../export/folder.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import { isJoined } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
+import { tokenPlaceholder } from '../gitops/folder.ts';
 import type { Installed } from '../objects/installed.ts';
 import { actionsOf } from '../objects/objects.ts';
 import { failingOpen, isSuspended } from '../objects/suspend.ts';
+import type { ProbeCause, Probed } from '../observe/probe.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { ProbeCause, Probed } from '../proof/probe.ts';
-import { isJoined } from '../stored/connection.ts';
 import { applyNative, pruneNative } from './native-order.ts';
 
 /** Returns what it did. */

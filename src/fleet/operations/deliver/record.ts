@@ -2,11 +2,11 @@
 
 import type { Cluster } from '#runtime/bundle';
 import { canonicalJson, clusterKey } from '#runtime/bundle';
+import { changeCluster } from '../documents/clusters.ts';
+import type { ClusterRecord } from '../documents/connection.ts';
+import { connectionOf, storedConnection } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
-import { changeCluster } from '../stored/clusters.ts';
-import type { ClusterRecord } from '../stored/connection.ts';
-import { connectionOf, storedConnection } from '../stored/connection.ts';
 
 /** Notes in a cluster's document what was done in the cluster. */
 export function record(fleet: Fleet, name: string, cluster: Cluster, changes: ClusterRecord): Promise<Cluster> {

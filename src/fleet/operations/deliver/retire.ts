@@ -9,9 +9,9 @@ import {
   retiredKey,
   StoreError,
 } from '#runtime/bundle';
+import { Overtaken } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { Plan } from '../plan/plan.ts';
-import { Overtaken } from '../stored/lease.ts';
 
 export async function retireRoutings(
   fleet: Fleet,

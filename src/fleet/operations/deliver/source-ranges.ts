@@ -2,9 +2,9 @@
 
 import type { Cluster } from '#runtime/bundle';
 import { rangesText } from '../diff/settings.ts';
+import { changeCluster } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Plan } from '../plan/plan.ts';
-import { changeCluster } from '../stored/clusters.ts';
 
 export function hasNewRanges({ before, document }: Plan): boolean {
   return document.sources !== undefined && rangesText(before) !== rangesText(document);

@@ -2,8 +2,9 @@
 
 import type { JsonObject } from '#engine/values';
 import { objectAt } from '#engine/values';
-import type { FleetRouting } from '../archive/routings.ts';
-import type { Exported } from '../export/folder.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import { isJoined } from '../documents/connection.ts';
+import type { Exported } from '../gitops/folder.ts';
 import {
   CHART,
   FACTS,
@@ -15,14 +16,13 @@ import {
   WEBHOOKS,
   withHeader,
   yamlOf,
-} from '../export/folder.ts';
-import { chartAnnotations } from '../export/recover.ts';
+} from '../gitops/folder.ts';
+import { chartAnnotations } from '../gitops/recover.ts';
 import { manifestText } from '../objects/manifest-text.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import { waitingText } from '../render/stages.ts';
 import type { Wanted } from '../render/wanted.ts';
-import { isJoined } from '../stored/connection.ts';
 import type { ClusterTarget, Present } from './sides.ts';
 
 export interface FileChange {

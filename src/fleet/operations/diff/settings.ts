@@ -4,14 +4,14 @@ import { shortDigest } from '#authoring/output';
 import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf } from '#compiler/webhook';
 import type { Cluster } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
-import type { FleetRouting } from '../archive/routings.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import type { Connection } from '../documents/connection.ts';
+import { connectionOf, isJoined, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../documents/connection.ts';
 import type { Endpoint } from '../objects/installed.ts';
 import { endpointOf } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import { timeoutOf } from '../render/configurations.ts';
-import { labelsText } from '../revisions/views.ts';
-import type { Connection } from '../stored/connection.ts';
-import { connectionOf, isJoined, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../stored/connection.ts';
+import { labelsText } from '../rollout/views.ts';
 import { tokenDigest } from '../tokens.ts';
 import type { ClusterTarget, Present } from './sides.ts';
 

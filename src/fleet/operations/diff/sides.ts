@@ -2,8 +2,8 @@
 
 import type { ObjectReference } from '#authoring/cluster';
 import type { Cluster } from '#runtime/bundle';
-import type { FleetRouting } from '../archive/routings.ts';
-import type { Exported } from '../export/folder.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import type { Exported } from '../gitops/folder.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { ExistingObjects } from '../objects/objects.ts';
 import type { RenderInput } from '../render/input.ts';

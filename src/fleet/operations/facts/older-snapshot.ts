@@ -2,9 +2,9 @@
 import type { JsonObject } from '#engine/values';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, joinScopes } from '#runtime/facts';
-import type { FleetRouting } from '../archive/routings.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
 import type { Fleet } from '../fleet.ts';
-import { presentPins } from '../revisions/pins.ts';
+import { presentPins } from '../rollout/pins.ts';
 
 /** Until a sync, the function may still read only store format 1, and a sender cannot always ask it. All functions read this format. */
 export function inFirstFormat({ scope: _, created: __, ...sections }: JsonObject): JsonObject {

@@ -23,10 +23,10 @@ import {
   TOO_LARGE_MESSAGE,
   TOO_LARGE_SNAPSHOT,
 } from '#runtime/facts';
+import { iso } from '../documents/channels.ts';
+import { existingCluster } from '../documents/clusters.ts';
+import { connectionOf, contextOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { iso } from '../stored/channels.ts';
-import { existingCluster } from '../stored/clusters.ts';
-import { connectionOf, contextOf } from '../stored/connection.ts';
 import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
 import { readFacts } from './read.ts';
 import { isTooLarge } from './read-lookups.ts';

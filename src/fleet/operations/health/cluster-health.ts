@@ -5,6 +5,7 @@ import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { readRetired } from '#runtime/serve';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
@@ -12,14 +13,13 @@ import { isBackstopDue } from '../objects/backstop.ts';
 import { failsClosed, type Installed, installedIn } from '../objects/installed.ts';
 import { type ClusterOutage, outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
+import { type Probed, SETTLE_MS } from '../observe/probe.ts';
+import { explainFailure } from '../observe/probe-cause.ts';
+import { storeProblem, withFactsInUse } from '../observe/store-problem.ts';
+import { isWitness, type Silence, type Witness } from '../observe/witness.ts';
 import { compareCluster } from '../plan/compare.ts';
-import { type Probed, SETTLE_MS } from '../proof/probe.ts';
-import { explainFailure } from '../proof/probe-cause.ts';
-import { storeProblem, withFactsInUse } from '../proof/store-problem.ts';
-import { isWitness, type Silence, type Witness } from '../proof/witness.ts';
-import { presentPins } from '../revisions/pins.ts';
-import { firstLabels, isSameLabels, isSameView, wantedView } from '../revisions/views.ts';
-import { connectionOf, declaredIn } from '../stored/connection.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, isSameLabels, isSameView, wantedView } from '../rollout/views.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 
 export interface Health {

@@ -3,9 +3,9 @@ import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { certificatesIn, hostOf, presentedChain } from '../certificates/chain.ts';
 import { isRenewable } from '../certificates/renewal.ts';
+import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
 import { exportFolder, syncCommand } from '../hints.ts';
-import { readClusters } from '../stored/clusters.ts';
 import { type Check, Skipped } from './checks.ts';
 import { functionOutage } from './running.ts';
 

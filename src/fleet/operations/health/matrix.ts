@@ -3,14 +3,14 @@
 import pMap from 'p-map';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type Channel, type Cluster, canonicalJson, digestFor, readRevision } from '#runtime/bundle';
-import { unlessLost } from '../archive/archive.ts';
+import { unlessLost } from '../bundles/archive.ts';
+import { readClusters } from '../documents/clusters.ts';
+import { connectionOf, labelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
 import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
-import { presentPins } from '../revisions/pins.ts';
-import { firstLabels, wantedView } from '../revisions/views.ts';
-import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, labelsOf } from '../stored/connection.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, wantedView } from '../rollout/views.ts';
 import { reminders } from './reminders.ts';
 
 export interface MatrixCell {

@@ -1,7 +1,7 @@
 /** What somebody has to do soon, although every cluster may be enforcing. */
 import type { Project } from '#fleet/project';
+import { declaredIn, isJoined } from '../documents/connection.ts';
 import { ADOPT_FIX } from '../hints.ts';
-import { declaredIn, isJoined } from '../stored/connection.ts';
 import type { FleetStatus } from './status.ts';
 
 /** One line each: the reserve, rotations that have not ended, and exceptions that end. `now` is in milliseconds since the epoch. */

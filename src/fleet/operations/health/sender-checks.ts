@@ -4,10 +4,10 @@ import { age, oneLine } from '#authoring/output';
 import { type JsonObject, valueAt } from '#engine/values';
 import { isAddress } from '#fleet/project';
 import { BundleError, type Cluster, StoreError } from '#runtime/bundle';
+import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import type { Fleet } from '../fleet.ts';
-import { type Proof, readSenderStatus } from '../proof/proof.ts';
-import { connectionOf } from '../stored/connection.ts';
+import { type Proof, readSenderStatus } from '../observe/proof.ts';
 import { type Check, Skipped } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;

@@ -2,14 +2,14 @@
 
 import { type Channel, digestFor } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
-import { fetchBundle } from '../archive/bundles.ts';
 import { readAudit } from '../audit/document.ts';
+import { fetchBundle } from '../bundles/bundles.ts';
+import { channelNames, existingChannel, isExpired, iso } from '../documents/channels.ts';
+import { clusterNames, readCluster } from '../documents/clusters.ts';
+import { connectionOf, hasLeft, isAudited } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { requiredSnapshot, withFactsInUse } from '../proof/store-problem.ts';
-import { presentPins } from '../revisions/pins.ts';
-import { channelNames, existingChannel, isExpired, iso } from '../stored/channels.ts';
-import { clusterNames, readCluster } from '../stored/clusters.ts';
-import { connectionOf, hasLeft, isAudited } from '../stored/connection.ts';
+import { requiredSnapshot, withFactsInUse } from '../observe/store-problem.ts';
+import { presentPins } from '../rollout/pins.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
 
 /** One finding for each channel and each cluster. */

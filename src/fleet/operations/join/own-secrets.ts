@@ -6,9 +6,9 @@ import { objectAt } from '#engine/values';
 import type { ClusterCredential } from '#fleet/project';
 import { generationIn, tokenVariable } from '#fleet/project';
 import { CLUSTER_KEY_FILES, createSigningKey, readSigningKey } from '#runtime/bundle';
+import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { secretField, tokenSecretIn } from '../objects/token-secret.ts';
 import { SENDER_KEY_SECRET } from '../pods/sender.ts';
-import { OWN_NAMESPACE } from '../stored/connection.ts';
 import { newToken, tokenDigest } from '../tokens.ts';
 
 /** What a cluster has. Each is absent in a new one. */

@@ -7,11 +7,11 @@ import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
 import { type BundleStore, type Cluster, canonicalJson } from '#runtime/bundle';
-import type { LoadedView, View } from '../archive/archive.ts';
-import { createArchive, unlessLost } from '../archive/archive.ts';
+import type { LoadedView, View } from '../bundles/archive.ts';
+import { createArchive, unlessLost } from '../bundles/archive.ts';
+import { readClusters } from '../documents/clusters.ts';
+import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { readClusters } from '../stored/clusters.ts';
-import { connectionOf, declaredIn, routingOptionsOf } from '../stored/connection.ts';
 
 /** Its `digest` is empty when it has no objects. */
 export type WantedBackstop = Backstop & { readonly digest: string };

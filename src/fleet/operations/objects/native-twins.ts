@@ -7,7 +7,7 @@ import { shellCommand, someOf } from '#authoring/output';
 import { replacementBy } from '#compiler/webhook';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
-import type { Archive, View } from '../archive/archive.ts';
+import type { Archive, View } from '../bundles/archive.ts';
 import { isOwn } from './objects.ts';
 
 export interface NativeTwins {

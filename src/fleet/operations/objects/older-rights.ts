@@ -2,8 +2,8 @@
 import { type ObjectReference, referenceOf } from '#authoring/cluster';
 import type { Cluster } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';
+import { connectionOf } from '../documents/connection.ts';
 import { liveRights } from '../facts/rights.ts';
-import { connectionOf } from '../stored/connection.ts';
 
 /** Whether a cluster got its objects for facts in that format. */
 export function hasUnmarkedRights(name: string, cluster: Cluster | undefined): boolean {

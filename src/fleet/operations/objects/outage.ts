@@ -3,8 +3,8 @@ import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
-import type { View } from '../archive/archive.ts';
-import { unlessLost } from '../archive/archive.ts';
+import type { View } from '../bundles/archive.ts';
+import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
 import { wantedBackstop } from '../objects/backstop.ts';
 

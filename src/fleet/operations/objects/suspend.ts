@@ -7,9 +7,9 @@ import type { Io } from '#authoring/output';
 import type { Routing, Webhook, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
+import type { Connection } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { retry } from '../retry.ts';
-import type { Connection } from '../stored/connection.ts';
 import { asObject, entriesOf, failsClosed, type Installed, installedIn, nativeIn, withEntries } from './installed.ts';
 import { replacing } from './objects.ts';
 

@@ -2,7 +2,7 @@
 import type { ObjectReference } from '#authoring/cluster';
 import type { JsonObject } from '#engine/values';
 import { stringAt } from '#engine/values';
-import { OWN_NAMESPACE } from '../stored/connection.ts';
+import { OWN_NAMESPACE } from '../documents/connection.ts';
 
 /** Flux reads variables from a Secret in the namespace of its Kustomization. */
 export const FLUX_NAMESPACE = 'flux-system';

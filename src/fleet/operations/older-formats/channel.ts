@@ -2,11 +2,11 @@
 
 import type { Channel, StoredChannel } from '#runtime/bundle';
 import { bundleFormatOf } from '#runtime/bundle';
-import type { Archive } from '../archive/archive.ts';
-import { unlessLost } from '../archive/archive.ts';
+import type { Archive } from '../bundles/archive.ts';
+import { unlessLost } from '../bundles/archive.ts';
+import type { StoredClusters } from '../documents/clusters.ts';
+import { reasonToDeploy, requireDeployed } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
-import type { StoredClusters } from '../stored/clusters.ts';
-import { reasonToDeploy, requireDeployed } from '../stored/deployed.ts';
 import { without } from '../without.ts';
 
 /** Throws `InputError` when the function does not read the format `needed`. A rollback never waits for a function that hangs. */

@@ -1,7 +1,7 @@
 /** What a store before format 3 has only in the revisions of a channel. */
 import type { Commit } from '#fleet/project';
 import { type BundleStore, type Channel, readChannel } from '#runtime/bundle';
-import { revisionIfKept } from '../stored/channels.ts';
+import { revisionIfKept } from '../documents/channels.ts';
 
 /** The revisions that were rollbacks. Since format 3, the channel lists them. */
 export async function rollbacksOf(

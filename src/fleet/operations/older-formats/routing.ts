@@ -1,7 +1,7 @@
 /** Store format 1 has no routings. A cluster is assumed to have the webhooks that a command of that format wrote for its bundle. */
 import type { Cluster } from '#runtime/bundle';
-import { type Archive, unlessLost } from '../archive/archive.ts';
-import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
+import { type Archive, unlessLost } from '../bundles/archive.ts';
+import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 
 /** The id of the routing that store format 1 has for a cluster and a bundle; `undefined` when the bundle is lost. */
 export async function assumedRouting(

@@ -11,12 +11,12 @@ import type { Channel, Cluster } from '#runtime/bundle';
 import type { Changes } from '../diff/diff.ts';
 import { diff } from '../diff/diff.ts';
 import { renderTarget } from '../diff/sides.ts';
+import { declarationOf, declaredIn, isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import { asObject, endpointOf, isLate } from '../objects/installed.ts';
 import { indexObjects, joinReferences, readObjects } from '../objects/objects.ts';
 import type { Wanted } from '../render/wanted.ts';
-import { declarationOf, declaredIn, isJoined } from '../stored/connection.ts';
 import { nativesIfListed } from './present.ts';
 import { readPublished } from './published.ts';
 

@@ -6,20 +6,20 @@ import type { DeclaredCluster } from '#fleet/project';
 import type { Cluster, LiveFacts } from '#runtime/bundle';
 import { BundleError, StoreError } from '#runtime/bundle';
 import { FactError, joinScopes } from '#runtime/facts';
-import { unlessLost } from '../archive/archive.ts';
-import type { FleetRouting } from '../archive/routings.ts';
-import type { Exported } from '../export/folder.ts';
+import { unlessLost } from '../bundles/archive.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import { connectionOf, isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import type { Exported } from '../gitops/folder.ts';
 import type { Installed } from '../objects/installed.ts';
 import { installedAmong, installedIn } from '../objects/installed.ts';
-import { observe, refuseOtherCluster } from '../proof/observe.ts';
-import { probeCluster } from '../proof/probe.ts';
-import type { SenderStatus } from '../proof/proof.ts';
-import { readSenderStatus } from '../proof/proof.ts';
-import { isStale, storedSnapshot } from '../proof/store-problem.ts';
-import { findWitness, isWitness } from '../proof/witness.ts';
+import { observe, refuseOtherCluster } from '../observe/observe.ts';
+import { probeCluster } from '../observe/probe.ts';
+import type { SenderStatus } from '../observe/proof.ts';
+import { readSenderStatus } from '../observe/proof.ts';
+import { isStale, storedSnapshot } from '../observe/store-problem.ts';
+import { findWitness, isWitness } from '../observe/witness.ts';
 import type { ClusterRequest, Observation } from '../render/input.ts';
-import { connectionOf, isJoined } from '../stored/connection.ts';
 
 /** Refuses another cluster than before, unless the user has named its context just now. Throws `InputError`. */
 export async function observeWithAccess(

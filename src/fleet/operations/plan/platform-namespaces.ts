@@ -8,8 +8,8 @@ import { someOf } from '#authoring/output';
 import { AKS_LABEL, excludedNamespacesOf } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isExcluded } from '#engine/webhook';
+import { type Connection, routingOptionsOf } from '../documents/connection.ts';
 import type { Observation } from '../render/input.ts';
-import { type Connection, routingOptionsOf } from '../stored/connection.ts';
 
 /** Throws `InputError` when the namespaces cannot be listed. */
 export async function platformWarnings(

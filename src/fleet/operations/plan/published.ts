@@ -5,16 +5,16 @@ import type { BundleStore, Channel, Cluster, ClusterRouting, Pin } from '#runtim
 import { readChannel, urlRoutingOf } from '#runtime/bundle';
 import { isEmptyScope } from '#runtime/facts';
 import { readRetired } from '#runtime/serve';
-import type { LoadedView } from '../archive/archive.ts';
-import { unlessLost } from '../archive/archive.ts';
+import type { LoadedView } from '../bundles/archive.ts';
+import { unlessLost } from '../bundles/archive.ts';
+import { iso, rollbackTarget } from '../documents/channels.ts';
+import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { ClusterRequest, Published } from '../render/input.ts';
-import { nextPin, presentPins } from '../revisions/pins.ts';
-import type { Side } from '../revisions/views.ts';
-import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
-import { iso, rollbackTarget } from '../stored/channels.ts';
-import { connectionOf } from '../stored/connection.ts';
+import { nextPin, presentPins } from '../rollout/pins.ts';
+import type { Side } from '../rollout/views.ts';
+import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 
 /** `channel` is the one that the cluster should follow. Rejects with `StoreError` or `BundleError`. */
 export async function readPublished(

@@ -4,11 +4,11 @@ import { InputError } from '#engine/diagnostics';
 import type { ClusterCredential } from '#fleet/project';
 import { tokenVariable } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
+import { wasRemoved } from '../documents/clusters.ts';
+import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { secretField, TOKEN_SECRETS } from '../objects/token-secret.ts';
 import type { ClusterRequest, Observation, Remembered, Secrets } from '../render/input.ts';
-import { wasRemoved } from '../stored/clusters.ts';
-import { connectionOf, senderKeyOf } from '../stored/connection.ts';
 import {
   derivedCallerToken,
   derivedFactsKey,

@@ -2,8 +2,8 @@
 
 import type { JsonObject } from '#engine/values';
 import type { Project } from '#fleet/project';
+import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
-import { OWN_NAMESPACE } from '../stored/connection.ts';
 import { tokenDigest } from '../tokens.ts';
 import type { OwnPod, PodSettings } from './pod-template.ts';
 import { podTemplate } from './pod-template.ts';

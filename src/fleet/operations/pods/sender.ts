@@ -9,7 +9,7 @@ import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
 import { FACTS_ACCOUNT, SENDER_ACCOUNT, snapshotRoles } from '../facts/rights.ts';
-import { probeRights } from '../proof/rights.ts';
+import { probeRights } from '../observe/rights.ts';
 import { type PodSettings, podTemplate } from './pod-template.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;

@@ -11,9 +11,9 @@ import {
 } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
 import { viewOf } from '#engine/policy';
+import { type Connection, serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
-import { type Connection, serviceReference } from '../stored/connection.ts';
 import type { Published, RenderInput } from './input.ts';
 
 /** Throws `InputError` for a project without `url`. */

@@ -3,10 +3,10 @@
 import { relative } from 'node:path';
 import type { DeclaredCluster } from '#fleet/project';
 import { CONNECTION_FIELDS } from '#fleet/project';
+import type { ClusterRecord, Connection } from '../documents/connection.ts';
+import { connectionOf, isAudited, isJoined } from '../documents/connection.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
-import { isSameLabels } from '../revisions/views.ts';
-import type { ClusterRecord, Connection } from '../stored/connection.ts';
-import { connectionOf, isAudited, isJoined } from '../stored/connection.ts';
+import { isSameLabels } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import type { RenderInput } from './input.ts';

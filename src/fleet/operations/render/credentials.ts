@@ -1,7 +1,7 @@
 /** Which tokens and keys the function accepts for a cluster, and when a rotation ends the old ones. */
 import type { ClusterCredential } from '#fleet/project';
 
-import { connectionOf, senderKeyOf } from '../stored/connection.ts';
+import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Observation, RenderInput, Secrets } from './input.ts';
 
 export interface AcceptedCredentials {

@@ -2,7 +2,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import { generationIn } from '#fleet/project';
-import { connectionOf } from '../stored/connection.ts';
+import { connectionOf } from '../documents/connection.ts';
 import { usesOnly } from './credentials.ts';
 import type { RenderInput } from './input.ts';
 

@@ -8,14 +8,14 @@ import { isAddress } from '#fleet/project';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { isEmptyScope } from '#runtime/facts';
+import type { Connection } from '../documents/connection.ts';
+import { canDeploySender } from '../documents/connection.ts';
 import { priorityObjects } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
 import { FACTS_MAX_AGE_SECONDS, providedScope } from '../facts/send.ts';
 import { marked } from '../objects/objects.ts';
 import { localCopyManifests } from '../pods/local-copy.ts';
 import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
-import type { Connection } from '../stored/connection.ts';
-import { canDeploySender } from '../stored/connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import type { RenderInput } from './input.ts';
 

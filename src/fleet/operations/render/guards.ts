@@ -9,11 +9,11 @@ import { viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
 import { isAddress } from '#fleet/project';
 import { isSecret } from '#runtime/facts';
-import type { FleetRouting, MadeRouting } from '../archive/routings.ts';
+import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
+import type { Connection } from '../documents/connection.ts';
+import { isJoined } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
-import { refuseConflicts } from '../revisions/views.ts';
-import type { Connection } from '../stored/connection.ts';
-import { isJoined } from '../stored/connection.ts';
+import { refuseConflicts } from '../rollout/views.ts';
 import type { RenderInput } from './input.ts';
 import type { Wanted } from './wanted.ts';
 

@@ -6,10 +6,10 @@ import type { CompiledPolicies } from '#engine/policy';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import type { Channel, Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
-import type { LoadedView, MakeRouting } from '../archive/archive.ts';
-import type { FleetRouting } from '../archive/routings.ts';
+import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
 import type { Installed } from '../objects/installed.ts';
-import type { SenderStatus } from '../proof/proof.ts';
+import type { SenderStatus } from '../observe/proof.ts';
 
 export interface RenderInput {
   readonly request: ClusterRequest;

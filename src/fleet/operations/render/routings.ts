@@ -4,14 +4,14 @@ import { activeExceptions, viewOf } from '#engine/policy';
 import type { ClusterRouting } from '#runtime/bundle';
 import { urlRoutingOf } from '#runtime/bundle';
 import { holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
-import type { LoadedView, MakeRouting } from '../archive/archive.ts';
-import type { MadeRouting } from '../archive/routings.ts';
-import { covers } from '../archive/routings.ts';
-import { MOST_ROUTINGS } from '../revisions/pins.ts';
-import { isSameView } from '../revisions/views.ts';
-import { iso } from '../stored/channels.ts';
-import type { Connection } from '../stored/connection.ts';
-import { connectionOf, routingOptionsOf } from '../stored/connection.ts';
+import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
+import type { MadeRouting } from '../bundles/routings.ts';
+import { covers } from '../bundles/routings.ts';
+import { iso } from '../documents/channels.ts';
+import type { Connection } from '../documents/connection.ts';
+import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
+import { MOST_ROUTINGS } from '../rollout/pins.ts';
+import { isSameView } from '../rollout/views.ts';
 import type { Published, RenderInput } from './input.ts';
 
 export interface Routed {

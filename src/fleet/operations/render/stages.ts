@@ -5,13 +5,13 @@
 
 import type { FactsScope } from '#runtime/facts';
 import { holdsScope, isEmptyScope } from '#runtime/facts';
-import type { MadeRouting } from '../archive/routings.ts';
-import { FACTS } from '../export/folder.ts';
+import type { MadeRouting } from '../bundles/routings.ts';
+import type { Connection } from '../documents/connection.ts';
+import { canDeploySender, connectionOf } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
+import { FACTS } from '../gitops/folder.ts';
 import { NO_SENDER_FIX } from '../hints.ts';
 import { isSuspended } from '../objects/suspend.ts';
-import type { Connection } from '../stored/connection.ts';
-import { canDeploySender, connectionOf } from '../stored/connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import type { Observation, RenderInput } from './input.ts';
 

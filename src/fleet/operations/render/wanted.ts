@@ -4,9 +4,9 @@ import type { CommentedDocument, WebhookAddress } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
-import type { View } from '../archive/archive.ts';
+import type { View } from '../bundles/archive.ts';
+import type { Connection } from '../documents/connection.ts';
 import type { WantedBackstop } from '../objects/backstop.ts';
-import type { Connection } from '../stored/connection.ts';
 import type { FactsSource } from './facts.ts';
 import type { Stage } from './stages.ts';
 

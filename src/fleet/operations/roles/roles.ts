@@ -11,18 +11,18 @@ import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, isEmptyScope, scopeOf } from '#runtime/facts';
-import { unlessLost } from '../archive/archive.ts';
 import { auditRights } from '../audit/rights.ts';
+import { unlessLost } from '../bundles/archive.ts';
+import { rollbackTarget } from '../documents/channels.ts';
+import { readCluster } from '../documents/clusters.ts';
+import { connectionOf, isAudited, isJoined, OWN_NAMESPACE } from '../documents/connection.ts';
 import { boundRole, groupOf, rule, snapshotRoles } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { tokenSecretIn } from '../objects/token-secret.ts';
 import type { FactsSource } from '../render/facts.ts';
 import { installedObjects, installedSecrets } from '../render/facts.ts';
-import { firstLabels, sideView } from '../revisions/views.ts';
-import { rollbackTarget } from '../stored/channels.ts';
-import { readCluster } from '../stored/clusters.ts';
-import { connectionOf, isAudited, isJoined, OWN_NAMESPACE } from '../stored/connection.ts';
+import { firstLabels, sideView } from '../rollout/views.ts';
 import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
 
 /**

@@ -7,7 +7,7 @@ import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import { RBAC_GROUP, RBAC_RESOURCES } from '../facts/read.ts';
 import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
 import { LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
-import { PROBE_ROLE } from '../proof/rights.ts';
+import { PROBE_ROLE } from '../observe/rights.ts';
 
 /** A rule of RBAC, for one namespace or for the whole cluster. */
 export interface Grant {

@@ -5,19 +5,19 @@ import type { DeclaredCluster } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { type Prepared, prepareFunction } from '../deliver/prepare.ts';
 import { endRotation } from '../deliver/record.ts';
+import { existingChannel } from '../documents/channels.ts';
+import { existingCluster, readCluster } from '../documents/clusters.ts';
+import { connectionOf, contextOf, declarationOf, declaredIn, isJoined } from '../documents/connection.ts';
+import { formatForSettings, requireDeployed } from '../documents/deployed.ts';
+import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
-import { membersOf } from '../move/members.ts';
-import { applyMove } from '../move/move.ts';
-import { planRelabel } from '../move/relabel.ts';
 import { installedIn } from '../objects/installed.ts';
 import { planCluster } from '../plan/plan.ts';
+import { membersOf } from '../publish/members.ts';
+import { applyMove } from '../publish/move.ts';
+import { planRelabel } from '../publish/relabel.ts';
 import type { ClusterRequest } from '../render/input.ts';
-import { requirePublishedCommit } from '../revisions/published-commit.ts';
-import { existingChannel } from '../stored/channels.ts';
-import { existingCluster, readCluster } from '../stored/clusters.ts';
-import { connectionOf, contextOf, declarationOf, declaredIn, isJoined } from '../stored/connection.ts';
-import { formatForSettings, requireDeployed } from '../stored/deployed.ts';
-import { withLease } from '../stored/lease.ts';
+import { requirePublishedCommit } from '../rollout/published-commit.ts';
 import { requireSourceAddress } from './source-address.ts';
 
 /** What `changes` does not say is as in postern.yaml, or else as it was. Throws `InputError`. */

@@ -5,19 +5,19 @@ import { ClusterError, type ObjectReference, referenceOf } from '#authoring/clus
 import { InputError } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
 import { record } from '../deliver/record.ts';
-import { removeExport } from '../export/folder.ts';
+import { changeCluster, existingCluster } from '../documents/clusters.ts';
+import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../documents/connection.ts';
+import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
+import { removeExport } from '../gitops/folder.ts';
 import { exportFolder, leavingFix } from '../hints.ts';
 import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { whenUnbound } from '../objects/suspend.ts';
+import { type Observed, observe, refuseOtherCluster } from '../observe/observe.ts';
+import { recentSender } from '../observe/witness.ts';
 import { senderKey } from '../pods/sender.ts';
-import { type Observed, observe, refuseOtherCluster } from '../proof/observe.ts';
-import { recentSender } from '../proof/witness.ts';
-import { changeCluster, existingCluster } from '../stored/clusters.ts';
-import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../stored/connection.ts';
-import { withLease } from '../stored/lease.ts';
 
 export interface Disconnection {
   readonly isDone: boolean;

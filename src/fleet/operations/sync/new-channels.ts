@@ -2,9 +2,9 @@
 
 import { someOf } from '#authoring/output';
 import { nearest } from '#engine/kubernetes';
+import { channelNames } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
-import type { MovePlan } from '../move/move.ts';
-import { channelNames } from '../stored/channels.ts';
+import type { MovePlan } from '../publish/move.ts';
 
 /** A warning for each channel that the moves create, besides that of the project. Rejects with `StoreError`. */
 export async function newChannels({ project, store }: Fleet, moves: readonly MovePlan[]): Promise<readonly string[]> {

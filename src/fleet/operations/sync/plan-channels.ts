@@ -6,17 +6,17 @@ import type { Selector } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type Channel, type Cluster, type EncodedBundle, readChannel } from '#runtime/bundle';
 import { type Transition, transitionOf } from '../audit/audit-views.ts';
+import { candidateText } from '../documents/channels.ts';
+import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
-import { labelsAfter, type Member, membersOf } from '../move/members.ts';
-import { planMove } from '../move/move.ts';
-import { type ChannelPlan, planRelabel, withheldText } from '../move/relabel.ts';
-import { rolledBackIn } from '../move/rolled-back.ts';
-import { type Gains, gainsOf, lostDenials, refuseLostDenials } from '../revisions/gains.ts';
-import { presentPins } from '../revisions/pins.ts';
-import { firstLabels, sideView, wantedView } from '../revisions/views.ts';
-import { candidateText } from '../stored/channels.ts';
-import { declaredIn } from '../stored/connection.ts';
+import { labelsAfter, type Member, membersOf } from '../publish/members.ts';
+import { planMove } from '../publish/move.ts';
+import { type ChannelPlan, planRelabel, withheldText } from '../publish/relabel.ts';
+import { rolledBackIn } from '../publish/rolled-back.ts';
+import { type Gains, gainsOf, lostDenials, refuseLostDenials } from '../rollout/gains.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 
 export interface SyncRequest {
   readonly compiled: CompiledPolicies;

@@ -5,7 +5,7 @@ import { InputError } from '#engine/diagnostics';
 import { type CompiledBinding, type CompiledPolicies, paramsOfOthers, viewOf } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
-import { labelsText } from '../revisions/views.ts';
+import { labelsText } from '../rollout/views.ts';
 
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
 

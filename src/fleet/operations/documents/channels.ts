@@ -1,0 +1,126 @@
+/** The channels of a project and their bundles, as the verbs need them. */
+
+import { shortDigest } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
+import {
+  type BundleStore,
+  type Candidate,
+  type Channel,
+  FOLDERS,
+  readChannel,
+  readRevision,
+  type StoredChannel,
+  StoreError,
+} from '#runtime/bundle';
+import { fetchBundle } from '../bundles/bundles.ts';
+import type { Fleet } from '../fleet.ts';
+
+/**
+ * What a channel has now. A bundle that is lost or damaged must not keep people from publishing a new one. Rejects with `StoreError` when
+ * the store does not answer.
+ */
+export async function policiesOf(
+  store: BundleStore,
+  found: StoredChannel | undefined,
+): Promise<CompiledPolicies | undefined> {
+  if (!found) return undefined;
+  try {
+    return (await fetchBundle(store, found.channel.digest)).bundle.compiled;
+  } catch (error) {
+    if (error instanceof StoreError && error.code === 'unavailable') throw error;
+    return undefined;
+  }
+}
+
+/** `sha256-0123… for dev-1, dev-2`. */
+export function candidateText({ digest, clusters, percent, shadow }: Candidate): string {
+  const share = percent === undefined ? [] : [`${percent} % of the clusters`];
+  const names = clusters ? [clusters.join(', ') || 'none'] : [];
+  const scope = shadow ? 'as a shadow' : `for ${[...share, ...names].join(': ')}`;
+  return `${shortDigest(digest)} ${scope}`;
+}
+
+/** A channel that must exist. Throws `InputError`. */
+export async function existingChannel(store: BundleStore, name: string): Promise<StoredChannel> {
+  const found = await readChannel(store, name);
+  if (found) return found;
+  const names = await channelNames(store);
+  const known = names.length === 0 ? 'the store has none yet' : `there are ${names.join(', ')}`;
+  throw new InputError(`the channel \`${name}\` does not exist; ${known}`);
+}
+
+/** The names of all channels. */
+export async function channelNames(store: BundleStore): Promise<readonly string[]> {
+  return namesIn(store, FOLDERS.channels);
+}
+
+/** The names of the documents in a folder of the store. */
+export async function namesIn(store: BundleStore, folder: string): Promise<readonly string[]> {
+  const names = (await store.list(folder)).map((key) => key.slice(folder.length));
+  return names.filter((name) => !name.includes('/')).map((name) => name.replace(/\.json$/, ''));
+}
+
+/** Whether functions refuse a channel because it is too old. */
+export function isExpired({ expires }: Channel, now: number): boolean {
+  return expires !== undefined && now > Date.parse(expires);
+}
+
+/** RFC 3339 of a time in milliseconds. */
+export function iso(time: number): string {
+  return new Date(time).toISOString();
+}
+
+/** The revision before the present one. After a rollback, it is the one before that the rollback went back to. */
+async function revisionBefore(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
+  const number = (channel.restored ?? channel.revision) - 1;
+  if (number < 1) throw new InputError(`the channel \`${name}\` has no earlier bundle`);
+  return revisionOf(store, name, number);
+}
+
+/** The last revision before the present bundle or labels came. */
+export async function previousRevision(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
+  let found = channel;
+  while (found.digest === channel.digest) {
+    const { relabels } = found;
+    found = await revisionBefore(store, name, found);
+    if (relabels) break;
+  }
+  return found;
+}
+
+/** The last revision before a candidate was published. */
+export async function revisionWithoutCandidate(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
+  let found = channel;
+  while (found.candidate) found = await revisionBefore(store, name, found);
+  return found;
+}
+
+/** One revision that must exist. Throws `InputError`, and `StoreError` when the store does not answer. */
+export async function revisionOf(store: BundleStore, name: string, number: number): Promise<Channel> {
+  const others = `\`postern history ${name}\` lists those for --to`;
+  const revision = await readRevision(store, name, number).catch((error: Error) => {
+    if (error instanceof StoreError && error.code === 'unavailable') throw error;
+    throw new InputError(`revision ${number} of the channel \`${name}\` cannot be read: ${error.message}; ${others}`);
+  });
+  if (revision) return revision;
+  throw new InputError(`the channel \`${name}\` has no revision ${number}; ${others}`);
+}
+
+/** A revision of the history. Its copy can be damaged, or signed by a key that no longer counts. */
+export function revisionIfKept(store: BundleStore, name: string, revision: number): Promise<Channel | undefined> {
+  return readRevision(store, name, revision).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'unavailable') throw error;
+    return undefined;
+  });
+}
+
+/** The revision that a rollback goes back to, after a canary is dropped. */
+export async function rollbackTarget({ store }: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
+  try {
+    return await previousRevision(store, name, channel);
+  } catch (error) {
+    if (error instanceof InputError) return undefined;
+    throw error;
+  }
+}

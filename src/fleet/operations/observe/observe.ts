@@ -1,0 +1,45 @@
+/** Looks at the cluster behind a context, and makes sure that it is the one that is meant. */
+import { type ClusterClient, type ClusterInfo, providerByMarks } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import { stringAt } from '#engine/values';
+import type { Connection } from '../documents/connection.ts';
+import { allWebhooks, asObject, type Installed, installedAmong } from '../objects/installed.ts';
+
+export interface Observed extends ClusterInfo {
+  /** The uid of the namespace kube-system; empty where it cannot be read. */
+  readonly uid: string;
+  readonly installed: Installed;
+  readonly isOpenShift: boolean;
+}
+
+/** Throws `InputError`. */
+export async function observe(client: ClusterClient, name: string): Promise<Observed> {
+  const info = await client.info();
+  const [system, webhooks] = await Promise.all([
+    client.list({ resource: 'namespaces', name: 'kube-system' }),
+    allWebhooks(client),
+  ]);
+  return {
+    ...info,
+    provider: providerByMarks(info, [...system, ...webhooks.map(asObject)]),
+    uid: stringAt(system[0], 'metadata', 'uid'),
+    installed: installedAmong(webhooks, name),
+    // OpenShift gives every namespace a range of user ids.
+    isOpenShift: stringAt(system[0], 'metadata', 'annotations', 'openshift.io/sa.scc.uid-range') !== '',
+  };
+}
+
+/** Contexts get renamed and reused. The wrong cluster must never get another one's token and policies. Throws `InputError`. */
+export function refuseOtherCluster(
+  name: string,
+  { context, record }: Connection,
+  { uid, server, installed }: Observed,
+): void {
+  const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and sync again`;
+  if (record.uid !== undefined && record.uid !== uid)
+    throw new InputError(`the context \`${context}\` points to another cluster than before (${server}). ${fix}`);
+  if (installed.otherName !== undefined)
+    throw new InputError(
+      `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\`. ${fix}`,
+    );
+}

@@ -1,0 +1,28 @@
+/** The API server hides the message of a function that refuses it. This finds out more. */
+
+import type { Cluster } from '#runtime/bundle';
+import { connectionOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { reviewPath } from '../objects/installed.ts';
+import { derivedProbeToken } from '../tokens.ts';
+import { type ProbeCause, probeFunction } from './probe.ts';
+
+/** The reason of a failed probe, with more detail. `caller` is what the API server sent. Never rejects. */
+export async function explainFailure(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  { reason, code }: ProbeCause,
+  caller: { readonly token: string | undefined; readonly routing: string | undefined },
+): Promise<string> {
+  if (code === 'not-found' && cluster.sources)
+    return `${reason}, or the API server is outside \`sourceRanges\`: then the function logs its address as \`rejected-source\``;
+  if (code !== 'unavailable') return reason;
+  // A function that cannot read the store knows no tokens, and says why to anybody.
+  const { token = 'doctor', routing = '0' } = caller;
+  const probeToken = await derivedProbeToken(fleet.signer, name, connectionOf(name, cluster).record.salt ?? '');
+  const probed = await probeFunction(fleet, reviewPath(name, token), routing, probeToken);
+  if (probed.kind === 'answered')
+    return `${reason}; the function answers this machine, so check the network of the API server`;
+  return probed.code === 'server-error' ? `the API server cannot use the function: ${probed.reason}` : reason;
+}

@@ -1,0 +1,93 @@
+/** What a revision of a channel means for each of its clusters. It needs no access to any of them. */
+
+import { clusterWarnings } from '#compiler/compile';
+import type { Diagnostic } from '#engine/diagnostics';
+import { viewKey, viewOf } from '#engine/policy';
+import type { Channel, Pin } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import type { StoredClusters } from '../documents/clusters.ts';
+import { connectionOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { isBackstopDue } from '../objects/backstop.ts';
+import { assumedRouting } from '../older-formats/routing.ts';
+import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
+import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
+import { firstLabels, isSameView, refuseConflicts, wantedView } from '../rollout/views.ts';
+import type { Intent, Target } from './intent.ts';
+
+export interface Effects {
+  readonly pins: NonNullable<Channel['pins']>;
+  /** Whether a function that knows no pins would serve some cluster wrongly. */
+  readonly needsPins: boolean;
+  /** Clusters that keep an older revision, or do not compare the shadow, until they get new webhooks. */
+  readonly pending: readonly string[];
+  /** The same unless somebody has applied the webhooks that were last written for them. */
+  readonly unconfirmed: readonly string[];
+  /** Clusters whose native policies stay as they are until a sync. */
+  readonly backstopDue: readonly string[];
+  /** Clusters whose documents cannot be read, each with the reason. They keep what they run. */
+  readonly unreadable: StoredClusters['unreadable'];
+  readonly diagnostics: readonly Diagnostic[];
+}
+
+/** Throws `InputError` when two params apply to one cluster, or one would lose a Deny binding by accident. */
+export async function effectsOf(
+  fleet: Fleet,
+  { channel: channelName, allowRemoval }: Intent,
+  channel: Channel,
+  { found, restored }: Target,
+  { clusters, unreadable }: StoredClusters,
+): Promise<Effects> {
+  const { archive } = fleet;
+  const current = found?.channel;
+  const groups = new Map<string, Pin & { readonly clusters: string[] }>();
+  const [pending, unconfirmed, backstopDue]: [string[], string[], string[]] = [[], [], []];
+  const warnings = new Map<string, readonly Diagnostic[]>();
+  let needsPins = (current?.pins?.length ?? 0) > 0;
+  for (const [name, cluster] of clusters) {
+    if (cluster.channel !== channelName) continue;
+    const first = firstLabels(name, cluster);
+    const view = wantedView(channel, name, first);
+    const { digest: wanted, labels } = view;
+    if (current && !restored && !allowRemoval)
+      refuseLostDenials(name, view, await lostDenials(fleet, wantedView(current, name, first), view));
+    const shadow = channel.candidate?.shadow ? channel.candidate.digest : undefined;
+    const compiled = await unlessLost(archive.policies(shadow ?? wanted));
+    // A rollback is never refused. A routing does not cover a bundle with such params.
+    if (compiled && !restored) refuseConflicts(compiled, name, labels);
+    if (compiled && cluster.kubernetes) {
+      const key = `${wanted} ${cluster.kubernetes} ${viewKey(compiled, { labels })}`;
+      if (!warnings.has(key)) warnings.set(key, clusterWarnings(viewOf(compiled, { labels }), cluster.kubernetes));
+    }
+
+    const present = await presentPins(archive, current, name, cluster);
+    const target = { channel, name, wanted: view, restored, movedAt: channel.createdAt, keepsLabels: !channel.labels };
+    const pins = channel === current ? present : await Promise.all(present.map((pin) => nextPin(archive, pin, target)));
+    for (const pin of pins) {
+      const key = JSON.stringify(pin);
+      const group = groups.get(key) ?? { ...pin, clusters: [] };
+      group.clusters.push(name);
+      groups.set(key, group);
+      needsPins ||= pin.digest !== wanted || pin.routing !== (await assumedRouting(archive, name, cluster, wanted));
+    }
+    const isBehind = (pin: Pin): boolean => !isSameView(pin, view) || pin.shadow !== shadow;
+    const { applied } = connectionOf(name, cluster).record;
+    const possible = pins.slice(
+      Math.max(
+        0,
+        pins.findIndex(({ routing }) => routing === applied),
+      ),
+    );
+    const mayBeRetired = possible.length >= MOST_ROUTINGS;
+    if (pins.slice(-1).some(isBehind)) pending.push(name);
+    else if (mayBeRetired || possible.some(isBehind)) unconfirmed.push(name);
+    if (await isBackstopDue(fleet, name, cluster, view)) backstopDue.push(name);
+  }
+  const kept = (current?.pins ?? []).map((pin) => ({
+    ...pin,
+    clusters: pin.clusters.filter((name) => unreadable.has(name)),
+  }));
+  const pins = [...groups.values(), ...kept.filter((pin) => pin.clusters.length > 0)];
+  const diagnostics = [...new Map([...warnings.values()].flat().map((one) => [one.message, one])).values()];
+  return { pins, needsPins, pending, unconfirmed, backstopDue, unreadable, diagnostics };
+}

@@ -1,0 +1,181 @@
+/** What a user can ask of a channel, and the content that the channel then gets. */
+
+import { createHash } from 'node:crypto';
+import { InputError } from '#engine/diagnostics';
+import { order } from '#engine/values';
+import type { BundleStore } from '#runtime/bundle';
+import {
+  type Candidate,
+  type Channel,
+  type Cluster,
+  type EncodedBundle,
+  isName,
+  readChannel,
+  type StoredChannel,
+} from '#runtime/bundle';
+import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate } from '../documents/channels.ts';
+import { declaredIn } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { without } from '../without.ts';
+import { labelsAfter, type Member } from './members.ts';
+
+export type Intent = { readonly channel: string; readonly allowRemoval?: boolean; readonly allowDeletion?: boolean } & (
+  | {
+      readonly kind: 'publish';
+      readonly bundle: EncodedBundle;
+      /** Makes it a canary or a shadow. */
+      readonly candidate?: Omit<Candidate, 'digest'> | undefined;
+      /** RFC 3339, or `never`. By default a channel that expires goes on to expire, after the same time. */
+      readonly expires?: string | undefined;
+      /** The clusters that get their declared labels; by default all. */
+      readonly relabelled?: readonly string[] | undefined;
+      /** The caller has dealt with what rollbacks took back (`rolledBackIn`). */
+      readonly settlesRollbacks?: boolean;
+      /** The channel's present candidate stays. */
+      readonly keepsCandidate?: boolean;
+    }
+  /** `from` is another channel, or the same one for its candidate. */
+  | { readonly kind: 'promote'; readonly from: string }
+  /** Gives these clusters their declared labels, and keeps the bundles. */
+  | { readonly kind: 'relabel'; readonly clusters: readonly string[] }
+  | { readonly kind: 'rollback'; readonly to?: number | undefined }
+);
+
+export interface Target {
+  readonly found: StoredChannel | undefined;
+  readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
+  /** In a rollback, the revision that it goes back to. */
+  readonly restored?: Channel;
+}
+
+/** `clusters` are all of the store. Throws `InputError`. */
+export async function targetOf(
+  fleet: Fleet,
+  intent: Intent,
+  clusters: ReadonlyMap<string, Cluster>,
+  members: readonly Member[],
+): Promise<Target> {
+  const { store } = fleet;
+  const { channel: name } = intent;
+  if (!isName(name)) throw new InputError(`invalid channel name \`${name}\`: use a-z, 0-9, dots and dashes`);
+  if (intent.kind === 'rollback') {
+    const found = await existingChannel(store, name);
+    const before = found.channel.candidate ? beforeCandidate : previousRevision;
+    const restored = await (intent.to === undefined
+      ? before(store, name, found.channel)
+      : revisionOf(store, name, intent.to));
+    const { digest, revision } = restored;
+    // A rollback restores no canary, so it must not restore the pins of one. A gap in the history does not stop it.
+    const { pins = [] } = await revisionWithoutCandidate(store, name, restored).catch((error: unknown) => {
+      if (error instanceof InputError) return restored;
+      throw error;
+    });
+    return {
+      found,
+      restored: { ...restored, pins },
+      content: {
+        digest,
+        labels: restored.labels ?? [],
+        reason: `rollback to ${revision}`,
+        restored: restored.restored ?? revision,
+      },
+    };
+  }
+  if (intent.kind === 'relabel') {
+    const found = await existingChannel(store, name);
+    const { digest, candidate } = found.channel;
+    const kept = candidate && { candidate: withLabels(candidate, members, intent.clusters) };
+    return {
+      found,
+      content: {
+        digest,
+        labels: labelsAfter(found.channel, members, intent.clusters),
+        ...kept,
+        reason: 'change labels',
+      },
+    };
+  }
+  const found = await readChannel(store, name);
+  const labels = labelsAfter(
+    found?.channel,
+    members,
+    (intent.kind === 'publish' && intent.relabelled) || members.map((one) => one.name),
+  );
+  if (intent.kind === 'promote') {
+    const source = await existingChannel(store, intent.from);
+    const { digest, revision, candidate } = source.channel;
+    if (intent.from !== name)
+      return {
+        found,
+        content: { digest, labels, reason: `promote from ${intent.from} ${revision}` },
+      };
+    if (!candidate) throw new InputError(`the channel \`${name}\` has no candidate`);
+    return {
+      found: source,
+      content: { digest: candidate.digest, labels: labelsAfter(candidate, members), reason: 'promote the candidate' },
+    };
+  }
+  const { digest } = intent.bundle;
+  const kept = intent.keepsCandidate ? found?.channel.candidate : undefined;
+  if (!intent.candidate)
+    return {
+      found,
+      content: {
+        digest,
+        labels,
+        ...(kept && { candidate: withLabels(kept, members, intent.relabelled) }),
+        reason: 'publish',
+      },
+    };
+  if (!found) throw new InputError(`a candidate needs a channel; publish to \`${name}\` first`);
+  const { percent, clusters: named = [] } = intent.candidate;
+  for (const cluster of named) requireMember(fleet, name, cluster, clusters.get(cluster));
+  const connected = [...clusters].flatMap(([cluster, { channel }]) => (channel === name ? [cluster] : []));
+  const candidate = {
+    digest,
+    ...intent.candidate,
+    labels,
+    ...(percent === undefined ? {} : { clusters: shareOf(connected, percent) }),
+  };
+  return {
+    found,
+    content: {
+      digest: found.channel.digest,
+      labels: labelsAfter(found.channel, members),
+      candidate,
+      reason: 'publish a candidate',
+    },
+  };
+}
+
+/** The candidate with the declared labels for the clusters in `relabelled`; by default for all. */
+function withLabels(
+  candidate: Candidate,
+  members: readonly Member[],
+  relabelled: readonly string[] = members.map(({ name }) => name),
+): Candidate {
+  return { ...candidate, labels: labelsAfter(candidate, members, relabelled) };
+}
+
+/** The channel without its candidate. What was merged while the candidate ran stays. */
+async function beforeCandidate(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
+  const base = await revisionWithoutCandidate(store, name, channel);
+  return base.digest === channel.digest
+    ? base
+    : { ...without(channel, 'candidate', 'pins'), ...(base.pins && { pins: base.pins }) };
+}
+
+/** Rounded up. The order is that of a hash of the names, so a cluster stays in a share that grows. */
+function shareOf(names: readonly string[], percent: number): readonly string[] {
+  const hash = (name: string): string => createHash('sha256').update(name).digest('hex');
+  const shuffled = [...names].sort((a, b) => order(hash(a), hash(b)));
+  return shuffled.slice(0, Math.ceil((names.length * percent) / 100)).sort();
+}
+
+/** A cluster that `postern.yaml` declares counts before it is connected. */
+function requireMember({ project }: Fleet, channel: string, name: string, cluster: Cluster | undefined): void {
+  const declared = declaredIn(project, name);
+  if (cluster?.channel === channel || (declared && (declared.channel ?? project.channel) === channel)) return;
+  if (!cluster) throw new InputError(`the cluster \`${name}\` does not exist; \`postern status\` lists them`);
+  throw new InputError(`the cluster \`${name}\` follows the channel \`${cluster.channel}\`, not \`${channel}\``);
+}

@@ -1,0 +1,49 @@
+/** The clusters of a channel, and the labels that its next revision gives them. */
+import type { Labels } from '#engine/kubernetes';
+import type { Project } from '#fleet/project';
+import type { Cluster } from '#runtime/bundle';
+import { declaredIn } from '../documents/connection.ts';
+import { firstLabels, isSameLabels, labelsText, type Side, sideView } from '../rollout/views.ts';
+
+export interface Member {
+  readonly name: string;
+  /** For revisions that do not name it. */
+  readonly first: Labels;
+  /** Absent unless postern.yaml declares it for this channel. */
+  readonly declared: Labels | undefined;
+}
+
+/** Those that follow the channel, and those that will after a sync. */
+export function membersOf(
+  project: Project,
+  channel: string,
+  clusters: ReadonlyMap<string, Cluster>,
+): readonly Member[] {
+  return [...new Set([...clusters.keys(), ...Object.keys(project.clusters)])].sort().flatMap((name) => {
+    const [cluster, settings] = [clusters.get(name), declaredIn(project, name)];
+    const declared =
+      settings && (settings.channel ?? project.channel) === channel ? (settings.labels ?? {}) : undefined;
+    const first = cluster?.channel === channel ? firstLabels(name, cluster) : declared;
+    return first ? [{ name, first, declared }] : [];
+  });
+}
+
+/** The labels of a side, with the declared ones for the members in `relabelled`. */
+export function labelsAfter(
+  side: Side | undefined,
+  members: readonly Member[],
+  relabelled: readonly string[] = [],
+): NonNullable<Side['labels']> {
+  return members.map(({ name, first, declared }) => ({
+    cluster: name,
+    labels: (relabelled.includes(name) && declared) || (side ? sideView(side, name, first).labels : first),
+  }));
+}
+
+/** One line for each member with other labels: `~ labels of prod: env=prod to none`. */
+export function labelChanges(before: Side, after: Side, members: readonly Member[]): readonly string[] {
+  return members.flatMap(({ name, first }) => {
+    const [old, current] = [before, after].map((side) => sideView(side, name, first).labels);
+    return isSameLabels(old, current) ? [] : [`~ labels of ${name}: ${labelsText(old)} to ${labelsText(current)}`];
+  });
+}

@@ -1,0 +1,173 @@
+/** Publish, promote and rollback: one plan with every guard, and one write that changes what all clusters of a channel run. */
+
+import { InputError } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
+import { stringAt } from '#engine/values';
+import {
+  bundleFormatOf,
+  type Channel,
+  canonicalJson,
+  channelKey,
+  decodeBundle,
+  moveChannel,
+  nextRevision,
+  readChannel,
+  storeBundle,
+} from '#runtime/bundle';
+import { isSecret } from '#runtime/facts';
+import { unlessLost } from '../bundles/archive.ts';
+import { fetchBundle } from '../bundles/bundles.ts';
+import { iso } from '../documents/channels.ts';
+import { readClusters, type StoredClusters } from '../documents/clusters.ts';
+import { requireDeployed } from '../documents/deployed.ts';
+import { Overtaken } from '../documents/lease.ts';
+import type { Fleet } from '../fleet.ts';
+import { exportFolder, syncCommand } from '../hints.ts';
+import { refuseLargeBackstop } from '../objects/backstop.ts';
+import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
+import { changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
+import { wantedView } from '../rollout/views.ts';
+import { type Effects, effectsOf } from './effects.ts';
+import { type Intent, type Target, targetOf } from './intent.ts';
+import { labelChanges, membersOf } from './members.ts';
+import { rollbackFields } from './rolled-back.ts';
+
+export interface MovePlan extends Target, Effects {
+  readonly intent: Intent;
+  /** The channel afterwards. */
+  readonly channel: Channel;
+  /** The channel has this content already, and does not move. */
+  readonly isUnchanged: boolean;
+  /** One line for each object that differs: `+ ValidatingAdmissionPolicy a`. */
+  readonly changes: readonly string[];
+  readonly changesLabels: boolean;
+  /** The command that gives pending clusters their webhooks without undoing this move, in backticks. */
+  readonly sync: string;
+}
+
+/** In place of the time when a channel expires. */
+export const NEVER = 'never';
+
+/** Reads the store and writes nothing. Throws `InputError` when a guard refuses the move. */
+export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> {
+  const { store, archive } = fleet;
+  if (intent.kind === 'publish') {
+    const { digest, bytes } = intent.bundle;
+    archive.addPolicies(digest, refuseSecrets((await decodeBundle(bytes, digest)).compiled));
+  }
+  const stored = await readClusters(store);
+  const members = membersOf(fleet.project, intent.channel, stored.clusters);
+  const target = await targetOf(fleet, intent, stored.clusters, members);
+  const { content } = target;
+  const current = target.found?.channel;
+  const isTrial = content.candidate !== undefined && !(intent.kind === 'publish' && intent.keepsCandidate);
+  const changed = (isTrial && content.candidate) || content;
+  const compiled = await archive.policies(changed.digest);
+  const expires = expiryOf(intent, current, fleet.now());
+  const relabelled = current ? labelChanges(current, changed, members) : [];
+  const relabels = current !== undefined && labelChanges(current, content, members).length > 0;
+  const sync = await syncAfter(fleet, intent, target, stored);
+  const isSame = (one: Channel): boolean =>
+    one.digest === content.digest &&
+    canonicalJson({ ...one.candidate, labels: undefined }) ===
+      canonicalJson({ ...content.candidate, labels: undefined }) &&
+    labelChanges(one.candidate ?? one, content.candidate ?? content, members).length === 0 &&
+    !relabels &&
+    !one.expires &&
+    !expires;
+  if (
+    current &&
+    intent.kind !== 'rollback' &&
+    isSame(current) &&
+    (await fleet.hasPresentSignature(channelKey(intent.channel)))
+  ) {
+    const effects = await effectsOf(fleet, intent, current, target, stored);
+    return {
+      ...target,
+      ...effects,
+      intent,
+      channel: current,
+      isUnchanged: true,
+      changes: [],
+      changesLabels: false,
+      sync,
+    };
+  }
+
+  // A bundle that is lost must not keep people from publishing a new one.
+  const differences = changesBetween(current && (await unlessLost(archive.policies(current.digest))), compiled);
+  const changes = [...relabelled, ...differences.map(changeText)];
+  if ((intent.kind === 'publish' || intent.kind === 'promote') && !intent.allowRemoval)
+    refuseLoss(differences, compiled, intent.allowDeletion);
+  if (!target.restored)
+    for (const { name, first } of members)
+      await refuseLargeBackstop(fleet, name, stored.clusters.get(name), wantedView(content, name, first));
+  const changesLabels = relabels || relabelled.length > 0;
+  const format = await formatFor(fleet, target, stored, Math.max(changesLabels ? 3 : 1, bundleFormatOf(compiled)));
+  const next: Channel = {
+    revision: await nextRevision(store, intent.channel, current),
+    createdAt: iso(fleet.now()),
+    ...content,
+    ...(expires === undefined ? {} : { expires }),
+    changes: shortened(changes, 100),
+    ...(await fleet.origin()),
+    // The next rollback goes on from the restored revision.
+    ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
+    ...(await rollbackFields(store, intent, target)),
+  };
+  const effects = await effectsOf(fleet, intent, inFormat(format, next), target, stored);
+  if (format === 1 && effects.needsPins) await requireDeployed(fleet, 2);
+  const whole = { ...next, pins: effects.pins };
+  const channel = inFormat(await oldestFormat(archive, effects.needsPins ? Math.max(format, 2) : format, whole), whole);
+  return { ...target, ...effects, intent, channel, isUnchanged: false, changes, changesLabels, sync };
+}
+
+/** Carries out a plan, and returns the channel. Nothing counts before the last write. Throws `InputError` when somebody else was first. */
+export async function applyMove(fleet: Fleet, { intent, found, channel, isUnchanged }: MovePlan): Promise<Channel> {
+  const { store, archive } = fleet;
+  if (intent.kind === 'publish') {
+    // Also when the channel does not move: the bundle may have been lost or damaged.
+    fleet.progress(`uploading ${intent.bundle.bytes.byteLength} bytes`);
+    await storeBundle(store, intent.bundle);
+    await fetchBundle(store, intent.bundle.digest);
+  }
+  if (isUnchanged) return channel;
+  await archive.storeRoutings((channel.pins ?? []).map(({ routing }) => routing));
+  const { revision: _, createdAt, ...content } = channel;
+  const now = iso(fleet.now());
+  // Instances switch a fixed time after the write, however long the plan and the upload took.
+  const pins = content.pins?.map((pin) =>
+    pin.before?.movedAt === createdAt ? { ...pin, before: { ...pin.before, movedAt: now } } : pin,
+  );
+  const moved = await moveChannel(store, intent.channel, found, { ...content, ...(pins ? { pins } : {}) }, createdAt);
+  if (moved) return moved;
+  throw new Overtaken(
+    `somebody else moved the channel \`${intent.channel}\` at the same time; look at it and try again`,
+  );
+}
+
+/** A plain sync publishes the checkout. That would end a trial in the project's channel, and fails after a rollback. */
+async function syncAfter(
+  { project, store }: Fleet,
+  intent: Intent,
+  { content, restored }: Target,
+  { clusters }: StoredClusters,
+): Promise<string> {
+  const own =
+    intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
+  return syncCommand(project, exportFolder(project, clusters), ...(own?.candidate || restored ? ['--no-publish'] : []));
+}
+
+function refuseSecrets(compiled: CompiledPolicies): CompiledPolicies {
+  const secret = compiled.params.find(isSecret);
+  if (!secret) return compiled;
+  throw new InputError(
+    `the Secret \`${stringAt(secret, 'metadata', 'name')}\` would be readable in the store: create it in the clusters instead, and give them \`secretParams: true\``,
+  );
+}
+
+function expiryOf(intent: Intent, current: Channel | undefined, now: number): string | undefined {
+  const asked = intent.kind === 'publish' ? intent.expires : undefined;
+  if (asked !== undefined) return asked === NEVER ? undefined : asked;
+  return current?.expires && iso(now + Date.parse(current.expires) - Date.parse(current.createdAt));
+}

@@ -1,0 +1,60 @@
+/** New labels for clusters of a channel whose bundle stays. */
+import { someOf } from '#authoring/output';
+import type { Channel } from '#runtime/bundle';
+import type { Fleet } from '../fleet.ts';
+import { syncCommand } from '../hints.ts';
+import { lostDenials } from '../rollout/gains.ts';
+import { isSameLabels, wantedView } from '../rollout/views.ts';
+import { labelsAfter, type Member } from './members.ts';
+import { type MovePlan, planMove } from './move.ts';
+import { rolledBackIn } from './rolled-back.ts';
+
+export interface RelabelOptions {
+  readonly allowRemoval?: boolean;
+  readonly republishes?: boolean;
+  /** The folder of an export. */
+  readonly out?: string | undefined;
+  /** The bundle of the repository, which a promotion will bring. */
+  readonly bundle?: { readonly digest: string };
+}
+
+export interface ChannelPlan {
+  readonly move?: MovePlan;
+  /** Why the channel does not get what the repository has. */
+  readonly withheld?: string;
+  readonly warnings?: readonly string[];
+}
+
+/** Throws `InputError`. */
+export async function planRelabel(
+  fleet: Fleet,
+  name: string,
+  channel: Channel,
+  members: readonly Member[],
+  { allowRemoval = false, republishes, bundle, out }: RelabelOptions,
+): Promise<ChannelPlan> {
+  const [clusters, warnings]: [string[], string[]] = [[], []];
+  for (const { name: cluster, first, declared: labels } of members) {
+    const present = wantedView(channel, cluster, first);
+    if (!labels || isSameLabels(present.labels, labels)) continue;
+    // One commit can rename a label and the selectors of it. The new label must not meet the old selectors.
+    const lost = await lostDenials(fleet, present, { ...present, labels });
+    const meant = bundle ? await lostDenials(fleet, present, { digest: bundle.digest, labels }, true) : lost;
+    if (lost.every((one) => meant.includes(one))) clusters.push(cluster);
+    else
+      warnings.push(
+        `${cluster}: it keeps its old labels until \`postern promote\` gives ${name} the selectors for the new ones`,
+      );
+  }
+  if (clusters.length === 0) return { warnings };
+  const next = { digest: channel.digest, labels: labelsAfter(channel, members, clusters) };
+  const rolledBack = republishes ? [] : await rolledBackIn(fleet, name, channel, next, members);
+  if (rolledBack.length > 0)
+    return { warnings, withheld: withheldText(name, rolledBack, syncCommand(fleet.project, out, '--republish')) };
+  return { warnings, move: await planMove(fleet, { kind: 'relabel', channel: name, clusters, allowRemoval }) };
+}
+
+/** `sync` is from `syncCommand`, with the flag `--republish`. */
+export function withheldText(channel: string, rolledBack: readonly string[], sync: string): string {
+  return `${channel} has rolled back ${someOf(rolledBack, 'objects')}: revert the change in Git, or publish it again with ${sync}`;
+}

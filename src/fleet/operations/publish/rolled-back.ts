@@ -1,0 +1,70 @@
+/** A rollback changes the store and not Git. The next sync must not undo it by accident, not even with an unrelated commit. */
+import type { BundleStore, Channel } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import { revisionIfKept } from '../documents/channels.ts';
+import type { Fleet } from '../fleet.ts';
+import { rollbacksOf } from '../older-formats/history.ts';
+import { objectsOf } from '../rollout/changes.ts';
+import { labelsText, type Side, sideView } from '../rollout/views.ts';
+import type { Intent, Target } from './intent.ts';
+import type { Member } from './members.ts';
+
+const MOST_KEPT = 16;
+
+/** The objects and labels that rollbacks of a channel took back, and that `next` has as they were then. */
+export async function rolledBackIn(
+  { store, archive }: Fleet,
+  name: string,
+  channel: Channel,
+  next: Side,
+  members: readonly Member[],
+): Promise<readonly string[]> {
+  const rollbacks = await rollbacksOf(store, name, channel);
+  if (rollbacks.length === 0) return [];
+  const contentOf = async (side: Side | undefined): Promise<ReadonlyMap<string, string> | undefined> => {
+    const compiled = side && (await unlessLost(archive.policies(side.digest)));
+    if (!compiled) return undefined;
+    const labels = members.map(
+      (one) => [`the labels of ${one.name}`, labelsText(sideView(side, one.name, one.first).labels)] as const,
+    );
+    return new Map([...objectsOf(compiled), ...labels]);
+  };
+  const [present, wanted] = [await contentOf(channel), await contentOf(next)];
+  const changed = [...(present?.keys() ?? []), ...(wanted?.keys() ?? [])].filter(
+    (key) => present?.get(key) !== wanted?.get(key),
+  );
+  const found = new Set<string>();
+  for (const revision of rollbacks) {
+    const before = await revisionIfKept(store, name, revision - 1);
+    const restored =
+      revision === channel.revision ? present : await contentOf(await revisionIfKept(store, name, revision));
+    for (const side of before?.candidate ? [before, before.candidate] : [before]) {
+      const withdrawn = await contentOf(side);
+      // What can no longer be read may have been any of the changes.
+      for (const key of changed)
+        if (!withdrawn || (withdrawn.get(key) === wanted?.get(key) && restored?.get(key) !== wanted?.get(key)))
+          found.add(key);
+    }
+  }
+  return [...found].sort();
+}
+
+/** What the next revision remembers of rollbacks. */
+export async function rollbackFields(
+  store: BundleStore,
+  intent: Intent,
+  { found, content, restored }: Target,
+): Promise<Pick<Channel, 'rollbacks' | 'withdrawn'>> {
+  if (!found) return {};
+  const { channel } = found;
+  const digestsOf = ({ digest, candidate }: Target['content']): readonly string[] =>
+    candidate ? [digest, candidate.digest] : [digest];
+  const earlier =
+    intent.kind === 'publish' && intent.settlesRollbacks ? [] : await rollbacksOf(store, intent.channel, channel);
+  const withdrawn = new Set([...(channel.withdrawn ?? []), ...(restored ? digestsOf(channel) : [])]);
+  withdrawn.delete(content.digest);
+  return {
+    rollbacks: [...earlier, ...(restored ? [channel.revision + 1] : [])].slice(-MOST_KEPT),
+    withdrawn: [...withdrawn].slice(-MOST_KEPT),
+  };
+}

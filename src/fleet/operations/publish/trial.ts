@@ -1,0 +1,48 @@
+/**
+ * A canary or a shadow is often tried from a pull request while other pull requests are merged. A merge that has nothing to do with it
+ * must not end it, and neither its promotion nor its rollback may undo that merge.
+ */
+
+import { InputError } from '#engine/diagnostics';
+import type { BundleStore, Channel } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import { existingChannel, revisionIfKept } from '../documents/channels.ts';
+import type { Fleet } from '../fleet.ts';
+import { objectsOf } from '../rollout/changes.ts';
+
+/**
+ * Whether a sync of the bundle `digest` leaves the channel's candidate alone. It does not if the bundle changes one of the objects that the
+ * candidate changes: that is its own merge, or one that supersedes it.
+ */
+export async function isUnrelatedToCandidate(
+  { archive, store }: Fleet,
+  name: string,
+  channel: Channel,
+  digest: string,
+): Promise<boolean> {
+  const { candidate } = channel;
+  if (!candidate || candidate.digest === digest) return false;
+  const base = await baseOfCandidate(store, name, channel);
+  const [ofBase, ofCandidate, ofBundle] = await Promise.all(
+    [base, candidate.digest, digest].map((one) => unlessLost(archive.policies(one).then(objectsOf))),
+  );
+  if (!ofBase || !ofCandidate || !ofBundle) return false;
+  const tried = [...ofBase.keys(), ...ofCandidate.keys()].filter((key) => ofBase.get(key) !== ofCandidate.get(key));
+  return tried.every((key) => ofBundle.get(key) === ofBase.get(key));
+}
+
+/** Throws `InputError` when the channel has got other policies since its candidate was published, which the candidate lacks. */
+export async function refuseStaleCandidate(store: BundleStore, name: string): Promise<void> {
+  const { channel } = await existingChannel(store, name);
+  if ((await baseOfCandidate(store, name, channel)) !== channel.digest)
+    throw new InputError(
+      `${name} has got other policies since its candidate was published, and a promotion would undo them: merge the candidate's change in Git instead, or add --allow-stale`,
+    );
+}
+
+/** The digest that the channel itself had when its candidate was published. */
+async function baseOfCandidate(store: BundleStore, name: string, channel: Channel): Promise<string> {
+  if (!channel.candidate) return channel.digest;
+  const before = await revisionIfKept(store, name, channel.revision - 1);
+  return before?.candidate?.digest === channel.candidate.digest ? baseOfCandidate(store, name, before) : channel.digest;
+}

@@ -1,0 +1,137 @@
+/** What a cluster gains and loses between two views, whatever the cause: a policy, a selector, a label or its channel. */
+import { someOf } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { canonicalJson } from '#runtime/bundle';
+import { unlessLost, type View } from '../bundles/archive.ts';
+import type { Fleet } from '../fleet.ts';
+import { type Change, changesBetween } from './changes.ts';
+import { isSameView, labelsText } from './views.ts';
+
+/** For people: `Deny binding a`, `Exception b`. */
+export interface Gains {
+  readonly gains: readonly string[];
+  readonly loses: readonly string[];
+  /** Policies, bindings and params that it has before and after, with other content. */
+  readonly updates: readonly string[];
+  /** How many bindings begin to deny, and how many stop. */
+  readonly denials: { readonly gained: number; readonly lost: number };
+  /** Bindings with other actions, such as from `Warn` to `Deny`. Each is also in the three lists above. */
+  readonly switches: readonly {
+    readonly binding: string;
+    readonly from: string;
+    readonly to: string;
+    readonly hasOtherChanges: boolean;
+  }[];
+}
+
+/** A cluster that is new, or whose bundle is lost, has nothing `before`. */
+export async function gainsOf(
+  { archive, now }: Fleet,
+  cluster: string,
+  before: View | undefined,
+  after: View,
+): Promise<Gains> {
+  if (before && isSameView(before, after))
+    return { gains: [], loses: [], updates: [], switches: [], denials: { gained: 0, lost: 0 } };
+  const bound = async ({ digest, labels }: View): Promise<CompiledPolicies> => {
+    const view = viewOf(await archive.policies(digest), { cluster, labels, now: now() });
+    return {
+      ...view,
+      validating: view.validating.filter(({ bindings }) => bindings.length > 0),
+      mutating: view.mutating.filter(({ bindings }) => bindings.length > 0),
+      exceptions: view.activeExceptions ?? [],
+    };
+  };
+  const [old, current] = [before && (await unlessLost(bound(before))), await unlessLost(bound(after))];
+  const [had, has] = [actionsOf(old), actionsOf(current)];
+  const changes = current ? changesBetween(old, current) : [];
+  const others = (sign: Change['sign']): readonly string[] =>
+    changes.filter((one) => one.sign === sign && !one.decides).map(({ object }) => object);
+  const onlyIn = (some: Bindings, other: Bindings): readonly string[] =>
+    [...some]
+      .filter(([key, one]) => other.get(key)?.action !== one.action)
+      .map(([, one]) => bindingText(one.action, one.name));
+  const deniesOnlyIn = (some: Bindings, other: Bindings): number =>
+    [...some].filter(([key, one]) => one.denies && !other.get(key)?.denies).length;
+  return {
+    gains: [...onlyIn(has, had), ...others('+')],
+    loses: [...onlyIn(had, has), ...others('-')],
+    updates: changes.filter(({ sign }) => sign === '~').map(({ object }) => object),
+    denials: { gained: deniesOnlyIn(has, had), lost: deniesOnlyIn(had, has) },
+    switches: [...has].flatMap(([key, { name, action: to, rest }]) => {
+      const { action: from = to, rest: oldRest } = had.get(key) ?? {};
+      return from === to ? [] : [{ binding: name, from, to, hasOtherChanges: rest !== oldRest }];
+    }),
+  };
+}
+
+/** As `gains` and `loses` have a binding. */
+export function bindingText(action: string, name: string): string {
+  return `${action} binding ${name}`;
+}
+
+/** The Deny bindings of `before` that the bundle of `after` has too, but not for this cluster. With `orAbsent`, also those that it lacks. */
+export async function lostDenials(
+  { archive }: Fleet,
+  before: View,
+  after: View,
+  orAbsent = false,
+): Promise<readonly string[]> {
+  if (isSameView(before, after)) return [];
+  const [old, current] = await Promise.all([before, after].map(({ digest }) => unlessLost(archive.policies(digest))));
+  if (!old || !current) return [];
+  const namesIn = ({ validating }: CompiledPolicies): ReadonlySet<string> =>
+    new Set(validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
+  const [all, kept] = [namesIn(current), namesIn(viewOf(current, after))];
+  return viewOf(old, before)
+    .validating.flatMap(({ bindings }) => bindings)
+    .filter(
+      ({ name, validationActions }) =>
+        validationActions.includes('Deny') && !kept.has(name) && (orAbsent || all.has(name)),
+    )
+    .map(({ name }) => name);
+}
+
+/** Throws `InputError` unless `lost` is empty. */
+export function refuseLostDenials(cluster: string, { labels }: View, lost: readonly string[]): void {
+  if (lost.length > 0)
+    throw new InputError(
+      `${cluster} would lose the Deny binding ${someOf(lost, 'bindings')}: check its channel, its labels (${labelsText(labels)}) and \`postern/clusters\`, or publish that with --allow-any-loss`,
+    );
+}
+
+interface Binding {
+  readonly name: string;
+  /** Like `Warn+Audit`, or `mutating`. */
+  readonly action: string;
+  readonly denies?: boolean;
+  /** The JSON of the other fields of a validating binding. */
+  readonly rest?: string;
+}
+
+/** By phase and name. */
+type Bindings = ReadonlyMap<string, Binding>;
+
+function actionsOf(view: CompiledPolicies | undefined): Bindings {
+  const { validating = [], mutating = [] } = view ?? {};
+  return new Map<string, Binding>([
+    ...validating
+      .flatMap(({ bindings }) => bindings)
+      .map(
+        ({ name, validationActions, ...rest }) =>
+          [
+            `validate ${name}`,
+            {
+              name,
+              action: validationActions.join('+'),
+              denies: validationActions.includes('Deny'),
+              rest: canonicalJson(rest),
+            },
+          ] as const,
+      ),
+    ...mutating
+      .flatMap(({ bindings }) => bindings)
+      .map(({ name }) => [`mutate ${name}`, { name, action: 'mutating' }] as const),
+  ]);
+}

@@ -1,0 +1,121 @@
+/**
+ * An old checkout, or a re-run of an old job, must not undo newer work. So the last published commit has a note. It cannot be part of the
+ * revision: a sync that only changes the settings of a cluster makes none.
+ *
+ * A trial (a canary, a shadow, or any sync of some clusters) often comes from a branch that is never merged. It has a note of its own, which
+ * stops only older commits of the same branch, and becomes the published commit when the candidate is promoted.
+ */
+import * as v from 'valibot';
+import { InputError } from '#engine/diagnostics';
+import type { Read } from '#engine/schema';
+import { type Checkout, COMMIT, type Commit } from '#fleet/project';
+import { isName, readChannel } from '#runtime/bundle';
+import { Overtaken } from '../documents/lease.ts';
+import { type Note, readNote } from '../documents/notes.ts';
+import type { Fleet } from '../fleet.ts';
+import { commitOfRevision } from '../older-formats/history.ts';
+
+const TRIAL = v.object({
+  commit: COMMIT,
+  branch: v.exactOptional(v.string()),
+  /** The digest of the candidate. Absent when only settings were tried. */
+  candidate: v.exactOptional(v.string()),
+  /** The policies had changes that were not committed. */
+  isDirty: v.exactOptional(v.literal(true)),
+});
+type Trial = Read<typeof TRIAL>;
+
+/** Records the commit of this checkout. Call one of them before the first change. */
+export interface CommitRecorder {
+  /** With `keepsTrial`, the candidate stays in the channel, and so does its note. */
+  published(keepsTrial?: boolean): Promise<void>;
+  tried(candidate: string | undefined): Promise<void>;
+  /**
+   * Whether this candidate was tried from work that the checkout does not have: another branch, or changes that were not committed, at an
+   * earlier commit. Otherwise a checkout without its policies has reverted them.
+   */
+  isOtherWork(candidate: string): Promise<boolean>;
+}
+
+const NO_COMMIT: CommitRecorder = {
+  published: async () => undefined,
+  tried: async () => undefined,
+  isOtherWork: async () => false,
+};
+
+/** Throws `InputError` for a stale checkout, and when Git cannot tell. */
+export async function requirePublishedCommit(
+  fleet: Fleet,
+  channel: string,
+  allowStale = false,
+): Promise<CommitRecorder> {
+  const checkout = await fleet.checkout().catch((error: unknown) => (allowStale ? undefined : refuseGitFailure(error)));
+  if (!checkout || !isName(channel)) return NO_COMMIT;
+  const { head, branch } = checkout;
+  const [note, trial] = await readNotes(fleet, channel);
+  const missing = allowStale ? undefined : await missingCommit(fleet, channel, checkout, note.value, trial.value);
+  if (missing)
+    throw new InputError(
+      `this checkout lacks the commit ${missing.id.slice(0, 12)}, from which ${channel} was last published, and would undo it: pull or merge it first, or add --allow-stale`,
+    );
+  const tried = async (candidate: string | undefined): Promise<void> => {
+    if (trial.value?.commit.id === head.id && trial.value.candidate === candidate) return;
+    const isDirty = candidate !== undefined && (await fleet.origin()).commit?.endsWith('-dirty');
+    await replace(channel, trial, {
+      commit: head,
+      ...(branch && { branch }),
+      ...(candidate && { candidate }),
+      ...(isDirty && { isDirty }),
+    });
+  };
+  return {
+    tried,
+    async isOtherWork(candidate) {
+      const { value } = trial;
+      if (value?.candidate !== candidate || value.commit.id === head.id) return false;
+      return value.isDirty === true || !(await checkout.has(value.commit).catch(refuseGitFailure));
+    },
+    async published(keepsTrial = false) {
+      if (note.value?.id !== head.id) await replace(channel, note, head);
+      if (trial.value && !keepsTrial) await tried(undefined);
+    },
+  };
+}
+
+/** Call it before a candidate is promoted: from then on, all clusters run the work of its commit. */
+export async function recordPromotion(fleet: Fleet, channel: string, candidate: string): Promise<void> {
+  const [note, { value: trial }] = await readNotes(fleet, channel);
+  if (trial?.candidate === candidate) await replace(channel, note, trial.commit);
+}
+
+async function missingCommit(
+  fleet: Fleet,
+  channel: string,
+  checkout: Checkout,
+  recorded: Commit | undefined,
+  trial: Trial | undefined,
+): Promise<Commit | undefined> {
+  const published = recorded ?? (await commitOfRevision(fleet.store, channel));
+  if (published && !(await checkout.has(published).catch(refuseGitFailure))) return published;
+  const { head, branch = trial?.branch } = checkout;
+  if (!trial || branch !== trial.branch || !trial.commit.ancestors.includes(head.id)) return undefined;
+  const { candidate } = (await readChannel(fleet.store, channel))?.channel ?? {};
+  const wasDropped = trial.candidate !== undefined && trial.candidate !== candidate?.digest;
+  return wasDropped ? undefined : trial.commit;
+}
+
+function refuseGitFailure(error: unknown): never {
+  if (!(error instanceof InputError)) throw error;
+  throw new InputError(
+    `Git fails, so postern cannot tell whether this checkout is stale: ${error.message}. Fix that, or add --allow-stale`,
+  );
+}
+
+function readNotes({ store }: Fleet, channel: string): Promise<readonly [Note<Commit>, Note<Trial>]> {
+  return Promise.all([readNote(store, `commits/${channel}`, COMMIT), readNote(store, `trials/${channel}`, TRIAL)]);
+}
+
+async function replace<Value>(channel: string, note: Note<Value>, value: Value): Promise<void> {
+  if (!(await note.replace(value)))
+    throw new Overtaken(`somebody else published ${channel} at the same time; try again`);
+}

@@ -1,0 +1,81 @@
+/** The fallback of a function: all that it would read from the store for the clusters of today. */
+
+import * as v from 'valibot';
+import { someOf } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { encodeBase64 } from '#engine/values';
+import { type BundleStore, signedStore } from '#runtime/bundle';
+import { createApp, createDecider } from '#runtime/serve';
+import type { Reserve } from '#runtime/store/reserve.ts';
+import { createArchive } from '../bundles/archive.ts';
+import { existingChannel } from '../documents/channels.ts';
+import { clusterNames, existingCluster, readCluster, readClusters } from '../documents/clusters.ts';
+import { readNote } from '../documents/notes.ts';
+import { presentPins } from './pins.ts';
+
+/** `unsigned` is the store without the check of signatures, `time` RFC 3339. Throws `InputError` when a cluster has no bundle that can run. */
+export async function readReserve(
+  unsigned: BundleStore,
+  publicKeys: readonly string[],
+  time: string,
+): Promise<{ readonly reserve: Reserve; readonly clusters: readonly string[] }> {
+  const objects = new Map<string, string>();
+  const raw = recorded(unsigned, objects);
+  const store = publicKeys.length === 0 ? raw : signedStore(raw, { trusted: publicKeys });
+  const clusters: string[] = [];
+  for (const name of await clusterNames(store)) if (await readCluster(store, name)) clusters.push(name);
+  const failures: string[] = [];
+  const app = createApp({
+    store,
+    decider: createDecider(),
+    clusters,
+    log: (record) => {
+      if (record.event === 'check' && record.result === 'failed') failures.push(`${record.cluster}: ${record.message}`);
+    },
+  });
+  await app.warm();
+  if (failures.length > 0) throw new InputError(`a cluster has no bundle that can run: ${failures.join('; ')}`);
+  // A cluster may still use older webhooks, and with them an older bundle.
+  const archive = createArchive(store);
+  for (const name of clusters) {
+    const cluster = await existingCluster(store, name);
+    const { channel } = await existingChannel(store, cluster.channel);
+    for (const { digest } of await presentPins(archive, channel, name, cluster)) await archive.policies(digest);
+  }
+  return { reserve: { time, objects: Object.fromEntries([...objects].sort()) }, clusters };
+}
+
+/** A store that keeps what was read, as it is stored. */
+function recorded(store: BundleStore, objects: Map<string, string>): BundleStore {
+  const get: BundleStore['get'] = async (key, options) => {
+    const got = await store.get(key, options);
+    if (got.kind === 'object') objects.set(key, encodeBase64(got.bytes));
+    return got;
+  };
+  return { ...store, get };
+}
+
+/** The routings and the digests of tokens that the last reserve knows, each as `<cluster> <id>`. */
+const RESERVE_NOTE = v.object({ time: v.string(), known: v.array(v.string()) });
+
+/** Tells later commands what the reserve of this moment holds. Rejects with `StoreError`. */
+export async function noteReserve(store: BundleStore, time: string): Promise<void> {
+  const known = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings = [] }]) =>
+    [...tokens, ...routings.map(({ routing }) => routing)].map((id) => `${name} ${id}`),
+  );
+  await (await readNote(store, 'reserve', RESERVE_NOTE)).replace({ time, known });
+}
+
+/** A warning if the last reserve cannot answer the newest webhooks of some clusters. */
+export async function reserveWarnings(store: BundleStore): Promise<readonly string[]> {
+  const { value } = await readNote(store, 'reserve', RESERVE_NOTE);
+  if (!value) return [];
+  const known = new Set(value.known);
+  const names = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings }]) =>
+    [tokens.at(-1), routings?.at(-1)?.routing].some((id) => id && !known.has(`${name} ${id}`)) ? [name] : [],
+  );
+  if (names.length === 0) return [];
+  return [
+    `${someOf(names, 'clusters')}: the reserve of ${value.time} does not know the newest webhooks; make a new one, and deploy the function (docs/operate/function.md#a-start-without-the-store)`,
+  ];
+}

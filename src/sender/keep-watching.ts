@@ -1,0 +1,44 @@
+/** A watch that is opened again whenever it ends. The API server ends each one after some minutes. */
+import type { ClusterClient, Query } from '#authoring/cluster';
+import { timeSince } from '#engine/values';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+
+/** Between the beginnings of two watches. One that lasts so long has worked. */
+const REOPEN_MS = 2_000;
+/** The same while they fail. Each attempt reports a change, so this is also how often the sender then polls. */
+const FAILING_MS = 10_000;
+const POLL_MS = 50;
+/** A single failure is normal: the API server restarts, or a version expires. */
+const FAILURES_IN_A_ROW = 2;
+
+/** Runs until the signal. The result tells why the watch keeps failing, if it does. */
+export function keepWatching(
+  fleet: Fleet,
+  client: ClusterClient,
+  query: Query,
+  onChange: () => void,
+  signal: AbortSignal,
+): () => string | undefined {
+  let started = fleet.now();
+  let isOpen = false;
+  let failures: readonly string[] = [];
+  const hasWorked = (): boolean => isOpen && timeSince(started, fleet.now()) >= REOPEN_MS;
+  const failure = (): string | undefined =>
+    failures.length < FAILURES_IN_A_ROW || hasWorked()
+      ? undefined
+      : `the watch of ${query.resource} keeps failing: ${failures.at(-1)}`;
+
+  const run = async (): Promise<void> => {
+    while (!signal.aborted) {
+      [started, isOpen] = [fleet.now(), true];
+      const error = await client.watch(query, onChange, signal).catch((cause: Error) => cause);
+      const earlier = hasWorked() ? [] : failures;
+      failures = error instanceof Error ? [...earlier, error.message].slice(-FAILURES_IN_A_ROW) : [];
+      isOpen = false;
+      while (!signal.aborted && timeSince(started, fleet.now()) < (failure() ? FAILING_MS : REOPEN_MS))
+        await fleet.sleep(POLL_MS);
+    }
+  };
+  void run();
+  return failure;
+}

@@ -1,0 +1,41 @@
+/** Which jobs of a sender fail. Its Pod's readiness probe and its report both follow from that. */
+import { rmSync, writeFileSync } from 'node:fs';
+import type { Io } from '#authoring/output';
+import type { SenderStatus } from '#fleet/operations/observe/proof.ts';
+
+type Failures = SenderStatus['failures'];
+
+export interface Readiness {
+  /** `failure` is why the job did not work this time. */
+  note(job: keyof Failures, failure: string | undefined): void;
+  failures(): Failures;
+}
+
+/** Characters of a cause in the report. The log has all of it. */
+const MAX_CAUSE = 1_000;
+
+/** The file `POSTERN_READY_FILE` exists while no job fails. A first audit can take half an hour, so readiness does not wait for it. */
+export function createReadiness(io: Io): Readiness {
+  const file = io.env['POSTERN_READY_FILE'];
+  const untried = new Set<keyof Failures>(['snapshot', 'probe']);
+  const failures = new Map<keyof Failures, string>();
+  const update = (): void => {
+    try {
+      if (file && untried.size + failures.size === 0) writeFileSync(file, '');
+      else if (file) rmSync(file, { force: true });
+    } catch (error) {
+      io.err(`postern: cannot write POSTERN_READY_FILE: ${error instanceof Error ? error.message : String(error)}\n`);
+    }
+  };
+  // The volume outlives a container that has crashed.
+  update();
+  return {
+    note(job, failure) {
+      untried.delete(job);
+      if (failure === undefined) failures.delete(job);
+      else failures.set(job, failure.slice(0, MAX_CAUSE));
+      update();
+    },
+    failures: () => Object.fromEntries(failures),
+  };
+}

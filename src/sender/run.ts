@@ -1,0 +1,87 @@
+/** The process of `postern facts watch`: its three loops, which start again when its settings change. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Io } from '#authoring/output';
+import type { Audit } from '#fleet/operations/audit/document.ts';
+import type { Sent } from '#fleet/operations/facts/send.ts';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+import { watchAudits, watchFacts, watchProbes } from './loops.ts';
+import { mirroredClient } from './mirrored-client.ts';
+import { createReadiness, type Readiness } from './readiness.ts';
+import type { SentProbe } from './send-probe.ts';
+import { readSenderSettings, type SenderSettings, type SenderTarget } from './settings.ts';
+
+export interface SenderRun extends SenderTarget {
+  readonly everyMs: number;
+  readonly signal: AbortSignal;
+  onSnapshot(result: Sent | Error): void;
+  onProbe(result: SentProbe | undefined | Error): void;
+  onAudit(result: Audit | undefined | Error): void;
+}
+
+/** How often the settings are read. The kubelet takes up to a minute to update a volume. */
+const SETTINGS_MS = 5_000;
+
+interface Session {
+  readonly settings: SenderSettings;
+  readonly fleet: Fleet;
+}
+
+/** Runs until the signal. Throws `InputError` when the first settings cannot be used. Later such settings are logged, and the last stay. */
+export async function runSender(run: SenderRun, io: Io): Promise<void> {
+  const readiness = createReadiness(io);
+  const settings = await readSenderSettings(run, io);
+  let session: Session | undefined = { settings, fleet: await settings.open() };
+  while (session) {
+    const stop = new AbortController();
+    const loops = runLoops(session, { ...run, signal: stop.signal }, readiness);
+    session = await nextSession(session.settings, run, io);
+    stop.abort();
+    await loops;
+  }
+}
+
+/** Waits for other settings; `undefined` after the signal. */
+async function nextSession(current: SenderSettings, run: SenderRun, io: Io): Promise<Session | undefined> {
+  while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
+    try {
+      const settings = await readSenderSettings(run, io, current.key);
+      if (settings.id === current.id) continue;
+      const fleet = await settings.open();
+      io.err(`the settings have changed${settings.key === current.key ? '' : `; the key is now ${settings.key}`}\n`);
+      return { settings, fleet };
+    } catch (error) {
+      io.err(`postern: the last settings stay in use: ${error instanceof Error ? error.message : String(error)}\n`);
+    }
+  }
+  return undefined;
+}
+
+async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, readiness: Readiness): Promise<void> {
+  const { name, context, everyMs, signal } = run;
+  const options = { context, everyMs, signal };
+  const mirrored = api && mirroredClient(api, signal);
+  await Promise.all([
+    watchFacts(mirrored ? { ...fleet, cluster: () => mirrored.client } : fleet, name, {
+      ...options,
+      onResult(result) {
+        run.onSnapshot(result);
+        readiness.note('snapshot', result instanceof Error ? result.message : result.failures.join('; ') || undefined);
+        if (!(result instanceof Error)) mirrored?.dropUnused();
+      },
+    }),
+    watchProbes(fleet, name, {
+      ...options,
+      failures: readiness.failures,
+      onResult(result) {
+        run.onProbe(result);
+        // A probe that found a fault was still reported, so the sender itself works.
+        readiness.note('probe', result instanceof Error ? result.message : result?.proof.sender?.failures.probe);
+      },
+    }),
+    watchAudits(fleet, name, {
+      ...options,
+      onResult: run.onAudit,
+      onFailure: (failure) => readiness.note('audit', failure),
+    }),
+  ]);
+}

@@ -1,0 +1,179 @@
+/** The sender's side: audits its own cluster when that is due, and stores the findings, and its inventory if it has one. */
+import { storedRules } from '#authoring/check';
+import { timeSince } from '#engine/values';
+import { auditViews, type EnforcedView, policiesIn } from '#fleet/operations/audit/audit-views.ts';
+import { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from '#fleet/operations/audit/document.ts';
+import { firstEndOfExceptions } from '#fleet/operations/audit/findings.ts';
+import { nextHistory } from '#fleet/operations/audit/history.ts';
+import { auditReader } from '#fleet/operations/audit/reader.ts';
+import { scanCluster } from '#fleet/operations/audit/scan.ts';
+import { readSurroundings, refuseOtherUid, withShadowGaps } from '#fleet/operations/audit/surroundings.ts';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
+import { existingChannel, iso } from '#fleet/operations/documents/channels.ts';
+import { existingCluster } from '#fleet/operations/documents/clusters.ts';
+import { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from '#fleet/operations/documents/connection.ts';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bundle';
+import { keptBy } from './audit-exclusions.ts';
+import { sendInventory } from './send-inventory.ts';
+
+/**
+ * From the end of an audit with a gap that may pass, and doubled with each further one. A new revision often reaches the sender a moment
+ * before GitOps applies its rights, and the Pod is not ready until the retry.
+ */
+const FIRST_RETRY_MS = 10_000;
+/** Half of the interval, so that the API server has pauses. */
+const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
+/** Keeps the memory of the sender bounded: see docs/maintainers/benchmarks.md. */
+const MOST_FINDINGS = 50_000;
+
+interface AuditorOptions {
+  readonly context?: string | undefined;
+  readonly signal?: AbortSignal;
+  /** Called after each audit with why it failed or lacked a right, if it did, and without that for a cluster that is not audited. */
+  readonly onOutcome?: (failure: string | undefined) => void;
+  /** Called after an audit that needs a retry, with the time from which that is due. */
+  readonly onRetry?: (dueAt: number) => void;
+}
+
+/**
+ * Each call of the result audits the cluster if that is due: at first, after a new revision, when an exception ends, and each hour. It
+ * resolves to `undefined` otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
+ * all, and with `StoreError` or `BundleError`. The stored audit then stays, and grows old.
+ */
+export function createAuditor(
+  fleet: Fleet,
+  name: string,
+  { context, signal, onOutcome, onRetry }: AuditorOptions = {},
+): () => Promise<Audit | undefined> {
+  let last = { inputs: '', at: 0, failures: 0 };
+  let exceptedUntil = Number.POSITIVE_INFINITY;
+  const planRetry = (): void => {
+    last = { ...last, at: fleet.now(), failures: last.failures + 1 };
+    onRetry?.(last.at + pauseAfter(last.failures));
+  };
+  return async () => {
+    const cluster = await existingCluster(fleet.store, name);
+    const connection = connectionOf(name, cluster);
+    if (!isAudited(connection)) return void onOutcome?.(undefined);
+    const { channel } = await existingChannel(fleet.store, cluster.channel);
+    const { ownerLabel } = connection.record;
+    const inputs = canonicalJson([
+      channel.revision,
+      auditViews(name, cluster, channel),
+      ownerLabel,
+      cluster.kubernetes,
+      connection.inventory,
+      connection.auditExcludes,
+    ]);
+    const isLate = timeSince(last.at, fleet.now()) >= pauseAfter(last.failures);
+    const isDue = inputs !== last.inputs || isLate || fleet.now() >= exceptedUntil;
+    if (!isDue) return undefined;
+    exceptedUntil = Number.POSITIVE_INFINITY;
+    last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
+    // An archive of its own, or the sender would keep every bundle that it has ever read.
+    const own = { ...fleet, archive: createArchive(fleet.store) };
+    const audit = await sendAudit(
+      own,
+      name,
+      cluster,
+      channel,
+      context ?? contextOf(fleet.project, name, cluster),
+      signal,
+    ).catch((error: Error) => {
+      onOutcome?.(error.message);
+      planRetry();
+      throw error;
+    });
+    const forbidden = audit?.gaps
+      .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
+      .map(({ reason }) => reason);
+    if (forbidden) onOutcome?.(forbidden.join('; ') || undefined);
+    if (audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) planRetry();
+    else last = { ...last, failures: 0 };
+    if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
+    return audit;
+  };
+}
+
+/** In milliseconds, after so many failures in a row. */
+function pauseAfter(failures: number): number {
+  return failures === 0 ? AUDIT_INTERVAL_MS : Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), AUDIT_INTERVAL_MS);
+}
+
+async function sendAudit(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  channel: Channel,
+  context: string,
+  signal: AbortSignal | undefined,
+): Promise<Audit | undefined> {
+  const { store, now } = fleet;
+  const started = now();
+  // Read before the scan: an audit that began earlier must lose against one that was stored meanwhile.
+  const { etag, history, owners: formerOwners } = await lastAudit(fleet, name, cluster);
+  const { provider, record, inventory, auditExcludes: excludes } = connectionOf(name, cluster);
+  const views = auditViews(name, cluster, channel);
+  const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
+  const policiesOf = (view: EnforcedView) =>
+    policiesIn(fleet, name, excludes ? { ...view, excluded: [] } : view, version);
+  const present = await policiesOf(views.present);
+  const next = views.shadow && (await policiesOf(views.shadow));
+  const sets = next ? [present, next] : [present];
+  const reader = auditReader(fleet, context);
+  const read = (some: typeof sets) =>
+    readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
+  const all = await read(sets);
+  const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
+  refuseOtherUid(name, record.uid, around);
+  const { changes, ...scan } = await scanCluster(reader, around, {
+    present,
+    next,
+    rules: sets.flatMap(storedRules),
+    enforcedRules: storedRules(present),
+    keeps: excludes && keptBy(excludes, views.present.excluded),
+    mostFindings: MOST_FINDINGS,
+    onProgress(objects) {
+      fleet.progress(`audited ${objects} objects`);
+      const isLate = timeSince(started, now()) > LONGEST_SCAN_MS;
+      return isLate || signal?.aborted ? `it may take ${LONGEST_SCAN_MS / 60_000} minutes` : undefined;
+    },
+  });
+  if (signal?.aborted) return undefined;
+  const time = iso(started);
+  const trend = nextHistory(history, { time, ...scan });
+  // The trend of a team includes its namespaces that are gone.
+  const counted = new Set(trend.namespaces);
+  const gone = (formerOwners ?? []).filter(
+    ([namespace]) => counted.has(namespace) && !around.namespaces.has(namespace),
+  );
+  const audit: Audit = {
+    time,
+    revision: channel.revision,
+    view: views.present,
+    ...(excludes && { excludes }),
+    ...scan,
+    owners: [...gone, ...around.owners],
+    ...(views.shadow && { shadow: { view: views.shadow, changes } }),
+    history: trend,
+  };
+  await storeAudit(store, name, audit, etag);
+  if (inventory) await sendInventory(fleet, name, { reader, sets, kubernetes: version.kubernetes, signal });
+  return audit;
+}
+
+/** An audit is replaced whoever signed it, but only a trusted one gives its history. */
+async function lastAudit(
+  { store }: Fleet,
+  name: string,
+  cluster: Cluster,
+): Promise<{ readonly etag?: string } & Partial<Pick<Audit, 'history' | 'owners'>>> {
+  const got = await store.get(auditKey(name), { isUnverified: true });
+  if (got.kind !== 'object') return {};
+  const audit = await readAudit(store, name, cluster);
+  return {
+    etag: got.etag,
+    ...(audit && !(audit instanceof Error) && { history: audit.history, owners: audit.owners }),
+  };
+}

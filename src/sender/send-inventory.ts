@@ -1,0 +1,102 @@
+/** The sender's side of the inventory: lists the workloads and what the policies read, and stores them without their private values. */
+import { gzipSync } from 'node:zlib';
+import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules, withoutPrivateValues } from '#authoring/check';
+import { type Query, resourceText, type ServedResource } from '#authoring/cluster';
+import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
+import { InputError } from '#engine/diagnostics';
+import type { NamedRule } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { type JsonObject, stringifyJson } from '#engine/values';
+import type { AuditReader } from '#fleet/operations/audit/reader.ts';
+import { auditScope } from '#fleet/operations/audit/surroundings.ts';
+import { iso } from '#fleet/operations/documents/channels.ts';
+import { cutterFor, queriesOf } from '#fleet/operations/facts/read.ts';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+import { canonicalJson, inventoryKey } from '#runtime/bundle';
+import { FactError } from '#runtime/facts';
+
+/** Characters of JSON, which the sender holds in memory. Gzipped, they stay below what the function takes in one request. */
+const MAX_LENGTH = 24_000_000;
+
+/** Any pull request can add a policy for these: Pod Security also matches PodTemplates. They come first, so that the limit costs others. */
+const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(resourceText), ...WORKLOAD_RESOURCES, 'podtemplates'];
+
+export interface InventoryRequest {
+  readonly reader: AuditReader;
+  /** The enforced policies, and a shadow. */
+  readonly sets: readonly CompiledPolicies[];
+  readonly kubernetes: string | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** A list that fails is stored as that failure. Rejects with `InputError` or `StoreError`. */
+export async function sendInventory({ store, now }: Fleet, name: string, request: InventoryRequest): Promise<void> {
+  const { reader, sets, kubernetes, signal } = request;
+  const [time, key] = [iso(now()), inventoryKey(name)];
+  const before = await store.get(key, { isUnverified: true });
+  const rules = sets.flatMap(storedRules);
+  const { served, unavailable } = await reader.resources();
+  const entry = entryWriter();
+  const [facts, resources] = [[] as string[], [] as string[]];
+  for (const query of queriesOf(auditScope(sets)))
+    facts.push(await entry({ query: canonicalJson(query) }, factsOf(reader, query)));
+  const isAlways = (one: ServedResource): boolean => ALWAYS.includes(resourceText(one));
+  for (const one of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
+    if (signal?.aborted) return;
+    const isKept = isAlways(one) || couldMatch(rules, one.group, one.resource);
+    resources.push(isKept ? await entry(one, objectsOf(reader, one, rules)) : JSON.stringify(one));
+  }
+  const head = JSON.stringify({ inventory: 5, time, kubernetes, unavailable });
+  const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
+  const put = await (before.kind === 'object'
+    ? store.putIfMatch(key, bytes, before.etag)
+    : store.putIfAbsent(key, bytes));
+  if (put.kind === 'conflict')
+    throw new InputError(`somebody else stored an inventory of \`${name}\` at the same time`);
+}
+
+/** Gives the JSON of `fields` with their `objects`, or with a `failure`. Objects become text at once, which takes far less memory. */
+function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => Promise<string> {
+  let total = 0;
+  return async (fields, objects) => {
+    const texts: string[] = [];
+    let length = 0;
+    try {
+      for await (const object of objects) {
+        // A copy, because a string can keep the text of its whole page alive.
+        const text = structuredClone(stringifyJson(object));
+        length += text.length;
+        if (total + length > MAX_LENGTH) throw new InputError(`an inventory may have ${MAX_LENGTH / 1e6} MB`);
+        texts.push(text);
+      }
+    } catch (error) {
+      if (!(error instanceof InputError || error instanceof FactError)) throw error;
+      return JSON.stringify({ ...fields, failure: error.message });
+    }
+    total += length;
+    return `${JSON.stringify(fields).slice(0, -1)},"objects":[${texts}]}`;
+  };
+}
+
+async function* factsOf(reader: AuditReader, query: Query): AsyncGenerator<JsonObject> {
+  const cut = cutterFor(query);
+  for (const object of await reader.list(query)) {
+    const kept = cut(object);
+    if (query.lookup) refuseLeftOut(kept, query.resource);
+    yield withoutPrivateValues(kept, query.resource);
+  }
+}
+
+/** One Pod of each template, in the version that the rules name. */
+async function* objectsOf(
+  reader: AuditReader,
+  served: ServedResource,
+  rules: readonly NamedRule[],
+): AsyncGenerator<JsonObject> {
+  const alone = { page: reader.page, resources: async () => ({ served: [served], unavailable: [] }) };
+  const any = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
+  for await (const listed of objectsInCluster(alone, [...rules, any], { byTemplate: true })) {
+    if ('error' in listed) throw listed.error;
+    if (listed.toJudge) yield withoutPrivateValues(listed.toJudge.object, resourceText(served));
+  }
+}

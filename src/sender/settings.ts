@@ -1,0 +1,87 @@
+/** What a sender works with: its project, its key and its way to the store and the cluster. All of them can change while it runs. */
+import { type PodApi, podApi, podClient } from '#authoring/cluster';
+import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { type Fleet, openFleet, urlOf } from '#fleet/operations/fleet.ts';
+import { findSigner, PROJECT_FILE, type Project, trustOf } from '#fleet/project';
+import { type BundleStore, clusterKey, type Signer, StoreError, signedStore } from '#runtime/bundle';
+import { fetchTrusting } from '#runtime/serve/node';
+import { readClusterKeys } from '#runtime/settings/cluster-store.ts';
+import { functionStore } from '#runtime/store/function.ts';
+
+export interface SenderTarget {
+  readonly name: string;
+  /** As `--context` gives it. The empty one, in a Pod, is the Pod's own cluster. */
+  readonly context: string | undefined;
+  /** Throws `InputError`. */
+  readProject(): Promise<Project>;
+}
+
+export interface SenderSettings {
+  /** Equal for equal settings. */
+  readonly id: string;
+  /** The public key that signs. */
+  readonly key: string | undefined;
+  /** Present in a Pod. */
+  readonly api: PodApi | undefined;
+  /** Throws `InputError`. */
+  open(): Promise<Fleet>;
+}
+
+/**
+ * The settings as the files have them now. With `POSTERN_CLUSTER_KEY` the function is the store. `keyInUse` stays while the function cannot
+ * say which key it accepts. Throws `InputError`.
+ */
+export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?: string): Promise<SenderSettings> {
+  const project = await target.readProject();
+  const keyPath = io.env['POSTERN_CLUSTER_KEY'];
+  const joined = keyPath ? await throughFunction(project, target.name, keyPath, io, keyInUse) : undefined;
+  const signer = joined?.signer ?? (project.publicKeys.length === 0 ? undefined : await findSigner(project, io, true));
+  const api = target.context === '' ? podApi(io.env) : undefined;
+  return {
+    id: JSON.stringify([project, joined?.certificate, signer?.publicKey]),
+    key: signer?.publicKey,
+    api,
+    async open() {
+      const fleet = await openFleet(project, io, { anyKey: true, ...(joined && { store: joined.store }) });
+      return { ...fleet, signer, ...(api && { cluster: () => podClient(api) }) };
+    },
+  };
+}
+
+interface Joined {
+  readonly store: BundleStore;
+  readonly signer: Signer;
+  readonly certificate: string | undefined;
+}
+
+async function throughFunction(
+  project: Project,
+  cluster: string,
+  keyPath: string,
+  { now }: Io,
+  keyInUse: string | undefined,
+): Promise<Joined> {
+  if (project.publicKeys.length === 0)
+    throw new InputError(`${PROJECT_FILE} has no \`publicKeys\`, so nothing that the function sends can be trusted`);
+  const url = urlOf(project);
+  const { certificate } = await trustOf(project);
+  const storeOf = (signer: Signer): BundleStore =>
+    functionStore({
+      url,
+      cluster,
+      now,
+      signers: async () => [signer],
+      fetch: (address, call) => fetchTrusting(certificate, address, call),
+    });
+  const [newest, previous] = await readClusterKeys(keyPath).catch(({ message }: Error) => {
+    throw new InputError(message);
+  });
+  const inUse = previous?.publicKey === keyInUse ? previous : undefined;
+  const fallback = await (previous && storeOf(newest).get(clusterKey(cluster)))?.then(
+    () => undefined,
+    (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
+  );
+  const signer = fallback ?? newest;
+  return { store: signedStore(storeOf(signer), { trusted: project.publicKeys, signer }), signer, certificate };
+}
