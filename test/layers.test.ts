@@ -21,7 +21,7 @@ const OPERATIONS = [
     'rollout',
   ],
   ...['facts', 'objects', 'observe', 'audit', 'pods', 'gitops', 'certificates', 'publish'],
-  ...['render', 'diff', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'index.ts'],
+  ...['render', 'diff', 'state', 'plan', 'deliver', 'sync', 'join', 'health', 'roles', 'index.ts'],
 ];
 
 /** Files, what they must not import, and why. */

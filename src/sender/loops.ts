@@ -6,7 +6,7 @@ import { queriesOf } from '#fleet/operations/facts/read.ts';
 import { type Sent, sendFacts } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { WEBHOOK_RESOURCES } from '#fleet/operations/objects/installed.ts';
-import type { SenderStatus } from '#fleet/operations/observe/proof.ts';
+import type { SenderStatus } from '#runtime/report-schemas';
 import { keepWatching } from './keep-watching.ts';
 import { createAuditor } from './send-audit.ts';
 import { type SentProbe, sendProbe, sendStatus } from './send-probe.ts';

@@ -1,7 +1,7 @@
 /** Which jobs of a sender fail. Its Pod's readiness probe and its report both follow from that. */
 import { rmSync, writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
-import type { SenderStatus } from '#fleet/operations/observe/proof.ts';
+import type { SenderStatus } from '#runtime/report-schemas';
 
 type Failures = SenderStatus['failures'];
 

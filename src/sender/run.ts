@@ -75,7 +75,7 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       onResult(result) {
         run.onProbe(result);
         // A probe that found a fault was still reported, so the sender itself works.
-        readiness.note('probe', result instanceof Error ? result.message : result?.proof.sender?.failures.probe);
+        readiness.note('probe', result instanceof Error ? result.message : result?.sender?.failures.probe);
       },
     }),
     watchAudits(fleet, name, {

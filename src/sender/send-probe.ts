@@ -1,17 +1,20 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
+
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { iso } from '#fleet/operations/documents/channels.ts';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, contextOf } from '#fleet/operations/documents/connection.ts';
+import { readReport } from '#fleet/operations/documents/reports.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { asObject, type Installed, nativeObjectsIn } from '#fleet/operations/objects/installed.ts';
-import { observe } from '#fleet/operations/observe/observe.ts';
+import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';
-import { type Proof, readProof, type SenderStatus, storeProof } from '#fleet/operations/observe/proof.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
-import { BundleError, DOCUMENT_FORMAT, StoreError } from '#runtime/bundle';
+import { DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
+import { type Proof, type SenderReport, type SenderStatus, senderReportText } from '#runtime/report-schemas';
+import { replaceReport } from './replace-report.ts';
 
-export interface SentProbe {
+export interface SentProbe extends SenderReport {
   readonly context: string;
   readonly proof: Proof;
 }
@@ -43,12 +46,12 @@ export async function sendProbe(
       provider,
       probed,
       objects,
-      sender: { ...statusOf(fleet, failures), time },
     },
     installed,
   );
-  await storeProof(fleet.store, name, proof);
-  return { context, proof };
+  const report = { proof, sender: withoutTokens({ ...statusOf(fleet, failures), time }, installed) };
+  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
+  return { context, ...report };
 }
 
 /**
@@ -57,12 +60,9 @@ export async function sendProbe(
  */
 export async function sendStatus(fleet: Fleet, name: string, failures: SenderStatus['failures']): Promise<void> {
   const cluster = await existingCluster(fleet.store, name);
-  const last = await readProof(fleet.store, name, cluster).catch((error: unknown) => {
-    if (error instanceof BundleError || (error instanceof StoreError && error.code === 'untrusted')) return undefined;
-    throw error;
-  });
-  const sender = statusOf(fleet, failures);
-  await storeProof(fleet.store, name, { time: sender.time, ...last, sender });
+  const last = await readReport(fleet.store, name, cluster);
+  const report = { ...(last instanceof Error ? {} : last), sender: statusOf(fleet, failures) };
+  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
 }
 
 function statusOf({ now, signer }: Fleet, failures: SenderStatus['failures']): SenderStatus {
@@ -78,8 +78,8 @@ function essential({ status: _, ...object }: JsonObject): JsonObject {
 }
 
 /** Whoever may read the store must not learn a token. */
-function withoutTokens(proof: Proof, { tokens }: Installed): Proof {
+function withoutTokens<Part>(part: Part, { tokens }: Installed): Part {
   const hide = (text: string, token: string): string => text.replaceAll(`/${token}/`, `/${tokenDigest(token)}/`);
   // INVARIANT: only the insides of strings change
-  return JSON.parse(tokens.reduce(hide, JSON.stringify(proof))) as Proof;
+  return JSON.parse(tokens.reduce(hide, JSON.stringify(part))) as Part;
 }

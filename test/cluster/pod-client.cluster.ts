@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } from '#authoring/cluster';
 import { readFacts } from '#fleet/operations';
-import { observe } from '#fleet/operations/observe/observe.ts';
+import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { senderManifests } from '#fleet/operations/pods/sender.ts';
 import { mirroredClient } from '#sender/mirrored-client.ts';

@@ -18,6 +18,9 @@ export const NO_ACCESS_FIX =
 /** For a cluster that is connected, and that postern.yaml lacks. */
 export const ADOPT_FIX = 'run `postern sync --adopt`';
 
+/** For a cluster whose sender does not do its job. */
+export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
+
 /** For a cluster in which postern runs no sender. */
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 

@@ -22,5 +22,5 @@ export {
   trustOf,
 } from './project.ts';
 export { IMAGE_FILE, NO_IMAGE, releasedImage } from './released-image.ts';
-export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, PROVIDERS, SERVICE } from './schema.ts';
+export { CONNECTION_FIELDS, DECLARED_CLUSTER, type DeclaredCluster, SERVICE } from './schema.ts';
 export { projectOfStore } from './store-project.ts';

@@ -1,12 +1,13 @@
 /** The fields of `postern.yaml`. `docs/schemas/postern.json` is generated from this. */
+
 import * as v from 'valibot';
 import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
+import { PROVIDERS } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import { CLUSTER_CREDENTIAL } from './credentials.ts';
 
-export const PROVIDERS = ['eks', 'gke', 'aks', 'self-managed'] as const;
 /** `<namespace>/<name>[:<port>]`. */
 export const SERVICE = /^([a-z0-9-]+)\/([a-z0-9-]+)(?::(\d{1,5}))?$/;
 

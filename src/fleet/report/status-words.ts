@@ -40,9 +40,12 @@ export function outageText({ outage, failClosed }: Cluster): string {
 
 /** Why clusters are not enforcing, with the fix. A reason that several clusters have stands once. */
 export function reasonLines(clusters: readonly Cluster[]): readonly string[] {
-  const textOf = ({ state, suspended, reason }: Cluster): string => `${suspended ? 'suspended' : state}: ${reason}`;
-  const withReason = clusters.filter(({ reason }) => reason !== undefined);
-  return [...groupBy(withReason, textOf)].map(([text, some]) => {
+  const reasons = clusters.flatMap(({ name, state, suspended, reason, unmet = [] }) => {
+    if (reason === undefined) return [];
+    const further = unmet.slice(1).map((one) => `also ${one.state}: ${one.reason}`);
+    return [`${suspended ? 'suspended' : state}: ${reason}`, ...further].map((text) => ({ name, text }));
+  });
+  return [...groupBy(reasons, ({ text }) => text)].map(([text, some]) => {
     const names = some.map(({ name }) => name);
     return `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} is ${text}`;
   });

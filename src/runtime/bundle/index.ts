@@ -38,7 +38,7 @@ export {
 } from './cluster.ts';
 export { type Access, CLUSTER_KEY_FILES, CLUSTER_RIGHTS, type ClusterRight, prefixesFor } from './cluster-rights.ts';
 export { digestOf, isDigest } from './digest.ts';
-export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, readFields, toBytes } from './document.ts';
+export { DOCUMENT_FORMAT, fieldsOfDocument, parseDocument, parseObject, readFields, toBytes } from './document.ts';
 export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';

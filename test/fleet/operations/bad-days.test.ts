@@ -114,7 +114,7 @@ it('in an outage, status and doctor do not go by a report from before the urgent
   expect([state, outage.isAssumed, outage.outdated]).toEqual(['failing', true, undefined]);
   const ci = fleet.ci();
   const { clusters } = await diagnose({ ...ci, project: { ...ci.project, url: 'http://127.0.0.1' } });
-  expect(clusters[0].findings[0].message).toContain('its sender cannot report while');
+  expect(clusters[0].findings[0].message).toMatch(/^failing: .* does not answer/);
 });
 
 it('a recent probe stops counting when the sender reports that it can no longer probe', async () => {

@@ -244,8 +244,8 @@ describe('a sender', () => {
       if (!reports.some(Boolean)) throw new Error('etcd is too old');
       return watch(query, onChange, signal);
     };
-    const onResult = ({ proof }) => {
-      reports.push(proof.sender.failures.probe);
+    const onResult = ({ sender }) => {
+      reports.push(sender.failures.probe);
       if (reports.length === 30 || (reports.some(Boolean) && !reports.at(-1))) stop.abort();
     };
     await watchProbes(await sender(), 'prod', { context: undefined, everyMs: 60_000, signal: stop.signal, onResult });

@@ -12,11 +12,11 @@ import { compile, NATIVE, NOT_BAD, policy, withParam } from './manifests.ts';
 const MAPS = policy('maps');
 const WITH_FACTS = policy('frozen', 'namespaceObject != null');
 const JOINED = { sender: true, credentials: [{ token: tokenDigest('own'), key: 'own-key' }] };
-const NO_ACCESS = { hasAccess: false };
+const NO_ACCESS = { isProved: false, facts: undefined, mayLag: true };
 /** It has no store, so any read would fail. */
 const archive = createArchive();
 
-function rendered({ policies = [MAPS], settings = {}, project = {}, observed = {}, before, certificate }) {
+function rendered({ policies = [MAPS], settings = {}, project = {}, observed = {}, given = {}, before, certificate }) {
   const wanted = { digest: JSON.stringify(policies), labels: {}, compiled: compile(policies) };
   const channel = { revision: 1, digest: wanted.digest };
   return renderTarget({
@@ -31,7 +31,8 @@ function rendered({ policies = [MAPS], settings = {}, project = {}, observed = {
     },
     certificate,
     published: { before, last: before, channelName: 'stable', channel, first: {}, wanted, pins: [], restored: [] },
-    observed: { hasAccess: true, kubernetes: '1.36', ...observed },
+    observed: { kubernetes: '1.36', ...observed },
+    given: { isProved: true, facts: 'any', mayLag: false, ...given },
     secrets: { token: 'token', tokens: [tokenDigest('token')], salt: 'salt', senderKey: 'derived-key' },
     now: 0,
     makeRouting: archive.makeRouting,
@@ -56,7 +57,7 @@ describe('render', () => {
     ['facts with access', { policies: [WITH_FACTS] }, { kinds: [WEBHOOK], facts: 'live' }],
     [
       'facts without access',
-      { policies: [WITH_FACTS], observed: NO_ACCESS },
+      { policies: [WITH_FACTS], given: NO_ACCESS },
       {
         kinds: ['Deployment postern/postern-facts', WEBHOOK],
         facts: 'snapshot',
@@ -65,12 +66,12 @@ describe('render', () => {
     ],
     [
       'a joined cluster',
-      { settings: JOINED, observed: NO_ACCESS },
+      { settings: JOINED, given: NO_ACCESS },
       { kinds: ['Deployment postern/postern-facts', WEBHOOK], facts: 'none', keys: ['own-key'] },
     ],
     [
       'a local copy',
-      { settings: { ...JOINED, localCopy: true, localCertificate: 'pem' }, observed: NO_ACCESS },
+      { settings: { ...JOINED, localCopy: true, localCertificate: 'pem' }, given: NO_ACCESS },
       {
         kinds: ['Deployment postern/postern-facts', 'Deployment postern/postern', WEBHOOK],
         facts: 'none',
@@ -84,12 +85,12 @@ describe('render', () => {
     ],
     [
       'failClosed before a probe',
-      { settings: { failClosed: true, sender: true }, project: { image: undefined }, observed: NO_ACCESS },
+      { settings: { failClosed: true, sender: true }, project: { image: undefined }, given: NO_ACCESS },
       { kinds: [WEBHOOK], facts: 'none', waitsFor: [expect.stringContaining('until a probe has passed')] },
     ],
     [
       'failClosed after a probe',
-      { settings: { failClosed: true }, observed: { ...NO_ACCESS, isProved: true } },
+      { settings: { failClosed: true }, given: { ...NO_ACCESS, isProved: true } },
       { kinds: [WEBHOOK], facts: 'none', failClosed: true },
     ],
   ])('%s', (_, input, expected) => {

@@ -1,11 +1,12 @@
 /** The sender as its Deployment runs it: with the cluster's own key, through the function, and without kubectl. */
+
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
+import { readReport } from '#fleet/operations/documents/reports.ts';
 import { reportedSenderChecks } from '#fleet/operations/health/sender-checks.ts';
-import { readProof, readSenderStatus } from '#fleet/operations/observe/proof.ts';
 import { senderAccount, senderManifests } from '#fleet/operations/pods/sender.ts';
 import { clusterKey, createSigningKey, encodeCluster, publish, readSigningKey, signedStore } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
@@ -81,10 +82,10 @@ async function start() {
       });
     },
     isReady: () => existsSync(join(api.folder, 'tmp/postern-ready')),
-    status: () => readSenderStatus(store, 'prod', pod.cluster).catch(() => undefined),
-    proof: () => readProof(store, 'prod', pod.cluster),
+    status: async () => (await readReport(store, 'prod', pod.cluster)).sender,
+    proof: async () => (await readReport(store, 'prod', pod.cluster)).proof,
     async doctor() {
-      const [[, check] = []] = await reportedSenderChecks({ store, now: Date.now }, 'prod', pod.cluster);
+      const [[, check] = []] = reportedSenderChecks({ observed: { sender: await pod.status() }, now: Date.now() });
       return check?.().catch(({ message }) => message);
     },
   };

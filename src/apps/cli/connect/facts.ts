@@ -91,7 +91,7 @@ function printProbe(name: string, result: SentProbe | undefined | Error, io: Io)
     io.err(`postern: cannot report the probe: ${result.message}\n`);
     return 1;
   }
-  const { probed, sender } = result?.proof ?? {};
+  const [probed, sender] = [result?.proof.probed, result?.sender];
   if (sender?.failures.probe !== undefined) io.err(`postern: ${sender.failures.probe}\n`);
   if (probed)
     io.err(`probed ${name}: ${probed.kind === 'answered' ? `revision ${probed.report.revision}` : probed.reason}\n`);

@@ -2,7 +2,8 @@
 import { InputError } from '#engine/diagnostics';
 import { EXACT_VERSIONS } from '#engine/kubernetes';
 import { readBy } from '#engine/schema';
-import { DECLARED_CLUSTER, type DeclaredCluster, PROVIDERS } from '#fleet/project';
+import { DECLARED_CLUSTER, type DeclaredCluster } from '#fleet/project';
+import { PROVIDERS } from '#runtime/report-schemas';
 import type { Arguments, Flag } from '../arguments.ts';
 
 export const CONTEXT_FLAG: Flag = {

@@ -17,7 +17,7 @@ import {
   readFields,
   StoreError,
 } from '#runtime/bundle';
-import { reportSigners } from '../facts/signers.ts';
+import { reportSigners } from '../documents/reports.ts';
 import { type Change, EFFECTS } from './changes.ts';
 import { type AuditFinding, GAP_CODES, RESULTS } from './findings.ts';
 

@@ -16,7 +16,7 @@ import {
   readFields,
   StoreError,
 } from '#runtime/bundle';
-import { reportSigners } from '../facts/signers.ts';
+import { reportSigners } from '../documents/reports.ts';
 import { timeProblem } from './standing.ts';
 
 /** A list has either its objects or why it lacks them. */

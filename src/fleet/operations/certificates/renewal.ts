@@ -19,7 +19,8 @@ import type { Cluster } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL, urlOf } from '../fleet.ts';
-import { findWitness, isWitness } from '../observe/witness.ts';
+import { installedIn } from '../objects/installed.ts';
+import { observeInStore } from '../observe/in-store.ts';
 import { poll } from '../retry.ts';
 import { certificatesIn, hostOf, presentedChain } from './chain.ts';
 
@@ -104,10 +105,10 @@ async function clustersWithout(
   const { clusters, unreadable } = await readClusters(fleet.store);
   const [behind, unseen]: [string[], string[]] = [[], [...unreadable.keys()]];
   const look = async ([name, cluster]: readonly [string, Cluster]): Promise<void> => {
-    const witness = await findWitness(fleet, name, cluster, fleet.cluster(contextOf(fleet.project, name, cluster)));
-    const entries = (isWitness(witness) ? witness.installed?.configurations : undefined)?.flatMap(
-      ({ webhooks = [] }) => webhooks,
+    const installed = await installedIn(fleet.cluster(contextOf(fleet.project, name, cluster)), name).catch(
+      async () => (await observeInStore(fleet, name, cluster)).bySender?.installed,
     );
+    const entries = installed?.configurations.flatMap(({ webhooks = [] }) => webhooks);
     const bundles = entries?.map(({ clientConfig }) => Buffer.from(clientConfig.caBundle ?? '', 'base64').toString());
     // Without any entry, the context may be that of another cluster.
     if (!bundles?.length) unseen.push(name);

@@ -10,6 +10,7 @@ import { NO_AKS_EXEMPTIONS } from '#compiler/webhook';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
+import { isExpired } from '../documents/channels.ts';
 import { isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, installedIn, PREFLIGHT, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
@@ -18,9 +19,10 @@ import { whenUnbound } from '../objects/suspend.ts';
 import type { ProbeFailure } from '../observe/probe.ts';
 import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainFailure } from '../observe/probe-cause.ts';
-import { storeProblem } from '../observe/store-problem.ts';
+import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
 import { probeEntry } from '../render/configurations.ts';
+import { snapshotProblem } from '../state/facts-condition.ts';
 import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, pruneNative } from './native-order.ts';
@@ -90,7 +92,8 @@ async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<P
     before &&
     !hasChanges &&
     (await isSaved(fleet, name, before, document)) &&
-    !(await storeProblem(fleet, name, before, published.channel).catch(String));
+    !isExpired(published.channel, fleet.now()) &&
+    !snapshotProblem({ name, cluster: before, now: fleet.now() }, await observeSnapshot(fleet.store, name, before));
   if (isSettled) return { plan, cluster: before, failure: undefined };
   const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
   return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);

@@ -62,11 +62,11 @@ export async function withRenewal(
 
 async function freshFacts(
   fleet: Fleet,
-  { observed, connection, facts }: Plan,
+  { request, connection, facts }: Plan,
   { factsStatus }: ProbeFailure,
 ): Promise<LiveFacts> {
   // k8s: a Secret keeps its token when the cluster changes the key that signs tokens. An export writes to no cluster.
-  if (factsStatus === 401 && observed.hasAccess) {
+  if (factsStatus === 401 && request.out === undefined) {
     const [client, secrets] = [fleet.cluster(connection.context), facts.objects.filter(isSecret)];
     await client.delete(secrets.map(referenceOf));
     await client.apply(secrets);

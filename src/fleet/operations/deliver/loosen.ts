@@ -70,12 +70,12 @@ export function outageDelivery(plan: Plan): OutageDelivery {
 }
 
 function changesThatNeedProbe(
-  { request, secrets, observed, changes, served, document, keepsWebhooks }: Plan,
+  { request, secrets, changes, served, document, keepsWebhooks }: Plan,
   before: Cluster,
   installed: Installed,
   routing: FleetRouting,
 ): readonly string[] {
-  const token = observed.hasAccess ? secrets.token : tokenPlaceholder(request.settings);
+  const token = request.out === undefined ? secrets.token : tokenPlaceholder(request.settings);
   const isSameToken =
     installed.tokens.every((one) => one === token) && before.tokens.includes(document.tokens.at(-1) ?? '');
   const needed = providedScope(

@@ -49,9 +49,10 @@ const NOT_PROBED: Diagnostic = {
 
 /** Each step can be repeated, and the cluster's present webhooks keep working after each. Throws `InputError`. */
 export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify = verifyFromHere): Promise<Prepared> {
-  const { request, before, connection, facts, observed, changes } = plan;
+  const { request, before, connection, facts, changes } = plan;
+  const hasAccess = request.out === undefined;
   const client = fleet.cluster(connection.context);
-  const saved = observed.hasAccess ? await saveWithFacts(fleet, plan) : await save(fleet, plan, plan.document);
+  const saved = hasAccess ? await saveWithFacts(fleet, plan) : await save(fleet, plan, plan.document);
   if (mayLackToken(plan)) await fleet.sleep(SETTLE_MS);
   const { failure, isRenewed, ...verified } = await withRenewal(fleet, plan, saved, () => verify(fleet, plan));
   const isUnreachable =
@@ -59,7 +60,7 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
   if (isUnreachable && request.settings.facts === undefined)
     return prepareFunction(fleet, await withSnapshots(fleet, plan, failure), verify);
   let { cluster } = verified;
-  if (observed.hasAccess) {
+  if (hasAccess) {
     await client.delete(changes.rights.prune);
     cluster = await record(fleet, request.name, cluster, { rights: facts.objects.map(referenceOf) });
   }

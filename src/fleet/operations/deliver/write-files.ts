@@ -16,6 +16,7 @@ import { indexObjects } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, tokenSecretIn } from '../objects/token-secret.ts';
 import type { Plan } from '../plan/plan.ts';
 import { renderAgain } from '../plan/plan.ts';
+import type { Preconditions } from '../render/input.ts';
 import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
 import { DELIVERED_IN_OUTAGE, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
@@ -28,9 +29,11 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
   if (!failure || (failure.isFacts && plan.lacksFacts)) return writeAll(fleet, plan, cluster);
   if (failure.isFacts) {
-    const { facts } = plan.observed;
-    const observed = { ...plan.observed, facts: facts && { ...facts, isStale: true } };
-    const written = await writeAll(fleet, renderAgain(plan, { observed }), cluster);
+    const written = await writeAll(
+      fleet,
+      renderAgain(plan, { given: { ...plan.input.given, facts: stale(plan) } }),
+      cluster,
+    );
     // Webhooks that were never written wait for their facts. Others had them, so something has broken.
     return plan.connection.record.unwritten === undefined ? { ...written, failure: failure.reason } : written;
   }
@@ -49,6 +52,11 @@ export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported)
     actions: changeLines(plan.request, { ...plan.changes, settings: [], files }),
     failure: `${failure.reason}; ${files.length > 0 ? 'only what needs no probe' : 'no file'} was written${isOutage ? advice : ''}`,
   };
+}
+
+/** The facts of a plan, after the function has said that it cannot use them. */
+function stale({ input: { given } }: Plan): Preconditions['facts'] {
+  return typeof given.facts === 'object' ? { ...given.facts, isStale: true } : undefined;
 }
 
 async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Delivered> {

@@ -1,6 +1,6 @@
 /**
- * What differs between what a cluster should have and what it has. It does no I/O. The plan prints the result, `sync` delivers it, `status`
- * sums it up, and `doctor` explains it.
+ * What differs between what a cluster should have and what it has. It does no I/O. The plan prints the result, and
+ * `sync` delivers it.
  */
 
 import { join, relative } from 'node:path';
@@ -58,11 +58,11 @@ export function changeLines({ name, out = '' }: ClusterRequest, changes: Changes
 }
 
 /** A configuration without entries is deleted, not applied. */
-export function wantedWebhooks({ configurations }: Wanted): readonly JsonObject[] {
+export function wantedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly JsonObject[] {
   return configurations.filter(({ object }) => object.webhooks?.length).map(({ object }) => asObject(object));
 }
 
-export function ownedWebhooks({ configurations }: Wanted): readonly ObjectReference[] {
+export function ownedWebhooks({ configurations }: Pick<Wanted, 'configurations'>): readonly ObjectReference[] {
   return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
 }
 

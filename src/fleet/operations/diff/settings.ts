@@ -28,7 +28,7 @@ export interface SettingChange {
 
 /** One side of the comparison. The webhooks count before the document, if they are known. */
 interface Side {
-  readonly document: Cluster;
+  readonly document: Pick<Cluster, 'channel' | 'kubernetes'>;
   readonly connection: Connection;
   readonly routing: FleetRouting | undefined;
   /** Absent on both sides when the present webhooks are unknown. */
@@ -80,7 +80,7 @@ const SETTINGS = {
   inventory: { read: ({ connection }) => onOrOff(connection.inventory) },
   facts: { read: ({ connection }) => connection.facts, pending: (old) => `it still has ${old} facts` },
   'source ranges': {
-    read: ({ document }) => rangesText(document),
+    read: ({ connection }) => connection.sourceRanges?.join(',') ?? 'any',
     pending: (old) => `its source ranges are still ${old}`,
     needsProbe: always,
   },
@@ -113,9 +113,14 @@ export function settingChanges(target: ClusterTarget, present: Present): readonl
     ...(losesPrefilter ? [{ text: `an outage then ${effect} too` }] : []),
     ...rights,
     ...namespaceChanges(old, next),
-    ...credentialChanges(target, old),
+    ...credentialChanges(target, before, old.connection),
     ...(endsSuspension ? [{ text: 'end the suspension' }] : []),
   ];
+}
+
+/** The changes that need no render: all but those of credentials and rights. */
+export function declaredChanges(old: Side, next: Side): readonly SettingChange[] {
+  return [...tableChanges(old, next), ...namespaceChanges(old, next)];
 }
 
 export function rangesText(cluster: Cluster | undefined): string {
@@ -157,28 +162,22 @@ function namespaceChanges(old: Side, next: Side): readonly SettingChange[] {
 }
 
 function credentialChanges(
-  { request, observed, document, connection, facts }: ClusterTarget,
-  old: Side,
+  { request, document, connection, facts }: ClusterTarget,
+  before: Cluster,
+  old: Connection,
 ): readonly SettingChange[] {
-  const { document: before } = old;
   const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
-  const isEndedByThisSync = connection.isRotating && observed.hasAccess && !isJoined(request.settings);
+  const isEndedByThisSync = connection.isRotating && request.out === undefined && !isJoined(request.settings);
   const [oldKey, newKey] = [senderKeyOf(request.name, before), senderKeyOf(request.name, document)];
   const storeOf = ({ keys }: Cluster): string => (keys ? 'the function' : 'the bucket');
   const rows: readonly (readonly [isChanged: unknown, SettingChange])[] = [
     [before.facts?.source === 'live' && facts.source === 'live' && !document.facts, { text: RENEW_CREDENTIALS }],
-    [
-      (connection.isRotating && isTokenNew) || isEndedByThisSync,
-      {
-        text: 'rotate the token',
-        ...(isJoined(request.settings) && { pending: 'the function does not know its new token yet' }),
-      },
-    ],
+    [(connection.isRotating && isTokenNew) || isEndedByThisSync, { text: 'rotate the token' }],
     [
       isJoined(request.settings) && oldKey && newKey && oldKey !== newKey && !isTokenNew,
       { text: `replace the key of the sender with ${newKey}; a sender with another key is refused` },
     ],
-    [old.connection.isRotating && !connection.isRotating, { text: 'end the old token' }],
+    [old.isRotating && !connection.isRotating, { text: 'end the old token' }],
     [
       oldKey && facts.hasSender && storeOf(before) !== storeOf(document),
       { text: `store of the sender: ${storeOf(before)} to ${storeOf(document)}` },

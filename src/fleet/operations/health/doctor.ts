@@ -10,10 +10,10 @@ import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
-import { fixFor, NO_ACCESS_FIX, removedText } from '../hints.ts';
+import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
-import { findWitness, isWitness, unlessCutOff } from '../observe/witness.ts';
 import { presentPins } from '../rollout/pins.ts';
+import { readState } from '../state/read-state.ts';
 import { type Check, type Finding, runChecks, Skipped } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
@@ -72,46 +72,42 @@ async function clusterChecks(
   const cluster = await existingCluster(fleet.store, name);
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const client = fleet.cluster(context ?? contextOf(fleet.project, name, cluster));
-  const witness = unlessCutOff(await findWitness(fleet, name, cluster, client), name, cluster, functionFailure);
-  const fix = await fixFor(fleet, name, cluster);
-  const proof = isWitness(witness) ? witness.proof : undefined;
+  const state = await readState(fleet, { name, cluster, channel, client, functionOutage: functionFailure });
+  const { reported, version: reportedVersion } = state.observed;
   const version = async (): Promise<string> => {
-    const { server, version } = proof
-      ? { ...proof, server: 'as its sender reports' }
+    const { server, version } = reported
+      ? { server: 'as its sender reports', version: reportedVersion }
       : await client.info().catch(({ message }: Error) => Promise.reject(new Error(`${message}. ${NO_ACCESS_FIX}`)));
     return `${server}, Kubernetes ${version}`;
   };
+  const { revision, reason, failClosed, outage, lacksProbe, unmet = [], ...health } = await healthOf(fleet, state);
   const probe = async (): Promise<string> => {
-    const { state, revision, reason, failClosed, outage, lacksProbe, ...health } = await healthOf(fleet, {
-      name,
-      cluster,
-      channel,
-      witness,
-      fix,
-    });
-    if (state === 'not verified' && lacksProbe) throw new Skipped(`${state}: ${reason}`);
-    if (state !== 'enforcing')
-      throw new Error(`${state}${revision === undefined ? '' : ` at revision ${revision}`}: ${reason}`);
+    if (health.state === 'not verified' && lacksProbe) throw new Skipped(`${health.state}: ${reason}`);
+    if (health.state !== 'enforcing')
+      throw new Error(`${health.state}${revision === undefined ? '' : ` at revision ${revision}`}: ${reason}`);
     const facts = cluster.facts ? `, with ${cluster.facts.source} facts` : '';
     return `enforcing revision ${revision} of ${cluster.channel}${facts}, ${outage?.summary ?? `failing ${failClosed ? 'closed' : 'open'}`}${health.fix === undefined ? '' : `: ${health.fix}`}`;
   };
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
+  // The line `probe` has the worst condition. Each further one gets its own.
+  const conditions: readonly Check[] = [
+    ['probe', probe],
+    ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
+  ];
   // The other checks need the cluster itself.
-  if (witness && !isWitness(witness))
-    return [['probe', probe], ...(await reportedSenderChecks(fleet, name, cluster)), ...roots];
-  if (proof)
+  if (reported)
     return [
-      ['cluster', version],
-      ['probe', probe],
-      ...(await reportedSenderChecks(fleet, name, cluster, proof)),
+      ...(reported.isSilent ? [] : [['cluster', version] as const]),
+      ...conditions,
+      ...reportedSenderChecks(state),
       ...roots,
     ];
   return [
     ['cluster', version],
-    ['probe', probe],
+    ...conditions,
     ...(await twinChecks(fleet, client, name, cluster, channel)),
-    ...senderChecks(fleet, name, cluster, client, fix),
+    ...senderChecks(state, client),
     ...(await lookupChecks(cluster, client)),
     ...registryChecks(attestors, client),
     ...roots,

@@ -1,42 +1,31 @@
 /** Whether the sender of a cluster does all its jobs. A sync sends a snapshot too, and that hides a broken sender for five minutes. */
+
 import { type ClusterClient, hasCode } from '#authoring/cluster';
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, valueAt } from '#engine/values';
 import { isAddress } from '#fleet/project';
-import { BundleError, type Cluster, StoreError } from '#runtime/bundle';
 import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
-import type { Fleet } from '../fleet.ts';
-import { type Proof, readSenderStatus } from '../observe/proof.ts';
+import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
+import type { ClusterState, ObservedCluster } from '../state/cluster-state.ts';
 import { type Check, Skipped } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
-/** A sender reports each minute. An older status can be that of a Pod which is gone. */
-const MAX_STATUS_AGE_MS = 5 * 60_000;
-
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit' } as const;
 
-/**
- * For a cluster that `client` reaches. None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. `fix` is what
- * deploys the sender.
- */
-export function senderChecks(
-  fleet: Fleet,
-  name: string,
-  cluster: Cluster,
-  client: ClusterClient,
-  fix: string,
-): readonly Check[] {
-  const { store, image } = fleet.project;
+/** For a cluster that `client` reaches. None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. */
+export function senderChecks(state: ClusterState, client: ClusterClient): readonly Check[] {
+  const { name, cluster, fix } = state;
+  const { store, image } = state.project;
   const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;
   if (!hasSender || !(cluster.keys || isAddress(store))) return [];
   const access = cluster.keys
     ? `the key that \`postern join ${name}\` makes, and a way to the function`
     : 'access to the store from the Secret postern-store';
   const check = async (): Promise<string> => {
-    const failures = await reportedFailures(fleet, name, cluster);
+    const failures = reportedFailures(state);
     if (failures) throw failures;
     const [deployment] = await client
       .get([{ apiVersion: 'apps/v1', kind: 'Deployment', ...FACTS_ACCOUNT }])
@@ -54,26 +43,17 @@ export function senderChecks(
   return [['sender', check]];
 }
 
-/** For a cluster that only its sender reports on. Without a recent `proof`, there is a check only if the sender says why. */
-export async function reportedSenderChecks(
-  fleet: Fleet,
-  name: string,
-  cluster: Cluster,
-  proof?: Proof,
-): Promise<readonly Check[]> {
-  const failures = await reportedFailures(fleet, name, cluster).catch((error: Error) => error);
+/** For a cluster that only its sender reports on. For one that is silent, there is a check only if it says why. */
+export function reportedSenderChecks(state: ObservedCluster): readonly Check[] {
+  const failures = reportedFailures(state);
   if (failures) return [['sender', () => Promise.reject(failures)]];
-  return proof ? [['sender', async () => `it reported ${age(proof.time, fleet.now())} ago`]] : [];
+  const { isSilent, time } = state.observed.reported ?? {};
+  return isSilent || time === undefined ? [] : [['sender', async () => `it reported ${age(time, state.now)} ago`]];
 }
 
-/** The jobs that the sender has lately said it cannot do, with their causes. Rejects with `StoreError` when the store does not answer. */
-async function reportedFailures({ store, now }: Fleet, name: string, cluster: Cluster): Promise<Error | undefined> {
-  const status = await readSenderStatus(store, name, cluster).catch((error: unknown) => {
-    // The check of the probe names a report that cannot be used.
-    if (error instanceof BundleError || (error instanceof StoreError && error.code !== 'unavailable')) return undefined;
-    throw error;
-  });
-  if (!status || now() - Date.parse(status.time) > MAX_STATUS_AGE_MS) return undefined;
+/** The jobs that the sender has lately said it cannot do, with their causes. An older status can be that of a Pod which is gone. */
+function reportedFailures({ observed: { sender: status }, now }: ObservedCluster): Error | undefined {
+  if (!status || now - Date.parse(status.time) > MAX_REPORT_AGE_MS) return undefined;
   const causes = (['snapshot', 'probe', 'audit'] as const).flatMap((job) => {
     const cause = status.failures[job];
     return cause === undefined ? [] : [`it cannot ${JOBS[job]}: ${oneLine(cause)}`];

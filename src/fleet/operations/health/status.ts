@@ -14,12 +14,12 @@ import type { ConnectionSummary } from '../documents/connection-summary.ts';
 import { connectionSummary } from '../documents/connection-summary.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
-import { exportFolder, fixFor, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
-import { findWitness, unlessCutOff } from '../observe/witness.ts';
+import { exportFolder, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
+import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
-import { type Health, healthOf, lastRouting } from './cluster-health.ts';
+import { type Health, healthOf } from './cluster-health.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
 
 export interface FleetStatus {
@@ -85,7 +85,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   ]);
   const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
     fleet.progress(`probing ${name}`);
-    const { isRotating, labels = {}, service, record } = connectionOf(name, cluster);
+    const { isRotating, labels = {}, record } = connectionOf(name, cluster);
     const channel = channels.get(cluster.channel) ?? { problem: `the channel ${cluster.channel} does not exist` };
     if (hasLeft(project, name, cluster))
       return {
@@ -99,16 +99,10 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
         removed: true,
       };
     const client = probes ? fleet.cluster(contextOf(project, name, cluster)) : undefined;
-    const witness = unlessCutOff(await findWitness(fleet, name, cluster, client), name, cluster, outage);
-    const fix = await fixFor(fleet, name, cluster);
-    const found =
-      'problem' in channel ? failing(channel.problem) : await healthOf(fleet, { name, cluster, channel, witness, fix });
     const running = typeof instance === 'string' ? undefined : instance.get(name);
-    // What a probe has shown counts more than what this machine sees. A sender's probe can be minutes old, so it does not.
-    const problem =
-      (found.revision === undefined || found.sender) && found.state !== 'failing'
-        ? (running?.failure ?? (service ? undefined : outage))
-        : undefined;
+    const request = { name, cluster, client, functionOutage: outage, functionFailure: running?.failure };
+    const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
+    const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
     const tokens = isRotating ? cluster.tokens.filter((one) => one !== record.callerDigest).length : 1;
     const status = {
       name,
@@ -121,13 +115,14 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       connection: connectionSummary(name, cluster),
       running,
       ...found,
-      ...(problem === undefined ? probes && unanswered(fleet, name, cluster, found) : failing(problem)),
+      ...(probes && unanswered(fleet, name, cluster, found)),
     };
     // A sender reports through the function. So in an outage, only the files can show a suspension.
+    const problem = 'problem' in state ? undefined : state.functionProblem;
     const out = problem !== undefined && found.sender ? exportFolder(project, [[name, cluster]]) : undefined;
     if (out === undefined || !(await isExportSuspended(fleet, join(out, name)))) return status;
     const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
-    return { ...without(status, 'outage'), failClosed: false, suspended: true, reason };
+    return { ...without(status, 'outage', 'unmet'), state: 'failing', failClosed: false, suspended: true, reason };
   };
   const unconnected = Object.entries(project.clusters).filter(
     ([name]) => !stored.clusters.has(name) && !stored.unreadable.has(name),

@@ -8,8 +8,9 @@ import { channelNames, existingChannel, isExpired, iso } from '../documents/chan
 import { clusterNames, readCluster } from '../documents/clusters.ts';
 import { connectionOf, hasLeft, isAudited } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { requiredSnapshot, withFactsInUse } from '../observe/store-problem.ts';
+import { observeSnapshot } from '../observe/snapshot.ts';
 import { presentPins } from '../rollout/pins.ts';
+import { needsFacts, snapshotProblem } from '../state/facts-condition.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
 
 /** One finding for each channel and each cluster. */
@@ -41,8 +42,10 @@ export async function verifyStore({ store, archive, now, progress, project }: Fl
     const newest = pins.at(-1);
     const pending =
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
-    const hasSnapshot = withFactsInUse(name, cluster).facts?.source === 'snapshot';
-    const facts = hasSnapshot ? `, facts from ${iso((await requiredSnapshot(store, name, cluster)).time ?? 0)}` : '';
+    const snapshot = needsFacts(name, cluster) ? await observeSnapshot(store, name, cluster) : undefined;
+    if (snapshot && snapshot.kind !== 'stored')
+      throw new Error(snapshotProblem({ name, cluster, now: now() }, snapshot));
+    const facts = snapshot ? `, facts from ${iso(snapshot.time)}` : '';
     const audit = isAudited(connectionOf(name, cluster)) ? await readAudit(store, name, cluster) : undefined;
     if (audit instanceof Error)
       throw new Error(`its audit cannot be used until the next one replaces it: ${audit.message}`);

@@ -53,9 +53,12 @@ export function reviewPath(cluster: string, token: string): string {
 
 /** All webhook configurations of a cluster. Throws `InputError`. */
 export async function allWebhooks(client: ClusterReader): Promise<readonly WebhookConfiguration[]> {
-  const found = await client.list({ resource: WEBHOOK_RESOURCES.join() });
-  // INVARIANT: the API server has checked their types
-  return found as unknown as readonly WebhookConfiguration[];
+  return asConfigurations(await client.list({ resource: WEBHOOK_RESOURCES.join() }));
+}
+
+/** For objects whose types the API server or the schema of a report has checked. */
+export function asConfigurations(objects: readonly JsonObject[]): readonly WebhookConfiguration[] {
+  return objects as unknown as readonly WebhookConfiguration[];
 }
 
 /** Those that call postern, in the name of any cluster. Throws `InputError`. */
@@ -116,10 +119,15 @@ export function withEntries(configuration: WebhookConfiguration, changes: Partia
 
 /** The native copies in a cluster, found by their mark: policies, then bindings. Throws `InputError`. */
 export async function nativeIn(client: ClusterReader): Promise<readonly ObjectReference[]> {
-  return (await nativeObjectsIn(client)).map(referenceOf).filter((one) => !isParamWatch(one));
+  return removableNatives(await nativeObjectsIn(client));
 }
 
-/** The same as whole objects, with the policies that watch params. Throws `InputError`. */
+/** Without the policies that watch params, which stay in a cluster for good. */
+export function removableNatives(natives: readonly JsonObject[]): readonly ObjectReference[] {
+  return natives.map(referenceOf).filter((one) => !isParamWatch(one));
+}
+
+/** The native copies as whole objects, with the policies that watch params. Throws `InputError`. */
 export async function nativeObjectsIn(client: ClusterReader): Promise<readonly JsonObject[]> {
   const found = await client.list({ resource: NATIVE_RESOURCES.join() }).catch((error: unknown) => {
     // Before Kubernetes 1.30.

@@ -21,9 +21,11 @@ import { newFolderWarnings } from '../gitops/new-folder.ts';
 import { recoverExport } from '../gitops/recover.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { refuseForeign } from '../objects/objects.ts';
-import type { ClusterRequest, Observation, Published, RenderInput } from '../render/input.ts';
+import type { ClusterRequest, Published, RenderInput } from '../render/input.ts';
 import { without } from '../without.ts';
-import { observeWithAccess, observeWithoutAccess } from './observation.ts';
+import { conditionWarnings } from './condition-warnings.ts';
+import { refuseEditedCredentials } from './edited-credentials.ts';
+import { type Known, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
 import { lacksFlowControl, readPresent } from './present.ts';
 import { readPublished } from './published.ts';
@@ -92,10 +94,10 @@ export function renderAgain({ input, present, advice }: Plan, changes: Partial<R
 }
 
 /** Whether the credentials for live facts must be fetched from the cluster. */
-export function needsCredentials({ request, observed, facts, document, changes }: Plan): boolean {
+export function needsCredentials({ request, facts, document, changes }: Plan): boolean {
   return (
     facts.source === 'live' &&
-    observed.hasAccess &&
+    request.out === undefined &&
     (!document.facts || changes.rights.apply.length > 0 || request.isByHand === true)
   );
 }
@@ -108,11 +110,11 @@ async function planWithAccess(
   { isDryRun = false, isNewContext }: PlanOptions,
 ): Promise<Plan> {
   const client = fleet.cluster(request.settings.context ?? request.name);
-  const observed = await observeWithAccess(fleet, request, before, isNewContext);
-  let input = await inputOf(fleet, request, { before, last: before }, channel, observed, isDryRun);
+  const known = await observeWithAccess(fleet, request, before, isNewContext);
+  let input = await inputOf(fleet, request, { before, last: before }, channel, known, isDryRun);
   let target = renderTarget(input);
   if (await lacksFlowControl(client, target)) {
-    input = { ...input, observed: { ...observed, lacksFlowControl: true } };
+    input = { ...input, given: { ...known.given, lacksFlowControl: true } };
     target = renderTarget(input);
   }
   const present = await readPresent(fleet, target, before, isDryRun);
@@ -138,25 +140,31 @@ async function planExport(
     ...newFolderWarnings(fleet.project, name, before, out, exported),
   ];
   const last = before ?? (await recoverExport(fleet, request, exported));
-  const observed = await observeWithoutAccess(fleet, request, before, exported);
-  const input = await inputOf(fleet, request, { before, last }, channel, observed, false);
-  return planOf(input, renderTarget(input), { document: before, ...observed.exported, exported }, advice);
+  const known = await observeWithoutAccess(fleet, request, before, exported);
+  const unmet = before ? await conditionWarnings(fleet, name, before, known.observed) : [];
+  const input = await inputOf(fleet, request, { before, last }, channel, known, false);
+  refuseEditedCredentials(input);
+  return planOf(input, renderTarget(input), { document: before, ...known.given.lastRendered, exported }, [
+    ...advice,
+    ...unmet,
+  ]);
 }
 
 async function inputOf(
   fleet: Fleet,
   request: ClusterRequest,
-  known: Pick<Published, 'before' | 'last'>,
+  documents: Pick<Published, 'before' | 'last'>,
   channel: Channel,
-  observed: Observation,
+  { observed, given }: Known,
   isDryRun: boolean,
 ): Promise<RenderInput> {
   return {
     request,
     project: fleet.project,
     observed,
-    published: await readPublished(fleet, request, known, channel, observed.installed?.routings),
-    secrets: await secretsFor(fleet, request, known.last, observed, isDryRun),
+    given,
+    published: await readPublished(fleet, request, documents, channel, observed.installed?.routings),
+    secrets: await secretsFor(fleet, request, documents.last, observed, isDryRun),
     certificate: await fleet.certificate(),
     now: fleet.now(),
     makeRouting: fleet.archive.makeRouting,

@@ -9,7 +9,7 @@ import { AKS_LABEL, excludedNamespacesOf } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isExcluded } from '#engine/webhook';
 import { type Connection, routingOptionsOf } from '../documents/connection.ts';
-import type { Observation } from '../render/input.ts';
+import type { Observation } from '../observe/observation.ts';
 
 /** Throws `InputError` when the namespaces cannot be listed. */
 export async function platformWarnings(

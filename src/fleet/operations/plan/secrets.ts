@@ -8,7 +8,8 @@ import { wasRemoved } from '../documents/clusters.ts';
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { secretField, TOKEN_SECRETS } from '../objects/token-secret.ts';
-import type { ClusterRequest, Observation, Remembered, Secrets } from '../render/input.ts';
+import type { Observation } from '../observe/observation.ts';
+import type { ClusterRequest, Remembered, Secrets } from '../render/input.ts';
 import {
   derivedCallerToken,
   derivedFactsKey,
@@ -30,7 +31,8 @@ export async function secretsFor(
 ): Promise<Secrets> {
   const { name, settings } = request;
   const credential = settings.credentials?.at(-1);
-  const inUse = observed.hasAccess ? observed.installed?.tokens : undefined;
+  // A sender's report has only the digests of tokens.
+  const inUse = request.out === undefined ? observed.installed?.tokens : undefined;
   const chosen = credential
     ? await joinedToken(fleet, name, last, await ownToken(fleet, request, credential, inUse, isDryRun))
     : await derivedTokenFor(fleet, request, last, inUse);

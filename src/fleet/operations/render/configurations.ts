@@ -14,15 +14,19 @@ import { viewOf } from '#engine/policy';
 import { type Connection, serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
-import type { Published, RenderInput } from './input.ts';
+import type { ClusterRequest, Published, RenderInput } from './input.ts';
+
+interface Caller extends Pick<RenderInput, 'project' | 'certificate'>, Pick<ClusterRequest, 'name' | 'settings'> {
+  readonly token: string;
+}
 
 /** Throws `InputError` for a project without `url`. */
 export function addressOf(
-  { request: { name, settings }, project, certificate, secrets }: RenderInput,
+  { name, settings, project, certificate, token }: Caller,
   { service }: Connection,
   routing: string,
 ): WebhookAddress {
-  const path = reviewPath(name, secrets.token);
+  const path = reviewPath(name, token);
   const caBundle = settings.localCopy ? settings.localCertificate : certificate;
   return {
     ...(service === undefined
@@ -46,7 +50,7 @@ export function orderedConfigurations(
 }
 
 /** The configurations in the order of `configurationsOf`. A mutating one can be without entries: applying it then removes the old ones. */
-function clusterConfigurations(
+export function clusterConfigurations(
   routing: Routing,
   address: WebhookAddress,
   view?: CompiledPolicies,

@@ -1,7 +1,8 @@
 /** The settings with which a cluster is connected next: the declared ones, over those that were detected, with the record. */
 
 import { relative } from 'node:path';
-import type { DeclaredCluster } from '#fleet/project';
+import type { Labels } from '#engine/kubernetes';
+import type { DeclaredCluster, Project } from '#fleet/project';
 import { CONNECTION_FIELDS } from '#fleet/project';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { connectionOf, isAudited, isJoined } from '../documents/connection.ts';
@@ -14,9 +15,29 @@ import type { RenderInput } from './input.ts';
 type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
 
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
-  const { request, project, published, observed } = input;
+  const { request, project, published, observed, given } = input;
   const { name, settings, isByHand } = request;
-  const known = connectionOf(name, published.last);
+  const last = connectionOf(name, published.last);
+  const known = { ...last, provider: observed.provider ?? last.provider };
+  const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
+  const failsClosed = declared.failClosed === true && mayFailClosed(input);
+  // Whoever applies a file by hand has asked for it. A sync that applies the objects itself notes it after its probe.
+  const isAllowedToClose = isByHand ? declared.failClosed || declared.prefilter : failsClosed && given.mayLag;
+  return {
+    ...(failsClosed ? without(declared, 'record') : without(declared, 'record', 'failClosed')),
+    ...(isRotating && { isRotating }),
+    record: { ...nextRecord(input, known.record), ...(isAllowedToClose && { mayFailClosed: true }) },
+  };
+}
+
+/** The connection that a declaration asks for. What it leaves open, and the record, are as in `known`. */
+export function declaredConnection(
+  project: Project,
+  name: string,
+  settings: DeclaredCluster,
+  known: Connection,
+  labels: Labels,
+): Connection {
   const stored: StoredSettings = Object.fromEntries(
     Object.entries(settings).filter(([field]) => field in CONNECTION_FIELDS),
   );
@@ -27,23 +48,18 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
     timeoutSeconds = project.timeoutSeconds,
     ...given
   } = stored;
-  const { labels } = published.wanted;
-  const failsClosed = failClosed === true && mayFailClosed(input);
-  // Whoever applies a file by hand has asked for it. A sync with access notes it after its probe.
-  const isAllowedToClose = isByHand ? failClosed || prefilter : failsClosed && !observed.hasAccess;
   return {
-    provider: observed.provider ?? known.provider,
+    provider: known.provider,
     facts: known.facts,
     ...given,
     context: settings.context ?? name,
     // The copy has no unsealing key, and so cannot open the credentials for live facts.
     ...(settings.localCopy && { service: LOCAL_SERVICE, facts: 'snapshot' }),
     ...(!isSameLabels(labels, {}) && { labels }),
-    ...(failsClosed && { failClosed: true }),
+    ...(failClosed && { failClosed }),
     ...(prefilter && { prefilter }),
     ...(timeoutSeconds !== undefined && { timeoutSeconds }),
-    ...(isRotating && { isRotating }),
-    record: { ...nextRecord(input, known.record), ...(isAllowedToClose && { mayFailClosed: true }) },
+    record: known.record,
   };
 }
 
@@ -51,16 +67,12 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
  * If the API server cannot reach the function, `failClosed` refuses every request. So a probe through that API server must pass first.
  * A prefilter needs no such proof, because it refuses only violators.
  */
-function mayFailClosed({ request, published: { before, last }, observed }: RenderInput): boolean {
+function mayFailClosed({ request, published: { before, last }, given }: RenderInput): boolean {
   const known = connectionOf(request.name, last);
   // Store format 1 has no record. Such a cluster fails closed already.
   const wasClosedWithoutRecord = before !== undefined && !before.routings && known.failClosed;
   return Boolean(
-    observed.hasAccess ||
-      observed.isProved ||
-      known.record.mayFailClosed ||
-      wasClosedWithoutRecord ||
-      request.settings.failClosedWithoutProof,
+    given.isProved || known.record.mayFailClosed || wasClosedWithoutRecord || request.settings.failClosedWithoutProof,
   );
 }
 

@@ -2,7 +2,8 @@
 import type { ClusterCredential } from '#fleet/project';
 
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
-import type { Observation, RenderInput, Secrets } from './input.ts';
+import type { Observation } from '../observe/observation.ts';
+import type { RenderInput, Secrets } from './input.ts';
 
 export interface AcceptedCredentials {
   /** Digests, the newest last. */
@@ -66,14 +67,14 @@ function ownCredentials(
 
 /** A cluster whose secrets come from the signing key. */
 function derivedCredentials(input: RenderInput): AcceptedCredentials {
-  const { request, published, observed, secrets } = input;
+  const { request, published, observed, given, secrets } = input;
   const { senderKey, derivedKey } = secrets;
   const wasRotating = connectionOf(request.name, published.last).isRotating === true;
-  // With access, the old token ends after the probe through the new webhooks.
-  const hasEnded = wasRotating && !observed.hasAccess && usesOnly(observed, secrets.tokens.at(-1));
+  // Where the new webhooks take effect at once, the old token ends after the probe through them.
+  const hasEnded = wasRotating && given.mayLag && usesOnly(observed, secrets.tokens.at(-1));
   const tokens = hasEnded ? secrets.tokens.slice(-1) : secrets.tokens;
   const isRotating = (request.rotates === true || wasRotating) && tokens.length > 1;
-  const isWatched = isRotating && !observed.hasAccess && request.settings.sender === true;
+  const isWatched = isRotating && given.mayLag && request.settings.sender === true;
   return {
     tokens,
     isRotating,

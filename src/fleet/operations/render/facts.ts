@@ -38,25 +38,25 @@ export interface Installation {
   readonly hasPriority: boolean;
 }
 
-/** `routings` are those of the cluster's next document. Live facts need the token of a service account, which only access can get. */
+/** `routings` are those of the cluster's next document. Live facts need the token of a service account, which no file can provide. */
 export function factsSource(
-  { project, published: { last }, observed }: RenderInput,
+  { project, published: { last }, given }: RenderInput,
   connection: Connection,
   routings: readonly ClusterRouting[],
 ): FactsSource {
   if (!routings.some(({ facts }) => facts)) return 'none';
-  const hasToken = observed.hasAccess || last?.facts?.source === 'live';
+  const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
   if (connection.facts !== 'live' || project.sealingKey === undefined || !hasToken) return 'snapshot';
   return isEmptyScope(providedScope(routings, connection.secretParams)) ? 'none' : 'live';
 }
 
 /** The field `facts` of the cluster's document. Live facts have none while their credentials must be fetched. */
 export function factsField(
-  { published: { last }, observed }: RenderInput,
+  { published: { last }, given }: RenderInput,
   { source, credentials }: Installation,
 ): Cluster['facts'] {
   if (source === 'snapshot') return { source, maxAgeSeconds: FACTS_MAX_AGE_SECONDS, key: credentials.senderKey };
-  return source === 'live' && last?.facts?.source === 'live' && !observed.hasNewAuthority ? last.facts : undefined;
+  return source === 'live' && last?.facts?.source === 'live' && !given.hasNewAuthority ? last.facts : undefined;
 }
 
 /** Whether there are manifests for a sender. Those for snapshots are also made without an `image`, for `connect` to write. */

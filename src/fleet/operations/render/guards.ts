@@ -66,14 +66,14 @@ export function warningsOf(
   wanted: Omit<Wanted, 'diagnostics'>,
   made: MadeRouting,
 ): readonly Diagnostic[] {
-  const { request, published, observed } = input;
+  const { request, published, given } = input;
   const { connection, document, backstop, facts } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
   return [
     ...made.diagnostics,
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
-    ...(observed.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
+    ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
     ...(request.settings.facts === 'live' && facts.source === 'snapshot' ? [noLiveFacts(input)] : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
@@ -120,7 +120,7 @@ function senderWarning(
   { facts, connection }: Omit<Wanted, 'diagnostics'>,
 ): readonly Diagnostic[] {
   const isNeeded = facts.source === 'snapshot' || connection.sender;
-  const hasReported = !observed.hasAccess && observed.installed !== undefined;
+  const hasReported = observed.reported?.isSilent === false;
   if (!isNeeded || hasReported || (facts.areDelivered && facts.hasSender)) return [];
   const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
   const needs = [
@@ -137,14 +137,14 @@ function senderWarning(
   ];
 }
 
-function rotationWarning({ request, observed }: RenderInput, connection: Connection): readonly Diagnostic[] {
+function rotationWarning({ request, given }: RenderInput, connection: Connection): readonly Diagnostic[] {
   const { name, settings, rotates } = request;
   const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
     { severity: 'warning', code, message, help },
   ];
   if (isJoined(settings))
     return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
-  if (!connection.isRotating || observed.hasAccess) return [];
+  if (!connection.isRotating || !given.mayLag) return [];
   const seen = connection.sender
     ? 'its sender has seen the new one'
     : 'this machine or a sender (`sender: true`) can see the new one';

@@ -1,6 +1,5 @@
 /** All that `render` needs, as plain values. `plan/` reads them from the project, the store and the cluster. */
 
-import type { Provider } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import type { DeclaredCluster, Project } from '#fleet/project';
@@ -9,7 +8,7 @@ import type { FactsScope } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Installed } from '../objects/installed.ts';
-import type { SenderStatus } from '../observe/proof.ts';
+import type { Observation } from '../observe/observation.ts';
 
 export interface RenderInput {
   readonly request: ClusterRequest;
@@ -18,6 +17,7 @@ export interface RenderInput {
   readonly certificate: string | undefined;
   readonly published: Published;
   readonly observed: Observation;
+  readonly given: Preconditions;
   readonly secrets: Secrets;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -71,29 +71,19 @@ export interface Published {
   readonly recipe?: Parameters<MakeRouting>[3];
 }
 
-/** What is known of a cluster, through kubectl or from the report of its sender. An absent field is unknown. */
-export interface Observation {
-  /** The command can change the cluster, and probes before it does. Without access, a risky change takes two syncs. */
-  readonly hasAccess: boolean;
-  /** The address of its API server, and the version that this reports. */
-  readonly server?: string;
-  readonly version?: string;
-  readonly uid?: string | undefined;
-  readonly kubernetes?: string | undefined;
-  readonly provider?: Provider | undefined;
-  readonly isOpenShift?: boolean;
-  readonly installed?: Installed | undefined;
-  /** A probe through its API server has passed, with facts. */
-  readonly isProved?: boolean;
-  /** What its sender last said of itself. A sender of store format 4 says nothing. */
-  readonly sender?: SenderStatus | undefined;
-  /** The facts that the function can get. Only read without access. */
-  readonly facts?: { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
-  /** The webhooks in the files of the last export, and their routing. */
-  readonly exported?: { readonly installed: Installed; readonly routing: FleetRouting | undefined } | undefined;
-  /** The kubeconfig has another certificate authority than the credentials for live facts. */
+/** What holds at the moment at which the rendered objects take effect. If that is too little, a risky change takes two syncs. */
+export interface Preconditions {
+  /** A probe through the cluster's API server has passed, with facts. */
+  readonly isProved: boolean;
+  /** The facts that the function can get. `any`: whichever the objects need. */
+  readonly facts: 'any' | { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
+  /** That moment can be at any later time, and until then the cluster can take the result of any earlier render. */
+  readonly mayLag: boolean;
+  /** With `mayLag`: the webhooks of the last render, and their routing. */
+  readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };
+  /** The cluster has another certificate authority than the credentials for live facts. */
   readonly hasNewAuthority?: boolean;
-  /** The user's role is of an older release, and does not cover the FlowSchema for facts. */
+  /** No FlowSchema for facts can be applied, because the user's role is of an older release. */
   readonly lacksFlowControl?: boolean;
 }
 

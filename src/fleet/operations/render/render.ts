@@ -19,7 +19,6 @@ import { addressOf, orderedConfigurations } from './configurations.ts';
 import { nextConnection } from './connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import { credentialsOf } from './credentials.ts';
-import { refuseEditedCredentials } from './edited-credentials.ts';
 import type { Installation } from './facts.ts';
 import { factsField, factsSource, hasSenderManifests, installedObjects, installedSecrets } from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
@@ -39,14 +38,13 @@ export function render(input: RenderInput): Wanted {
   const { name, settings } = request;
   const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
   refuseUnworkable(input, kubernetes);
-  refuseEditedCredentials(input);
   const credentials = credentialsOf(input);
   const design = designOf(input, nextConnection(input, credentials), credentials, kubernetes ?? ASSUMED_VERSION);
   const { made, retired } = design;
   const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
   const document = documentOf(input, { ...design, connection }, credentials, kubernetes);
-  const address = addressOf(input, connection, made.id);
+  const address = addressOf({ ...input, ...request, token: input.secrets.token }, connection, made.id);
   const { digest, labels } = published.wanted;
   const wanted = {
     ...stage,
@@ -79,7 +77,7 @@ function designOf(
   credentials: AcceptedCredentials,
   kubernetes: string,
 ): Design {
-  const { request, project, certificate, published, observed } = input;
+  const { request, project, certificate, published, given } = input;
   const { name, settings } = request;
   const routed = routingsOf(input, connection, kubernetes);
   const audited = [published.wanted, published.candidate, coveredPrevious(published, connection)];
@@ -92,7 +90,7 @@ function designOf(
     certificate,
     made: connection.record.rights,
     audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
-    hasPriority: servesPriority(kubernetes) && !observed.lacksFlowControl,
+    hasPriority: servesPriority(kubernetes) && !given.lacksFlowControl,
   };
   if (connection.record.hasSender || !dependsOnSender(input, installation, routed))
     return { ...routed, connection, installation };
@@ -108,7 +106,7 @@ function dependsOnSender({ request, project }: RenderInput, installation: Instal
 }
 
 /** Adds to the record what later commands must know of the routing, the sender and the objects. */
-function recordOf({ request, published: { before }, observed }: RenderInput, design: Design): ClusterRecord {
+function recordOf({ request, published: { before }, observed, given }: RenderInput, design: Design): ClusterRecord {
   const { connection, made, routings, installation } = design;
   const { source, credentials } = installation;
   const hasLate =
@@ -125,7 +123,7 @@ function recordOf({ request, published: { before }, observed }: RenderInput, des
     ...(hasLate && { hasLate }),
     ...(usesKey && credentials.derivedKey && { factsSalt: credentials.derivedKey.salt }),
     ...(connection.sender && { senderKey: credentials.senderKey }),
-    ...(!observed.hasAccess && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
+    ...(given.mayLag && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
     rights: joinReferences(objects.map(referenceOf), connection.record.rights),
   };
 }
@@ -160,11 +158,11 @@ function documentOf(
 }
 
 function factsOf(input: RenderInput, { connection, made, routings, installation }: Design, stage: Stage): WantedFacts {
-  const { request, project, published, observed } = input;
+  const { request, project, published, given } = input;
   const { source } = installation;
   // The store keeps older routings for a cluster that lags, which then has their old rights too. Files need only their own.
-  const inFiles = [made.id, ...(stage.keepsWebhooks ? (observed.exported?.installed.routings ?? []) : [])];
-  const served = observed.hasAccess ? routings : routings.filter(({ routing }) => inFiles.includes(routing));
+  const inFiles = [made.id, ...(stage.keepsWebhooks ? (given.lastRendered?.installed.routings ?? []) : [])];
+  const served = given.mayLag ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
   const promised = providedScope(published.before?.routings ?? [], connection.secretParams);
   const objects = installedObjects(installation, needed);

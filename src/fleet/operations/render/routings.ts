@@ -46,14 +46,15 @@ export function coveredPrevious({ previous }: Published, { record }: Connection)
 /**
  * It also covers the canary or shadow and the previous revision, so that neither a promotion nor one rollback waits for the cluster.
  *
- * Without access, it leaves out a previous revision whose facts the function never got. Otherwise the sync that withdraws a look-up
+ * It leaves out a previous revision whose facts the function never got. Otherwise the sync that withdraws a look-up
  * would wait for the very facts whose lack was the reason to withdraw it.
  */
 function newestRouting(input: RenderInput, connection: Connection, kubernetes: string): Routed['made'] {
-  const { published, observed } = input;
+  const { published, given } = input;
   const wide = routingCovering(input, connection, kubernetes, coveredPrevious(published, connection));
-  const provided = observed.facts?.scope ?? joinScopes([]);
-  if (observed.hasAccess || holdsScope(provided, wide.routing.facts)) return wide;
+  if (given.facts === 'any') return wide;
+  const provided = given.facts?.scope ?? joinScopes([]);
+  if (holdsScope(provided, wide.routing.facts)) return wide;
   const narrow = routingCovering(input, connection, kubernetes, undefined);
   return holdsScope(joinScopes([provided, narrow.routing.facts]), wide.routing.facts) ? wide : narrow;
 }
@@ -98,14 +99,14 @@ function newestPin(
 }
 
 /** Somebody may apply a file much later. An export notes only the first time, because its second run must change nothing. */
-function withExportTime({ request, observed, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
-  const isWrittenNow = request.isByHand || (!observed.hasAccess && pin.exportedAt === undefined);
+function withExportTime({ request, given, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
+  const isWrittenNow = request.isByHand || (given.mayLag && pin.exportedAt === undefined);
   return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
 }
 
 /** For an older routing that the cluster was not seen to use. */
 function mayStillCall(
-  { request, published, observed, now }: RenderInput,
+  { request, published, observed, given, now }: RenderInput,
   pin: ClusterRouting,
   newest: string,
 ): boolean {
@@ -115,7 +116,7 @@ function mayStillCall(
   // `--forget-previous` gives up older files, but only for a cluster that was seen.
   if (request.forgets) return observed.installed === undefined;
   // Flux or Argo CD can be paused for any time.
-  if (!observed.hasAccess) return true;
+  if (given.mayLag) return true;
   // The routing that the last sync replaced stays until the next change, because other API servers of the cluster may lag.
   const last = pins.at(-1);
   const isUnchanged = last !== undefined && urlRoutingOf(last) === newest;

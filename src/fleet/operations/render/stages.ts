@@ -13,7 +13,7 @@ import { FACTS } from '../gitops/folder.ts';
 import { NO_SENDER_FIX } from '../hints.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { AcceptedCredentials } from './credentials.ts';
-import type { Observation, RenderInput } from './input.ts';
+import type { Preconditions, RenderInput } from './input.ts';
 
 export interface Stage {
   /** Each completes "it waits for …". Empty when this sync finishes the change. */
@@ -34,9 +34,9 @@ export function stageOf(
   credentials: AcceptedCredentials,
   { id, routing: { facts } }: MadeRouting,
 ): Stage {
-  const { request, observed } = input;
+  const { request, given } = input;
   const needed = providedScope([{ facts }], connection.secretParams);
-  const lacksFacts = !observed.hasAccess && !isEmptyScope(needed) && !isProvided(input, id, needed);
+  const lacksFacts = !isEmptyScope(needed) && !isProvided(input, id, needed);
   const lacksProof = request.settings.failClosed === true && !connection.failClosed;
   const waitsFor = [
     lacksFacts && factsText(input, connection, credentials),
@@ -46,7 +46,7 @@ export function stageOf(
   return {
     waitsFor: waitsFor.filter((text) => typeof text === 'string'),
     lacksFacts,
-    keepsWebhooks: lacksFacts && arePresentWebhooksSafer(observed, needed),
+    keepsWebhooks: lacksFacts && arePresentWebhooksSafer(given, needed),
     obstacle:
       lacksProof && !connection.sender
         ? `${NEEDS_PROOF}, and nothing probes it: set \`sender: true\` or \`failClosedWithoutProof: true\``
@@ -60,10 +60,11 @@ export function waitingText(waitsFor: readonly string[]): string {
 }
 
 function isProvided(
-  { request, published: { before }, observed: { facts } }: RenderInput,
+  { request, published: { before }, given: { facts } }: RenderInput,
   routing: string,
   needed: FactsScope,
 ): boolean {
+  if (facts === 'any') return true;
   if (!facts || facts.isStale) return false;
   // Only the function can tell whether the rights for live facts have arrived. So each sync after the first asks it.
   const hasWrittenRights =
@@ -72,9 +73,9 @@ function isProvided(
 }
 
 /** Webhooks that need the same facts are no better off. So in an outage, when every snapshot grows stale, an exception still arrives. */
-function arePresentWebhooksSafer({ exported }: Observation, needed: FactsScope): boolean {
-  if (!exported || exported.installed.configurations.length === 0) return false;
-  return isSuspended(exported.installed) || !exported.routing || !holdsScope(exported.routing.facts, needed);
+function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: FactsScope): boolean {
+  if (!last || last.installed.configurations.length === 0) return false;
+  return isSuspended(last.installed) || !last.routing || !holdsScope(last.routing.facts, needed);
 }
 
 function factsText({ project, published }: RenderInput, { facts }: Connection, { keys }: AcceptedCredentials): string {

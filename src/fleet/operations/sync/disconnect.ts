@@ -15,8 +15,8 @@ import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { whenUnbound } from '../objects/suspend.ts';
-import { type Observed, observe, refuseOtherCluster } from '../observe/observe.ts';
-import { recentSender } from '../observe/witness.ts';
+import { type Observed, observe, refuseOtherCluster } from '../observe/directly.ts';
+import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
 
 export interface Disconnection {
@@ -93,9 +93,10 @@ async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, c
     return await observeSame(fleet, name, cluster, context);
   } catch (error) {
     if (!(error instanceof ClusterError) || connectionOf(name, cluster).record.out === undefined) throw error;
-    const { installed, proof } = (await recentSender(fleet, name, cluster)) ?? {};
-    const seen =
-      proof && installed?.configurations.length ? `${name} still had its webhooks at ${proof.time}` : error.message;
+    const { installed, reported } = (await observeInStore(fleet, name, cluster)).bySender ?? {};
+    const seen = installed?.configurations.length
+      ? `${name} still had its webhooks at ${reported?.time}`
+      : error.message;
     throw new InputError(`${seen}. Remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`);
   }
 }

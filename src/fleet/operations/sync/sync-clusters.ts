@@ -56,7 +56,7 @@ export function planClusters(
     fleet.progress(`planning ${request.name}`);
     const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
     const { observed, connection, changes } = plan;
-    if (!observed.hasAccess) return plan;
+    if (request.out !== undefined) return plan;
     const uid = observed.uid || request.name;
     if (namesByUid.has(uid))
       throw new InputError(`its context points to the same cluster as that of \`${namesByUid.get(uid)}\``);

@@ -3,12 +3,11 @@
 import { InputError } from '#engine/diagnostics';
 import { generationIn } from '#fleet/project';
 import { connectionOf } from '../documents/connection.ts';
-import { usesOnly } from './credentials.ts';
-import type { RenderInput } from './input.ts';
+import { usesOnly } from '../render/credentials.ts';
+import type { RenderInput } from '../render/input.ts';
 
 /** A sync with access reads the token from the cluster, and so needs no such guard. Throws `InputError`. */
-export function refuseEditedCredentials({ request, published: { before }, observed }: RenderInput): void {
-  if (observed.hasAccess) return;
+export function refuseEditedCredentials({ request, published: { before }, observed, given }: RenderInput): void {
   const { name, settings } = request;
   const fix = `restore it from Git, or run \`postern join ${name}\``;
   const hasJoined = before?.keys !== undefined && connectionOf(name, before).record.callerDigest !== undefined;
@@ -17,7 +16,7 @@ export function refuseEditedCredentials({ request, published: { before }, observ
       `it has joined, and its field \`credentials\` is gone: ${fix}. To go back to derived credentials, write \`credentials: []\``,
     );
   const newest = settings.credentials?.at(-1);
-  const [placeholder = ''] = observed.exported?.installed.tokens ?? [];
+  const [placeholder = ''] = given.lastRendered?.installed.tokens ?? [];
   const inFiles = generationIn(placeholder);
   if (newest && usesOnly(observed, newest.token) && (newest.generation ?? 1) < inFiles)
     throw new InputError(`the last entry of its \`credentials\` needs \`generation: ${inFiles}\`: ${fix}`);

@@ -1,0 +1,57 @@
+/** Reads what the sender of a cluster has stored. That is input: one that is damaged must not stop a command for the other clusters. */
+import { gunzipSync } from 'node:zlib';
+import type { JsonObject } from '#engine/values';
+import {
+  BundleError,
+  type BundleStore,
+  type Cluster,
+  MAX_BUNDLE_BYTES,
+  parseObject,
+  probeKey,
+  StoreError,
+} from '#runtime/bundle';
+import { FactError } from '#runtime/facts';
+import { readSenderReport, type SenderReport } from '#runtime/report-schemas';
+import { senderKeyOf } from './connection.ts';
+
+/** The public keys that may sign the reports of a cluster, besides those of the project: its derived key, and its own. */
+export function reportSigners(name: string, cluster: Cluster): readonly string[] {
+  const derived = senderKeyOf(name, cluster);
+  return [...(derived === undefined ? [] : [derived]), ...(cluster.keys ?? [])];
+}
+
+/**
+ * For `catch`. Returns the error of a document that is damaged, too large, not readable for this account, or signed by a key that has
+ * ended. Throws any other error again, such as that of a store which does not answer.
+ */
+export function unusable(error: unknown): Error {
+  if (error instanceof BundleError || error instanceof FactError) return error;
+  if (error instanceof StoreError && error.code !== 'unavailable') return error;
+  throw error;
+}
+
+/** A report that has a trusted signature, as JSON. `undefined` when there is none. Rejects with `StoreError` or `BundleError`. */
+export async function signedReport(
+  store: BundleStore,
+  key: string,
+  trusted: readonly string[],
+  parse: (bytes: Buffer) => JsonObject,
+): Promise<JsonObject | undefined> {
+  const got = await store.get(key, { maxBytes: MAX_BUNDLE_BYTES, trusted });
+  return got.kind === 'object' ? parse(unpacked(key, got.bytes)) : undefined;
+}
+
+/** Empty when there is none. Returns the error for one that is `unusable`. */
+export function readReport(store: BundleStore, name: string, cluster: Cluster): Promise<SenderReport | Error> {
+  return signedReport(store, probeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'probe'))
+    .then((document) => (document ? readSenderReport(document) : {}))
+    .catch(unusable);
+}
+
+function unpacked(key: string, bytes: Uint8Array): Buffer {
+  try {
+    return gunzipSync(bytes, { maxOutputLength: MAX_BUNDLE_BYTES });
+  } catch (cause) {
+    throw new BundleError('corrupt', `\`${key}\` is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`, cause);
+  }
+}

@@ -1,0 +1,75 @@
+/** What the sender of a cluster says of it, for a command that has no access. */
+import { age, oneLine } from '#authoring/output';
+import { type JsonObject, stringAt } from '#engine/values';
+import { type Cluster, StoreError } from '#runtime/bundle';
+import type { SenderReport } from '#runtime/report-schemas';
+import { canDeploySender } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
+import { asConfigurations, installedAmong } from '../objects/installed.ts';
+import type { Observation } from './observation.ts';
+
+/** A sender reports each minute, so this allows for a restart or a short outage of the store. */
+export const MAX_REPORT_AGE_MS = 5 * 60_000;
+/** A report from further in the future would go on counting after its sender has stopped. */
+const MAX_SKEW_MS = 60_000;
+
+type Context = Pick<Fleet, 'project' | 'now'>;
+
+/**
+ * `report` is from `readReport`. With `isCutOff`, the sender cannot reach its store, so its last report can be recent and still wrong: the
+ * cluster may have applied an urgent exception since.
+ */
+export function observeBySender(
+  context: Context,
+  name: string,
+  cluster: Cluster,
+  report: SenderReport | Error,
+  isCutOff = false,
+): Observation {
+  const { proof } = report instanceof Error ? {} : report;
+  const silence = proof && isCutOff ? CUT_OFF : silenceOf(context, name, cluster, report);
+  if (!proof || silence !== undefined)
+    return {
+      // An old report is still newer than the version that the cluster joined with.
+      kubernetes: proof?.kubernetes,
+      probed: { kind: 'unknown', reason: silence ?? '' },
+      reported: { isSilent: true, ...(proof && { time: proof.time }) },
+    };
+  const { time, objects, ...seen } = proof;
+  const isConfiguration = (one: JsonObject): boolean => stringAt(one, 'kind').endsWith('WebhookConfiguration');
+  return {
+    ...seen,
+    installed: installedAmong(asConfigurations(objects.filter(isConfiguration)), name),
+    natives: objects.filter((one) => !isConfiguration(one)),
+    reported: { isSilent: false, time },
+  };
+}
+
+const CUT_OFF = 'its sender cannot report while the function does not answer';
+
+/** Why a report says nothing about the present, with the fix. */
+function silenceOf(
+  { project, now }: Context,
+  name: string,
+  cluster: Cluster,
+  report: SenderReport | Error,
+): string | undefined {
+  if (report instanceof StoreError && report.code === 'denied')
+    return `the report of its sender cannot be read from the store: ${report.message}`;
+  if (report instanceof Error) {
+    const fix = cluster.keys ? SENDER_LOGS : `give the sender its present key, from .postern/clusters/${name}.yaml`;
+    return `the report of its sender cannot be used (${report.message}): ${fix}`;
+  }
+  const { proof, sender } = report;
+  const help = canDeploySender(project, cluster.keys !== undefined) ? SENDER_LOGS : NO_SENDER_FIX;
+  if (!proof) return `its sender has not reported yet; once its files are applied, ${help}`;
+  const ageMs = now() - Date.parse(proof.time);
+  if (ageMs > MAX_REPORT_AGE_MS) return `its sender has been silent for ${age(proof.time, now())}; ${help}`;
+  if (ageMs < -MAX_SKEW_MS)
+    return `its sender's report is dated ${proof.time}, in the future: set the clock of its node, or of this machine`;
+  // A status with another time than the probe's was stored after a later probe had failed.
+  if (sender?.failures.probe !== undefined && sender.time !== proof.time)
+    return `its sender can no longer probe: ${oneLine(sender.failures.probe)}`;
+  return undefined;
+}

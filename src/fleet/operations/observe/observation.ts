@@ -1,0 +1,38 @@
+/** What is known of a cluster. Commands read it once, through kubectl or from what its sender has stored, and derive all else from it. */
+import type { Provider } from '#compiler/webhook';
+import type { JsonObject } from '#engine/values';
+import type { FactsScope } from '#runtime/facts';
+import type { SenderStatus } from '#runtime/report-schemas';
+import type { Installed } from '../objects/installed.ts';
+import type { Probed } from './probe.ts';
+
+/** An absent field is unknown. */
+export interface Observation {
+  /** The address of its API server, and the version that this reports. */
+  readonly server?: string;
+  readonly version?: string;
+  /** The minor version. */
+  readonly kubernetes?: string | undefined;
+  /** The uid of the namespace kube-system, which tells one cluster from another. Empty where it cannot be read. */
+  readonly uid?: string | undefined;
+  readonly provider?: Provider | undefined;
+  readonly isOpenShift?: boolean;
+  readonly installed?: Installed | undefined;
+  /** The native policies and bindings that postern has made. */
+  readonly natives?: readonly JsonObject[] | undefined;
+  /** The result of a probe through its API server. Of the kind `unknown` when nobody has made one lately. */
+  readonly probed?: Probed | undefined;
+  /** Present when the fields above come from its sender, or should. `time` is that of its last probe, RFC 3339. */
+  readonly reported?: { readonly isSilent: boolean; readonly time?: string };
+  /** What its sender last said of itself. A sender of store format 4 says nothing. */
+  readonly sender?: SenderStatus | undefined;
+  /** Absent for a cluster without snapshots. */
+  readonly snapshot?: SnapshotState | undefined;
+}
+
+/** The snapshot in the store, without its facts. */
+export type SnapshotState =
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'unusable'; readonly reason: string }
+  /** `time` is in milliseconds since the epoch. A snapshot of format 1 has no `scope`. */
+  | { readonly kind: 'stored'; readonly time: number; readonly scope: FactsScope | undefined };

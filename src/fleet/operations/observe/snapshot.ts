@@ -1,0 +1,28 @@
+/** Looks at the snapshot that the store has for a cluster. */
+import { type BundleStore, type Cluster, factsKey, snapshotSigners } from '#runtime/bundle';
+import { decodeSnapshot } from '#runtime/serve';
+import { unusable } from '../documents/reports.ts';
+import type { SnapshotState } from './observation.ts';
+
+/** `undefined` for a cluster without snapshots. Rejects with `StoreError` when the store does not answer. */
+export async function observeSnapshot(
+  store: BundleStore,
+  name: string,
+  cluster: Cluster,
+): Promise<SnapshotState | undefined> {
+  if (cluster.facts?.source !== 'snapshot') return undefined;
+  try {
+    const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) });
+    if (got.kind !== 'object') return { kind: 'missing' };
+    const { time = 0, scope } = await decodeSnapshot(got.bytes);
+    return { kind: 'stored', time, scope };
+  } catch (error) {
+    return { kind: 'unusable', reason: unusable(error).message };
+  }
+}
+
+/** Whether the function no longer uses a snapshot of this `time` at `now`. Both are in milliseconds since the epoch. */
+export function isStale(time: number, { facts }: Cluster, now: number): boolean {
+  const { maxAgeSeconds = Number.POSITIVE_INFINITY } = facts?.source === 'snapshot' ? facts : {};
+  return now - time > maxAgeSeconds * 1000;
+}

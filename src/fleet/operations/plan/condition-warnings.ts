@@ -1,0 +1,23 @@
+/** An export cannot probe a cluster, so it could end well for one that enforces nothing. It warns of what `status` would say. */
+import type { Diagnostic } from '#engine/diagnostics';
+import type { Cluster } from '#runtime/bundle';
+import type { Fleet } from '../fleet.ts';
+import { fixFor } from '../hints.ts';
+import type { Observation } from '../observe/observation.ts';
+import { unmetBeforeSync } from '../state/conditions.ts';
+
+/** Empty until the cluster's sender has probed once: a new cluster waits for its files, and that is no fault. */
+export async function conditionWarnings(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  observed: Observation,
+): Promise<readonly Diagnostic[]> {
+  if (observed.reported?.time === undefined) return [];
+  const fix = await fixFor(fleet, name, cluster);
+  return unmetBeforeSync({ name, cluster, observed, now: fleet.now(), fix }).map(({ type, state, reason }) => ({
+    severity: 'warning',
+    code: `${type}-condition`,
+    message: `before this sync it is ${state}: ${reason}`,
+  }));
+}

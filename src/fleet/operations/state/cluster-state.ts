@@ -1,0 +1,39 @@
+/** One value for a cluster: what was observed of it, and what the store says that it should have. Its conditions follow from this alone. */
+import type { Project } from '#fleet/project';
+import type { Channel, Cluster, Pin } from '#runtime/bundle';
+import type { View } from '../bundles/archive.ts';
+import type { ClusterOutage } from '../objects/outage.ts';
+import type { Observation } from '../observe/observation.ts';
+import type { Drift } from './drift.ts';
+
+/** Enough for the conditions that a sync cannot repair. A plan has this much. */
+export interface ObservedCluster {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly observed: Observation;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** The command that updates its webhooks, like "run `postern sync`". */
+  readonly fix: string;
+  /** Why this machine or the function itself says that the function does not work. */
+  readonly functionProblem?: string | undefined;
+}
+
+export interface ClusterState extends ObservedCluster {
+  readonly project: Project;
+  readonly channel: Channel;
+  /** What its channel has for it. */
+  readonly wanted: Required<View>;
+  /** Why the store cannot give the function that revision, or the webhooks cannot be compared with it. */
+  readonly storeProblem?: string | undefined;
+  /** What the newest webhooks that were made for it serve. */
+  readonly newest?: Pin | undefined;
+  /** The native policies that were last applied or exported are not those of `wanted`. */
+  readonly isBackstopDue?: boolean;
+  /** Present when a probe was answered through webhooks that still follow the channel. */
+  readonly drift?: Drift | undefined;
+  /** By the routing in the cluster, if that has a prefilter. */
+  readonly outage?: ClusterOutage | undefined;
+  /** Its files have other webhooks than the cluster. Another sync would then change nothing. */
+  readonly lacksFiles: boolean;
+}

@@ -1,0 +1,78 @@
+/** The conditions of a cluster, from its state. It does no I/O. `status`, `doctor`, the console and the plan all print its result. */
+import type { ProbeReport } from '#runtime/review';
+import { isExpired } from '../documents/channels.ts';
+import { connectionOf } from '../documents/connection.ts';
+import type { ClusterState, ObservedCluster } from './cluster-state.ts';
+import { type ConditionType, failing, type Problem, type Unmet, unverified } from './condition.ts';
+import { factsProblem } from './facts-condition.ts';
+import { hasOldWebhooks } from './older-webhooks.ts';
+import { webhooksProblem } from './webhooks-condition.ts';
+
+/** The worst first. */
+const STATES: readonly Problem['state'][] = ['failing', 'pending', 'not verified'];
+
+/** Those that do not hold, the worst first. A cluster without any is enforcing. */
+export function unmetConditions(state: ClusterState): readonly Unmet[] {
+  return ranked([
+    ['identity', identityProblem(state)],
+    ['store', storeProblem(state)],
+    ['facts', factsProblem(state)],
+    ['probe', probeProblem(state)],
+    ['webhooks', webhooksProblem(state)],
+  ]);
+}
+
+/** The same for a plan. It lacks the conditions that the sync itself brings about. */
+export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
+  return ranked([
+    ['identity', identityProblem(state)],
+    ['facts', factsProblem(state)],
+    ['probe', probeProblem(state)],
+  ]);
+}
+
+/**
+ * Among equals the order stays, so a cause comes before its effects. After the worst, only failures follow: a cluster that fails is often
+ * also not verified, or pending, for the same reason.
+ */
+function ranked(problems: readonly (readonly [ConditionType, Problem | undefined])[]): readonly Unmet[] {
+  return problems
+    .flatMap(([type, problem]) => (problem ? [{ type, ...problem }] : []))
+    .sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state))
+    .filter(({ state }, index) => index === 0 || state === 'failing');
+}
+
+function answerOf({ observed: { probed } }: ObservedCluster): ProbeReport | undefined {
+  return probed?.kind === 'answered' ? probed.report : undefined;
+}
+
+function identityProblem(state: ObservedCluster): Problem | undefined {
+  const { cluster = state.name } = answerOf(state) ?? {};
+  return cluster === state.name ? undefined : failing(`its context points to the cluster \`${cluster}\``);
+}
+
+function storeProblem(state: ClusterState): Problem | undefined {
+  const { cluster, channel, now } = state;
+  if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
+  if (state.storeProblem !== undefined) return failing(state.storeProblem);
+  const { store } = answerOf(state) ?? {};
+  return store === undefined ? undefined : failing(`the function cannot read the store: ${store}`);
+}
+
+function probeProblem({ name, cluster, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {
+  const { installed, probed, reported } = observed;
+  if (probed?.kind === 'failed') return failing(probed.reason);
+  // What a probe has just shown counts more than what this machine sees. A sender's probe can be minutes old, so it does not.
+  const isProved = probed?.kind === 'answered' && !reported;
+  if (!isProved && functionProblem !== undefined) return failing(functionProblem);
+  if (installed && hasOldWebhooks(installed))
+    return unverified(`its webhooks are of an older postern, and have no probe: ${fix}`);
+  if (!probed) return unverified('no probe was made');
+  if (probed.kind !== 'unknown') return undefined;
+  const isOutOfReach = !installed && !reported && connectionOf(name, cluster).record.out !== undefined;
+  return unverified(
+    isOutOfReach
+      ? 'this machine cannot reach it, and it has no sender: set `sender: true` in postern.yaml'
+      : probed.reason,
+  );
+}

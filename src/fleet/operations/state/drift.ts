@@ -1,0 +1,111 @@
+/**
+ * How a cluster differs from its declaration, for the routing and the token that it has. So a newer release that would compile other
+ * webhooks for the same policies and settings finds no difference, and no prefilter is compiled. It does no I/O, and needs no secret.
+ */
+import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
+import type { JsonObject } from '#engine/values';
+import type { DeclaredCluster, Project } from '#fleet/project';
+import type { Cluster } from '#runtime/bundle';
+import type { LoadedView } from '../bundles/archive.ts';
+import type { FleetRouting } from '../bundles/routings.ts';
+import { ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
+import { declaredChanges } from '../diff/settings.ts';
+import { connectionOf, declarationOf, declaredIn } from '../documents/connection.ts';
+import { backstopAt } from '../objects/backstop.ts';
+import { asObject, endpointOf, type Installed, isLate, removableNatives } from '../objects/installed.ts';
+import { indexObjects, marked, type ObjectChanges, objectChanges } from '../objects/objects.ts';
+import { addressOf, clusterConfigurations } from '../render/configurations.ts';
+import { declaredConnection } from '../render/connection.ts';
+import type { Wanted } from '../render/wanted.ts';
+
+/** The first difference of each kind. */
+export interface Drift {
+  /** A webhook configuration that somebody has changed or deleted. */
+  readonly edited: ObjectReference | undefined;
+  /** Like "it still fails open". */
+  readonly setting: string | undefined;
+  /** A native policy or binding that a sync would apply or delete. */
+  readonly native: ObjectReference | undefined;
+}
+
+export interface DriftInput {
+  readonly project: Project;
+  /** That of the function, in PEM. Absent for one of a public authority. */
+  readonly certificate: string | undefined;
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly wanted: LoadedView;
+  /** The routing that has answered the probe. */
+  readonly routing: FleetRouting;
+  readonly routingId: string;
+  readonly installed: Installed;
+  readonly natives: readonly JsonObject[];
+  readonly kubernetes: string | undefined;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** Throws `InputError`. */
+export function driftOf(input: DriftInput): Drift {
+  const { project, name, cluster, wanted, routing, installed, natives } = input;
+  const settings = declaredIn(project, name) ?? presentSettings(project, name, cluster);
+  const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), wanted.labels);
+  const kubernetes = input.kubernetes ?? settings.kubernetes ?? cluster.kubernetes;
+  const endpoint = endpointOf(installed.configurations);
+  const [token = ''] = installed.tokens;
+  const address = addressOf(
+    { name, settings, token, certificate: input.certificate, project: { url: endpoint?.address ?? '', ...project } },
+    connection,
+    input.routingId,
+  );
+  const configurations = clusterConfigurations(routing, address, undefined, installed.configurations.some(isLate));
+  const changes = declaredChanges(
+    { document: cluster, connection: connectionOf(name, cluster), routing, endpoint },
+    {
+      document: { channel: settings.channel ?? project.channel, ...(kubernetes && { kubernetes }) },
+      connection,
+      routing: undefined,
+      endpoint: endpointOf(configurations.map(({ object }) => object)),
+    },
+  );
+  const isMoving = changes.some(({ setting }) => setting === 'address' || setting === 'certificate');
+  const newToken = settings.credentials?.at(-1)?.token;
+  const lacksToken = newToken !== undefined && !cluster.tokens.includes(newToken);
+  const backstop = backstopAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
+  const firstOf = ({ apply, prune }: ObjectChanges): ObjectReference | undefined =>
+    apply.map(referenceOf)[0] ?? prune[0];
+  const webhooks = objectChanges(
+    indexObjects(underWantedNames(configurations, installed)),
+    wantedWebhooks({ configurations }),
+    ownedWebhooks({ configurations }),
+    connection.provider,
+  );
+  return {
+    edited: isMoving ? undefined : firstOf(webhooks),
+    setting:
+      changes.find((one) => one.pending)?.pending ??
+      (lacksToken ? 'the function does not know its new token yet' : undefined),
+    native: firstOf(
+      objectChanges(
+        indexObjects(natives),
+        backstop.objects.map(marked),
+        removableNatives(natives),
+        connection.provider,
+      ),
+    ),
+  };
+}
+
+/** A cluster that postern.yaml lacks does not follow the project's defaults either. */
+function presentSettings(project: Project, name: string, cluster: Cluster): DeclaredCluster {
+  return { prefilter: false, timeoutSeconds: DEFAULT_TIMEOUT_SECONDS, ...declarationOf(project, name, cluster) };
+}
+
+/** Whoever applies a file may rename its configurations, and older releases gave them other labels. Only their entries count. */
+function underWantedNames(configurations: Wanted['configurations'], installed: Installed): readonly JsonObject[] {
+  return configurations.flatMap(({ object }) => {
+    const actual = installed.configurations.find((one) => one.kind === object.kind && isLate(one) === isLate(object));
+    return actual ? [asObject({ ...actual, metadata: object.metadata })] : [];
+  });
+}

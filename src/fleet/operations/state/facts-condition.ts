@@ -1,0 +1,41 @@
+/** Whether the function has fresh facts of a cluster. */
+
+import { age } from '#authoring/output';
+import type { Cluster } from '#runtime/bundle';
+import { iso } from '../documents/channels.ts';
+import { connectionOf } from '../documents/connection.ts';
+import { NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
+import type { Installed } from '../objects/installed.ts';
+import type { SnapshotState } from '../observe/observation.ts';
+import { isStale } from '../observe/snapshot.ts';
+import type { ObservedCluster } from './cluster-state.ts';
+import { failing, type Problem } from './condition.ts';
+
+export function factsProblem(state: ObservedCluster): Problem | undefined {
+  const { name, cluster, observed, fix } = state;
+  const problem = needsFacts(name, cluster, observed.installed) ? snapshotProblem(state, observed.snapshot) : undefined;
+  if (problem !== undefined) return failing(problem);
+  const { facts } = observed.probed?.kind === 'answered' ? observed.probed.report : {};
+  if (facts === undefined) return undefined;
+  const cause = cluster.facts?.source === 'live' ? `; after a new address, certificate or token, ${fix}` : '';
+  return failing(`the function lacks facts: ${facts}${cause}`);
+}
+
+/** Why the function cannot use the stored snapshot, with the fix. */
+export function snapshotProblem(
+  { name, cluster, now }: Pick<ObservedCluster, 'name' | 'cluster' | 'now'>,
+  snapshot: SnapshotState | undefined,
+): string | undefined {
+  if (!snapshot) return undefined;
+  const fix = connectionOf(name, cluster).record.hasSender ? SENDER_LOGS : NO_SENDER_FIX;
+  if (snapshot.kind === 'missing') return `its facts are missing: ${fix}`;
+  if (snapshot.kind === 'unusable') return snapshot.reason;
+  if (isStale(snapshot.time, cluster, now)) return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${fix}`;
+  return undefined;
+}
+
+/** An export keeps old routings, and with them a source of facts. That counts only if the newest routing or one in use needs it. */
+export function needsFacts(name: string, cluster: Cluster, seen?: Installed): boolean {
+  const used = [cluster.routings?.at(-1)?.routing, ...(seen?.routings ?? [connectionOf(name, cluster).record.applied])];
+  return cluster.routings?.some((one) => one.facts && (one.legacy || used.includes(one.routing))) ?? true;
+}

@@ -1,0 +1,179 @@
+/** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
+import { type ClusterClient, hasCode, referenceOf } from '#authoring/cluster';
+import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
+import { readRetired } from '#runtime/serve';
+import { connectionOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { fixFor } from '../hints.ts';
+import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
+import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
+import { joinReferences } from '../objects/objects.ts';
+import { type ClusterOutage, outageIn } from '../objects/outage.ts';
+import { observeInStore } from '../observe/in-store.ts';
+import type { Observation } from '../observe/observation.ts';
+import { type Probed, probeCluster, SETTLE_MS } from '../observe/probe.ts';
+import { explainFailure } from '../observe/probe-cause.ts';
+import { presentPins } from '../rollout/pins.ts';
+import { firstLabels, wantedView } from '../rollout/views.ts';
+import type { ClusterState } from './cluster-state.ts';
+import { type Drift, driftOf } from './drift.ts';
+import { hasOldWebhooks } from './older-webhooks.ts';
+
+export interface StateRequest {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly channel: Channel;
+  /** Without one, only the store is asked. */
+  readonly client: ClusterClient | undefined;
+  /** Why the function does not answer this machine. */
+  readonly functionOutage: string | undefined;
+  /** Why the function says that its last check of the store failed for this cluster. */
+  readonly functionFailure?: string | undefined;
+}
+
+const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';
+
+/** Rejects with `StoreError` when the store does not answer. */
+export async function readState(fleet: Fleet, request: StateRequest): Promise<ClusterState> {
+  const { name, cluster, channel, functionOutage, functionFailure } = request;
+  const observed = await observeCluster(fleet, request);
+  const lacksFiles = observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
+  const state = {
+    project: fleet.project,
+    name,
+    cluster,
+    channel,
+    observed,
+    now: fleet.now(),
+    fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster),
+    // This machine need not reach a function behind a Service.
+    functionProblem: functionFailure ?? (connectionOf(name, cluster).service ? undefined : functionOutage),
+    wanted: wantedView(channel, name, firstLabels(name, cluster)),
+    outage: await installedOutage(fleet, request, observed.installed),
+    lacksFiles,
+  };
+  try {
+    const drift = await readDrift(fleet, state);
+    return {
+      ...state,
+      drift,
+      newest: (await presentPins(fleet.archive, channel, name, cluster)).at(-1),
+      isBackstopDue: !drift && (await isBackstopDue(fleet, name, cluster, state.wanted)),
+    };
+  } catch (error) {
+    return { ...state, storeProblem: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+/** The cluster itself if the client reaches it, because that is more recent. Otherwise its sender, if it has one. */
+async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Observation> {
+  const { name, cluster, client, functionOutage } = request;
+  const { stored, bySender } = await observeInStore(fleet, name, cluster, functionOutage !== undefined);
+  const installed = await (client && installedIn(client, name))?.catch((error: Error) => error);
+  const isReached = client && installed && !(installed instanceof Error);
+  const seen = isReached
+    ? await observeReached(fleet, request, client, installed)
+    : (bySender ?? (installed instanceof Error ? notSeen(installed) : {}));
+  const { probed } = seen;
+  if (probed?.kind !== 'failed') return { ...stored, ...seen };
+  const caller = { token: seen.installed?.tokens[0], routing: seen.installed?.routings.at(-1) };
+  const reason = await explainFailure(fleet, name, cluster, probed, caller);
+  return { ...stored, ...seen, probed: { ...probed, reason } };
+}
+
+function notSeen({ message }: Error): Observation {
+  return { probed: { kind: 'unknown', reason: message } };
+}
+
+async function observeReached(
+  fleet: Fleet,
+  request: StateRequest,
+  client: ClusterClient,
+  installed: Installed,
+): Promise<Observation> {
+  if (hasOldWebhooks(installed)) return { installed };
+  const probed = await probeSettled(fleet, request, client);
+  if (probed.kind !== 'answered') return { installed, probed };
+  try {
+    const [info, natives] = await Promise.all([client.info(), readNatives(fleet, request, client)]);
+    return { ...info, installed, probed, natives };
+  } catch (error) {
+    return { installed, ...notSeen(error as Error) };
+  }
+}
+
+/** The function may have read the store, and the API server its webhooks, a moment before they changed. */
+async function probeSettled(fleet: Fleet, { cluster, channel }: StateRequest, client: ClusterClient): Promise<Probed> {
+  const probed = await probeCluster(client, 'installed');
+  if (probed.kind === 'failed' || probed.kind === 'unknown') return probed;
+  const report = probed.kind === 'answered' ? probed.report : undefined;
+  if (report?.revision === channel.revision && report.routing === cluster.routings?.at(-1)?.routing) return probed;
+  await fleet.sleep(SETTLE_MS);
+  return probeCluster(client, 'installed');
+}
+
+/** Without the right to list them, it gets by name those that the cluster has had, and those that it should have. */
+function readNatives(
+  fleet: Fleet,
+  { name, cluster, channel }: StateRequest,
+  client: ClusterClient,
+): Promise<Observation['natives']> {
+  return nativeObjectsIn(client).catch(async (error: unknown) => {
+    if (!hasCode(error, 'forbidden')) throw error;
+    const view = wantedView(channel, name, firstLabels(name, cluster));
+    const { objects } = await wantedBackstop(fleet, name, cluster, view);
+    return client.get(joinReferences(objects.map(referenceOf), connectionOf(name, cluster).record.native));
+  });
+}
+
+/** Rejects with `StoreError` or `BundleError`, also when there is nothing to compare and the cluster's bundle is lost. */
+async function readDrift({ archive, certificate }: Fleet, state: ClusterState): Promise<Drift | undefined> {
+  const { name, cluster, channel, observed, wanted } = state;
+  const { installed, probed, natives = [], kubernetes } = observed;
+  const compiled = await archive.policies(wanted.digest);
+  if (!installed || probed?.kind !== 'answered') return undefined;
+  const { routing: routingId } = probed.report;
+  if (installed.routings.length > 1 || !pinFor(channel, name, cluster, routingId)) return undefined;
+  return driftOf({
+    ...state,
+    // A machine without the file of the certificate cannot compare it.
+    certificate: await certificate().catch(() => endpointOf(installed.configurations)?.certificate),
+    wanted: { ...wanted, compiled },
+    routing: await archive.routing(routingId),
+    routingId,
+    installed,
+    natives,
+    kubernetes,
+  });
+}
+
+function lacksNewestFiles({ name, cluster }: StateRequest, { routings }: Installed): boolean {
+  const { out, unwritten } = connectionOf(name, cluster).record;
+  const newest = cluster.routings?.at(-1);
+  return out !== undefined && unwritten === undefined && newest !== undefined && !routings.includes(newest.routing);
+}
+
+/** For a cluster that was not read: the routing that was last written to a file, or else last seen. */
+export function lastRouting(name: string, cluster: Cluster): string | undefined {
+  const newest = cluster.routings?.at(-1);
+  return newest?.exportedAt ? newest.routing : connectionOf(name, cluster).record.applied;
+}
+
+async function installedOutage(
+  fleet: Fleet,
+  { name, cluster, channel }: StateRequest,
+  installed: Installed | undefined,
+): Promise<ClusterOutage | undefined> {
+  const routing = installed ? installed.routings.at(-1) : lastRouting(name, cluster);
+  if (routing === undefined) return undefined;
+  const served =
+    pinFor(channel, name, cluster, routing) ??
+    (await readRetired(fleet.store, channel, name, cluster, routing).catch(() => undefined));
+  const { outage } =
+    (served && (await outageIn(fleet, name, cluster, { ...served, routing }).catch(() => undefined))) ?? {};
+  if (!installed) return outage && { ...outage, isAssumed: true };
+  // A sync that cannot reach the function opens the webhooks in place.
+  const isOpened =
+    !failsClosed(installed.configurations) && (outage?.refusesViolators.length || outage?.refusesAll.length);
+  return isOpened ? undefined : outage;
+}

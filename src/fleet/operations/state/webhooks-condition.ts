@@ -1,0 +1,73 @@
+/** Whether a cluster's webhooks and native policies are those of its revision and its settings. */
+import { referenceText } from '#authoring/cluster';
+import { PROBE_WEBHOOK } from '#compiler/webhook';
+import { pinFor } from '#runtime/bundle';
+import type { ProbeReport } from '#runtime/review';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { hasAksExemptions } from '../objects/aks.ts';
+import type { Installed } from '../objects/installed.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import { isSameLabels, isSameView } from '../rollout/views.ts';
+import type { ClusterState } from './cluster-state.ts';
+import { failing, type Problem, pending } from './condition.ts';
+import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
+
+export function webhooksProblem(state: ClusterState): Problem | undefined {
+  const { project, cluster, observed, fix } = state;
+  const { installed, probed } = observed;
+  if (!installed) return byStoreAlone(state);
+  if (isSuspended(installed)) return failing(`it admits everything since \`postern suspend\`: ${fix}`);
+  if (isExempting(state, installed))
+    return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
+  if (hasOldWebhooks(installed)) {
+    const problem = oldWebhooksProblem(project, cluster, installed);
+    return problem === undefined ? byStoreAlone(state) : failing(`${problem}: ${fix}`);
+  }
+  if (probed?.kind === 'uncalled') return failing(`the cluster has no validating webhook of postern: ${fix}`);
+  return probed?.kind === 'answered' ? byAnswer(state, installed, probed.report) : byStoreAlone(state);
+}
+
+/** Without a probe entry, the selector of a policy could look the same. */
+function isExempting({ name, cluster }: ClusterState, { configurations }: Installed): boolean {
+  const isAks = connectionOf(name, cluster).provider === 'aks';
+  return configurations.some(
+    (one) => hasAksExemptions(one) && (isAks || one.webhooks?.some((entry) => entry.name === PROBE_WEBHOOK)),
+  );
+}
+
+/** The store alone can show that a cluster is behind, and never that it is not. */
+function byStoreAlone({ channel, wanted, newest, isBackstopDue, fix }: ClusterState): Problem | undefined {
+  if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
+  return isBackstopDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
+}
+
+function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport): Problem | undefined {
+  const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
+  if (installed.routings.length > 1)
+    return pending(`its two webhook configurations are of different revisions: ${fix}`);
+  const pin = pinFor(channel, name, cluster, report.routing);
+  if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
+  if (drift?.edited) return failing(`its ${drift.edited.kind} was changed or deleted: ${fix}`);
+  if (!isSameView(pin, wanted)) return pending(`revision ${channel.revision} needs ${missingWebhooks(state)}`);
+  if (report.digest !== wanted.digest || (channel.labels && report.revision < pin.revision))
+    return pending(
+      observed.reported
+        ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`
+        : `the function switches to revision ${channel.revision} within seconds`,
+    );
+  if (drift?.setting !== undefined) return pending(`${drift.setting}: ${fix}`);
+  const declared = declaredIn(project, name);
+  if (declared && !isSameLabels(declared.labels, wanted.labels))
+    return pending(`it has other labels than postern.yaml: ${fix}, or after a rollback revert them in Git`);
+  if (drift?.native) return pending(`${referenceText(drift.native)} is out of date in the cluster: ${fix}`);
+  if (state.outage?.outdated && state.lacksFiles)
+    return pending(`its webhooks are of an earlier sync, which matters in an outage: ${fix}`);
+  return undefined;
+}
+
+/** Completes "revision 5 needs …". */
+function missingWebhooks({ name, cluster, wanted, newest, fix }: ClusterState): string {
+  const { out, unwritten } = connectionOf(name, cluster).record;
+  const areWritten = out !== undefined && !unwritten && newest && isSameView(newest, wanted);
+  return areWritten ? 'its newest files: commit them, and let Flux or Argo CD apply them' : `new webhooks: ${fix}`;
+}

@@ -1,0 +1,8 @@
+export {
+  PROVIDERS,
+  type Proof,
+  readSenderReport,
+  type SenderReport,
+  type SenderStatus,
+  senderReportText,
+} from './probe.ts';

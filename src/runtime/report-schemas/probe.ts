@@ -1,0 +1,127 @@
+/**
+ * The report of a cluster's sender: its own status, and what it last saw in the cluster. With it, commands on a machine without access to
+ * the cluster can still prove what it enforces.
+ */
+import * as v from 'valibot';
+import type { Read } from '#engine/schema';
+import type { JsonObject } from '#engine/values';
+import { DOCUMENT_FORMAT, fieldsOfDocument, MINOR_VERSION, readFields } from '#runtime/bundle';
+import { SENDER_TIME } from './fields.ts';
+
+export const PROVIDERS = ['eks', 'gke', 'aks', 'self-managed'] as const;
+
+const STRINGS = v.array(v.string());
+const STRING_MAP = v.record(v.string(), v.string());
+
+const METADATA = v.object({
+  name: v.string(),
+  labels: v.exactOptional(STRING_MAP),
+  annotations: v.exactOptional(STRING_MAP),
+});
+
+const SELECTOR = v.looseObject({
+  matchExpressions: v.exactOptional(
+    v.array(v.looseObject({ key: v.string(), operator: v.string(), values: v.exactOptional(STRINGS) })),
+  ),
+});
+
+/** The fields of a webhook that commands read by name. The others stay, because they are compared with those that it should have. */
+const WEBHOOK = v.looseObject({
+  name: v.string(),
+  clientConfig: v.looseObject({
+    url: v.exactOptional(v.string()),
+    caBundle: v.exactOptional(v.string()),
+    service: v.exactOptional(
+      v.looseObject({
+        namespace: v.string(),
+        name: v.string(),
+        path: v.exactOptional(v.string()),
+        port: v.exactOptional(v.number()),
+      }),
+    ),
+  }),
+  rules: v.exactOptional(v.array(v.looseObject({ apiGroups: STRINGS, resources: STRINGS }))),
+  failurePolicy: v.exactOptional(v.picklist(['Ignore', 'Fail'])),
+  namespaceSelector: v.exactOptional(SELECTOR),
+});
+
+const OBJECT = v.variant('kind', [
+  v.looseObject({
+    kind: v.picklist(['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']),
+    apiVersion: v.string(),
+    metadata: METADATA,
+    webhooks: v.exactOptional(v.array(WEBHOOK)),
+  }),
+  v.looseObject({
+    kind: v.picklist(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding']),
+    apiVersion: v.string(),
+    metadata: METADATA,
+  }),
+]);
+
+/** A `ProbeReport`. */
+const ANSWER = v.object({
+  cluster: v.string(),
+  routing: v.string(),
+  revision: v.number(),
+  digest: v.string(),
+  facts: v.exactOptional(v.string()),
+  store: v.exactOptional(v.string()),
+});
+
+const PROOF = v.object({
+  /** When the sender began to look. */
+  time: SENDER_TIME,
+  /** That of the namespace kube-system; empty where it cannot be read. */
+  uid: v.string(),
+  version: v.string(),
+  kubernetes: v.exactOptional(MINOR_VERSION),
+  provider: v.picklist(PROVIDERS),
+  probed: v.variant('kind', [
+    v.object({ kind: v.literal('answered'), report: ANSWER }),
+    v.object({ kind: v.picklist(['failed', 'uncalled', 'unknown']), reason: v.string() }),
+  ]),
+  /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
+  objects: v.array(OBJECT),
+});
+export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
+
+const SENDER_STATUS = v.object({
+  time: SENDER_TIME,
+  /** The newest store format that the sender reads. */
+  format: v.number(),
+  /** The public key that it signs with. */
+  key: v.exactOptional(v.string()),
+  /** Why a job fails, for each that does. */
+  failures: v.object({
+    snapshot: v.exactOptional(v.string()),
+    probe: v.exactOptional(v.string()),
+    audit: v.exactOptional(v.string()),
+  }),
+});
+export type SenderStatus = Read<typeof SENDER_STATUS>;
+
+/** Readers of store format 4 ignore `sender`, so a report that has it is still of that format. */
+const WITH_PROOF = v.object({ ...PROOF.entries, sender: v.exactOptional(SENDER_STATUS) });
+const WITHOUT_PROOF = v.object({ time: SENDER_TIME, sender: SENDER_STATUS });
+
+export interface SenderReport {
+  /** Absent from a sender that has never probed. */
+  readonly proof?: Proof | undefined;
+  /** Absent from a sender of store format 4. */
+  readonly sender?: SenderStatus | undefined;
+}
+
+/** Reads a parsed document. Throws `BundleError`. */
+export function readSenderReport(document: JsonObject): SenderReport {
+  const fields = fieldsOfDocument(document, 'probe', DOCUMENT_FORMAT);
+  if ('sender' in fields && !('probed' in fields)) return { sender: readFields(WITHOUT_PROOF, fields, 'probe').sender };
+  const { sender, ...proof } = readFields(WITH_PROOF, fields, 'probe');
+  // INVARIANT: the objects were parsed from JSON
+  return { proof: proof as Proof, sender };
+}
+
+/** The reverse. The store routes need the format and the time first. */
+export function senderReportText({ proof, sender }: SenderReport): string {
+  return JSON.stringify({ probe: 4, time: sender?.time, ...proof, sender });
+}
