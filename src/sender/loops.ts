@@ -1,15 +1,18 @@
 /** The sender's loops. Each watches some objects of its cluster, and sends after a change: the snapshot, the result of a probe, or an audit. */
+
 import type { Query } from '#authoring/cluster';
 import { timeSince } from '#engine/values';
 import type { Audit } from '#fleet/operations/audit/document.ts';
 import { queriesOf } from '#fleet/operations/facts/read.ts';
-import { type Sent, sendFacts } from '#fleet/operations/facts/send.ts';
+import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { WEBHOOK_RESOURCES } from '#fleet/operations/objects/installed.ts';
-import type { SenderStatus } from '#runtime/report-schemas';
+import { OtherCluster } from './identity.ts';
 import { keepWatching } from './keep-watching.ts';
+import { createProber, type ProberOptions } from './prober.ts';
 import { createAuditor } from './send-audit.ts';
-import { type SentProbe, sendProbe, sendStatus } from './send-probe.ts';
+import type { SentProbe } from './send-probe.ts';
+import { LEAST_PAUSE_MS, type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
 export interface WatchOptions<Result> {
   readonly context: string | undefined;
@@ -27,65 +30,30 @@ interface Watched {
   readonly isUnsettled?: boolean;
 }
 
-interface ProbeOptions extends WatchOptions<SentProbe | undefined> {
-  /** Why the sender's jobs fail now. A report follows soon after another job begins or stops failing. */
-  readonly failures?: () => SenderStatus['failures'];
-}
-
 interface AuditOptions extends WatchOptions<Audit | undefined> {
   /** Called after each turn, with why the cluster is not being audited, if it is not. */
   readonly onFailure?: (failure: string | undefined) => void;
 }
 
-/** Between the beginnings of two sends. R2 takes one write a second to one key. */
-const LEAST_PAUSE_MS = 1_000;
 /** Before a send that failed is tried again. */
 const RETRY_MS = 2_000;
 const POLL_MS = 50;
 
 /** Runs until the signal. Never rejects. */
-export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent>): Promise<void> {
-  return keepSending(
-    fleet,
-    options,
-    () => sendFacts(fleet, name, options.context),
-    ({ context, scope }) => ({ context, queries: queriesOf(scope) }),
-  );
+export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent> & SnapshotOptions): Promise<void> {
+  return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope }) => ({
+    context,
+    queries: queriesOf(scope),
+  }));
 }
 
 /** The same for probes. The API server needs a moment to use new webhooks, so it probes until two results in a row are equal. */
-export function watchProbes(fleet: Fleet, name: string, options: ProbeOptions): Promise<void> {
-  const { context, everyMs, failures = (): SenderStatus['failures'] => ({}) } = options;
-  const otherFailures = (): SenderStatus['failures'] => {
-    const { probe: _, ...others } = failures();
-    return others;
-  };
-  // Only the names of the jobs are compared: the text of a failure can differ each time.
-  const jobsIn = (some: SenderStatus['failures']): string => Object.keys(some).sort().join();
-  let reportedJobs = '';
-  let status = { jobs: '', at: Number.NEGATIVE_INFINITY };
-
-  /** Without a probe to report. A probe that fails is tried again soon, and that must not cost a write each time. */
-  const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
-    if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;
-    status = { jobs: jobsIn(all), at: fleet.now() };
-    await sendStatus(fleet, name, all).catch(({ message }: Error) =>
-      fleet.notify(`postern: cannot report the sender's status: ${message}`),
-    );
-  };
-  const send = async (watchFailure: string | undefined): Promise<SentProbe | undefined> => {
-    const others = otherFailures();
-    reportedJobs = jobsIn(others);
-    const all = { ...others, ...(watchFailure !== undefined && { probe: watchFailure }) };
-    const sent = await sendProbe(fleet, name, context, all).catch(async (error: Error) => {
-      await reportStatus({ ...others, probe: error.message });
-      throw error;
-    });
-    if (sent) status = { jobs: reportedJobs, at: fleet.now() };
-    else await reportStatus(others);
-    return sent;
-  };
-
+export function watchProbes(
+  fleet: Fleet,
+  name: string,
+  options: WatchOptions<SentProbe | undefined> & ProberOptions,
+): Promise<void> {
+  const { send, hasNews } = createProber(fleet, name, options);
   let last = '';
   const watchedAfter = (sent: SentProbe | undefined): Watched => {
     if (!sent) return { context: '', queries: [] };
@@ -96,7 +64,7 @@ export function watchProbes(fleet: Fleet, name: string, options: ProbeOptions): 
     last = seen;
     return { context: sent.context, queries: WEBHOOK_RESOURCES.map((resource) => ({ resource })), isUnsettled };
   };
-  return keepSending(fleet, options, send, watchedAfter, () => jobsIn(otherFailures()) !== reportedJobs);
+  return keepSending(fleet, options, send, watchedAfter, hasNews);
 }
 
 /** The same for audits. It watches nothing in the cluster: each turn asks the store for a new revision. */
@@ -151,7 +119,9 @@ async function keepSending<Result>(
         keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal),
       );
     }
-    const pause = !watched || watched.isUnsettled ? RETRY_MS : everyMs;
+    // A copy of a cluster stays one until somebody merges a change, so it is in no hurry.
+    const isRetried = watched ? watched.isUnsettled : !(result instanceof OtherCluster);
+    const pause = isRetried ? RETRY_MS : everyMs;
     while (!signal.aborted && timeSince(started, fleet.now()) < (isChanged || hasNews() ? LEAST_PAUSE_MS : pause))
       await fleet.sleep(POLL_MS);
   }

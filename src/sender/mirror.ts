@@ -1,14 +1,14 @@
 /**
- * A copy of the objects of one query, like an informer of client-go: one listing in pages, and then watches from its `resourceVersion`.
- * It lists again only when the API server no longer has that version (410), or the resource.
+ * A copy of the objects of one query, like the reflector of client-go: one listing in pages, and then watches from its `resourceVersion`.
+ * The copy counts only while it is known to be current. Otherwise a reader gets the error, and never an old or a partial copy.
  *
- * The copy counts only while it is known to be current. While the API server fails, a reader gets the error, and never an old or a
- * partial copy.
+ * It is stricter than the reflector in one way. That resumes its watch after an API server was down. If etcd was restored meanwhile, the
+ * watch starts from a version that the server has not reached, and stays silent. So this lists again after any watch that ends early.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ClusterError,
-  openWatch,
+  eventsSince,
   type PodApi,
   pagesOf,
   pathOf,
@@ -16,25 +16,40 @@ import {
   readerOf,
   SNAPSHOT_LIMITS,
   StatusError,
-  type WatchEvent,
+  WatchEnded,
 } from '#authoring/cluster';
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { cutterFor } from '#fleet/operations/facts/read.ts';
 import { FactError, tooLarge } from '#runtime/facts';
 
 export interface MirrorTimes {
-  /** A new watch first sends what was missed. It counts as current once it has lasted so long. */
-  readonly settleMs: number;
+  /** The API server ends each watch after this time, which confirms the copy. A watch that stalls is noticed half as long after that. */
+  readonly watchSeconds: number;
   /** After a failure. */
   readonly retryMs: number;
   /** After a listing that was too large, since each try reads up to the limit. */
   readonly tooLargeRetryMs: number;
 }
 
-export const MIRROR_TIMES: MirrorTimes = { settleMs: 250, retryMs: 2_000, tooLargeRetryMs: 60_000 };
+export const MIRROR_TIMES: MirrorTimes = { watchSeconds: 10, retryMs: 2_000, tooLargeRetryMs: 60_000 };
 
-/** Waits while a listing or a new watch is under way. Rejects with `ClusterError`, or with `FactError` for a look-up that is too large. */
-export type ReadMirror = () => Promise<readonly JsonObject[]>;
+/** While listings work and watches fail, the pause doubles up to so many times `retryMs`. That is 30 seconds, as in client-go. */
+const MAX_BACKOFF = 15;
+
+export interface Mirror {
+  /** Waits while a listing is under way. Rejects with `ClusterError`, or with `FactError` for a look-up that is too large. */
+  read(): Promise<readonly JsonObject[]>;
+  /** What `read` gives from now on has every change before this time, in milliseconds since the epoch. */
+  confirmedAt(): number;
+}
+
+export interface MirrorOptions {
+  /** Called when a kept field changes, and when the mirror begins or stops failing. */
+  readonly onChange: () => void;
+  readonly signal: AbortSignal;
+  readonly now: () => number;
+  readonly times?: MirrorTimes | undefined;
+}
 
 interface Copy {
   readonly path: string;
@@ -45,21 +60,18 @@ interface Copy {
   resourceVersion: string;
 }
 
-/** Runs until the signal. It calls `onChange` when a kept field changes, and when it begins or stops failing. */
-export function startMirror(
-  api: PodApi,
-  query: Query,
-  onChange: () => void,
-  signal: AbortSignal,
-  times: MirrorTimes = MIRROR_TIMES,
-): ReadMirror {
+/** Runs until the signal. */
+export function startMirror(api: PodApi, query: Query, options: MirrorOptions): Mirror {
+  const { onChange, signal, now, times = MIRROR_TIMES } = options;
   const cut = cutterFor(query);
-  let copy: Copy | undefined;
-  let state: 'waiting' | 'current' | Error = 'waiting';
+  let state: 'waiting' | Copy | Error = 'waiting';
+  let confirmedAt = now();
+  /** Listings in a row after which no watch has lasted its time. */
+  let listings = 0;
   const readers: (() => void)[] = [];
 
   const enter = (next: typeof state): void => {
-    const isNews = next instanceof Error !== state instanceof Error;
+    const isNews = next !== 'waiting' && !(next instanceof Error && state instanceof Error);
     state = next;
     if (next !== 'waiting') for (const wake of readers.splice(0)) wake();
     if (isNews) onChange();
@@ -78,70 +90,56 @@ export function startMirror(
   };
 
   const list = async (): Promise<Copy> => {
+    confirmedAt = now();
     const listed: Copy = { path: await pathOf(api, query), objects: new Map(), length: 0, resourceVersion: '' };
     for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), listed.path)) {
       for (const object of objects) put(listed, object);
       listed.resourceVersion = resourceVersion;
     }
+    listings += 1;
     return listed;
   };
 
-  const apply = (into: Copy, { type, object }: WatchEvent): void => {
-    if (type !== 'BOOKMARK' && put(into, object, type === 'DELETED')) onChange();
-    into.resourceVersion = stringAt(object, 'metadata', 'resourceVersion');
-  };
-
-  /** Resolves when a watch that has worked ends, also by a lost connection. */
-  const follow = async (held: Copy): Promise<void> => {
-    const from = held.resourceVersion;
-    const events = await openWatch(api, held.path, from, signal);
-    let hasSettled = false;
-    const timer = setTimeout(() => {
-      hasSettled = true;
-      enter('current');
-    }, times.settleMs);
-    try {
-      for await (const event of events) apply(held, event);
-    } catch (error) {
-      if (!hasSettled || error instanceof StatusError || error instanceof FactError) throw error;
-    } finally {
-      clearTimeout(timer);
-    }
-    if (!hasSettled && held.resourceVersion === from)
-      throw new ClusterError('other', `the watch of ${query.resource} ended at once`);
-  };
-
-  const turn = async (): Promise<void> => {
-    if (!copy) {
-      copy = await list();
-      enter('current');
-      onChange();
-    }
-    await follow(copy);
-    if (state === 'current') enter('waiting');
+  /** It ends only by rejecting. */
+  const follow = async (copy: Copy): Promise<void> => {
+    const events = eventsSince(api, copy.path, copy.resourceVersion, {
+      signal,
+      seconds: times.watchSeconds,
+      // Not before: an account that may list and not watch would have a copy that counts for a moment, again and again.
+      onOpen: () => enter(copy),
+      onConfirmed(agoMs) {
+        confirmedAt = now() - agoMs;
+        listings = 1;
+      },
+    });
+    for await (const { type, object } of events) if (put(copy, object, type === 'DELETED')) onChange();
   };
 
   const recover = async (error: Error): Promise<void> => {
-    const status = error instanceof StatusError ? error.status : undefined;
-    // The pages of a listing can expire too. That is a failure like any other, or readers could wait forever.
-    const isExpired = status === 410 && copy !== undefined;
-    if (status === 410 || status === 404 || error instanceof FactError) copy = undefined;
-    enter(isExpired && !(state instanceof Error) ? 'waiting' : error);
-    const pause = error instanceof FactError ? times.tooLargeRetryMs : isExpired ? times.settleMs : times.retryMs;
+    // An API server restarts, or a version expires. Once in a row that is no failure, and readers wait for the next listing.
+    const isOrdinary = error instanceof WatchEnded || (error instanceof StatusError && error.status === 410);
+    const wasCurrent = state !== 'waiting' && !(state instanceof Error);
+    if (isOrdinary && wasCurrent && listings === 1) return enter('waiting');
+    enter(error);
+    const backoff = Math.min(2 ** Math.max(listings - 1, 0), MAX_BACKOFF);
+    const pause = error instanceof FactError ? times.tooLargeRetryMs : times.retryMs * backoff;
     await sleep(pause, undefined, { signal }).catch(() => undefined);
   };
 
   const run = async (): Promise<void> => {
-    while (!signal.aborted) await turn().catch(recover);
+    while (!signal.aborted) await list().then(follow).catch(recover);
     enter(new ClusterError('other', `the watch of ${query.resource} was stopped`));
   };
   void run();
 
-  return async () => {
-    while (state === 'waiting') await new Promise<void>((wake) => readers.push(wake));
-    if (state instanceof Error) throw state;
-    // INVARIANT: a current mirror has a copy, whose texts are objects
-    const sorted = [...(copy as Copy).objects].sort(([a], [b]) => order(a, b));
-    return sorted.map(([, text]) => parseJson(text) as JsonObject);
+  return {
+    confirmedAt: () => confirmedAt,
+    async read() {
+      while (state === 'waiting') await new Promise<void>((wake) => readers.push(wake));
+      if (state instanceof Error) throw state;
+      const sorted = [...state.objects].sort(([a], [b]) => order(a, b));
+      // INVARIANT: the texts are objects
+      return sorted.map(([, text]) => parseJson(text) as JsonObject);
+    },
   };
 }

@@ -1,17 +1,25 @@
 /** A client whose lists come from mirrors, so that a snapshot costs the API server nothing. */
-import { type ClusterClient, type PodApi, podClient } from '#authoring/cluster';
-import { type MirrorTimes, type ReadMirror, startMirror } from './mirror.ts';
+import type { ClusterClient, PodApi } from '#authoring/cluster';
+import { KUBE_SYSTEM } from '#fleet/operations/observe/directly.ts';
+import { type Mirror, type MirrorOptions, startMirror } from './mirror.ts';
 
 export interface MirroredClient {
   /** The first `list` of a query starts its mirror. `watch` reports the changes of all mirrors. */
   readonly client: ClusterClient;
   /** Stops the mirrors that no `list` has asked for since the last call. */
   dropUnused(): void;
+  /** What `list` gives from now on has every change before this time, in milliseconds since the epoch. */
+  confirmedAt(): number;
 }
 
-/** All mirrors end with the signal. */
-export function mirroredClient(api: PodApi, signal: AbortSignal, times?: MirrorTimes): MirroredClient {
-  const mirrors = new Map<string, { readonly read: ReadMirror; readonly stop: AbortController }>();
+/** `direct` does all that needs no mirror. All mirrors end with the signal. */
+export function mirroredClient(
+  api: PodApi,
+  direct: ClusterClient,
+  options: Omit<MirrorOptions, 'onChange'>,
+): MirroredClient {
+  const { signal, now } = options;
+  const mirrors = new Map<string, Mirror & { readonly stop: AbortController }>();
   const used = new Set<string>();
   const listeners = new Set<() => void>();
   const onChange = (): void => {
@@ -32,9 +40,14 @@ export function mirroredClient(api: PodApi, signal: AbortSignal, times?: MirrorT
 
   const list: ClusterClient['list'] = async (query) => {
     signal.throwIfAborted();
+    // The account may not watch it, and its uid never changes.
+    if (query === KUBE_SYSTEM) return direct.list(query);
     const key = JSON.stringify(query);
     const stop = new AbortController();
-    const mirror = mirrors.get(key) ?? { stop, read: startMirror(api, query, onChange, stop.signal, times) };
+    const mirror = mirrors.get(key) ?? {
+      stop,
+      ...startMirror(api, query, { ...options, onChange, signal: stop.signal }),
+    };
     mirrors.set(key, mirror);
     used.add(key);
     return mirror.read();
@@ -51,5 +64,7 @@ export function mirroredClient(api: PodApi, signal: AbortSignal, times?: MirrorT
       });
     });
 
-  return { client: { ...podClient(api), list, watch }, dropUnused };
+  const confirmedAt = (): number => Math.min(now(), ...[...mirrors.values()].map((one) => one.confirmedAt()));
+
+  return { client: { ...direct, list, watch }, dropUnused, confirmedAt };
 }

@@ -1,7 +1,9 @@
 /** Which jobs of a sender fail. Its Pod's readiness probe and its report both follow from that. */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
 import type { SenderStatus } from '#runtime/report-schemas';
+import { MAX_CAUSE } from './send-snapshot.ts';
 
 type Failures = SenderStatus['failures'];
 
@@ -10,9 +12,6 @@ export interface Readiness {
   note(job: keyof Failures, failure: string | undefined): void;
   failures(): Failures;
 }
-
-/** Characters of a cause in the report. The log has all of it. */
-const MAX_CAUSE = 1_000;
 
 /** The file `POSTERN_READY_FILE` exists while no job fails. A first audit can take half an hour, so readiness does not wait for it. */
 export function createReadiness(io: Io): Readiness {

@@ -59,10 +59,11 @@ async function nextSession(current: SenderSettings, run: SenderRun, io: Io): Pro
 async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, readiness: Readiness): Promise<void> {
   const { name, context, everyMs, signal } = run;
   const options = { context, everyMs, signal };
-  const mirrored = api && mirroredClient(api, signal);
+  const mirrored = api && mirroredClient(api, fleet.cluster(''), { signal, now: fleet.now });
   await Promise.all([
     watchFacts(mirrored ? { ...fleet, cluster: () => mirrored.client } : fleet, name, {
       ...options,
+      confirmedAt: mirrored?.confirmedAt,
       onResult(result) {
         run.onSnapshot(result);
         readiness.note('snapshot', result instanceof Error ? result.message : result.failures.join('; ') || undefined);

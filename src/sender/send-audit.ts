@@ -1,4 +1,5 @@
 /** The sender's side: audits its own cluster when that is due, and stores the findings, and its inventory if it has one. */
+
 import { storedRules } from '#authoring/check';
 import { timeSince } from '#engine/values';
 import { auditViews, type EnforcedView, policiesIn } from '#fleet/operations/audit/audit-views.ts';
@@ -7,7 +8,7 @@ import { firstEndOfExceptions } from '#fleet/operations/audit/findings.ts';
 import { nextHistory } from '#fleet/operations/audit/history.ts';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';
-import { readSurroundings, refuseOtherUid, withShadowGaps } from '#fleet/operations/audit/surroundings.ts';
+import { readSurroundings, withShadowGaps } from '#fleet/operations/audit/surroundings.ts';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { existingChannel, iso } from '#fleet/operations/documents/channels.ts';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';
@@ -15,6 +16,7 @@ import { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from '#fleet/
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bundle';
 import { keptBy } from './audit-exclusions.ts';
+import { requireOwnCluster } from './identity.ts';
 import { sendInventory } from './send-inventory.ts';
 
 /**
@@ -110,6 +112,7 @@ async function sendAudit(
   signal: AbortSignal | undefined,
 ): Promise<Audit | undefined> {
   const { store, now } = fleet;
+  await requireOwnCluster(fleet, name, cluster, fleet.cluster(context));
   const started = now();
   // Read before the scan: an audit that began earlier must lose against one that was stored meanwhile.
   const { etag, history, owners: formerOwners } = await lastAudit(fleet, name, cluster);
@@ -126,7 +129,6 @@ async function sendAudit(
     readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
   const all = await read(sets);
   const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
-  refuseOtherUid(name, record.uid, around);
   const { changes, ...scan } = await scanCluster(reader, around, {
     present,
     next,

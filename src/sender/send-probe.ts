@@ -1,17 +1,20 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
 
-import { type JsonObject, objectAt, stringAt } from '#engine/values';
+import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import { iso } from '#fleet/operations/documents/channels.ts';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, contextOf } from '#fleet/operations/documents/connection.ts';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { asObject, type Installed, nativeObjectsIn } from '#fleet/operations/objects/installed.ts';
+import { olderCopyIn } from '#fleet/operations/observe/by-sender.ts';
 import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
-import { DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
+import { type Cluster, DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
 import { type Proof, type SenderReport, type SenderStatus, senderReportText } from '#runtime/report-schemas';
+import { OtherCluster, requireOwnCluster, storeCopyNotice } from './identity.ts';
+import type { FindLostRevision } from './lost-revisions.ts';
 import { replaceReport } from './replace-report.ts';
 
 export interface SentProbe extends SenderReport {
@@ -28,11 +31,13 @@ export async function sendProbe(
   name: string,
   givenContext?: string,
   failures: SenderStatus['failures'] = {},
+  findLost?: FindLostRevision,
 ): Promise<SentProbe | undefined> {
   const cluster = await existingCluster(fleet.store, name);
   if (!connectionOf(name, cluster).sender) return undefined;
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
   const client = fleet.cluster(context);
+  await requireOwnCluster(fleet, name, cluster, client);
   const time = iso(fleet.now());
   const { uid, version, kubernetes, provider, installed } = await observe(client, name);
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
@@ -49,24 +54,62 @@ export async function sendProbe(
     },
     installed,
   );
-  const report = { proof, sender: withoutTokens({ ...statusOf(fleet, failures), time }, installed) };
-  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
+  const lostRevision = probed.kind === 'answered' ? await findLost?.(cluster, probed.report.revision) : undefined;
+  const sender = { ...statusOf(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
+  const report = { proof, sender: withoutTokens(sender, installed) };
+  await storeReport(fleet, name, cluster, await lastReport(fleet, name, cluster), report);
   return { context, ...report };
 }
 
 /**
- * Stores the sender's status without a new probe. The last probe stays with its own time, so that it still grows old. Throws `InputError`,
- * and rejects with `StoreError`.
+ * Stores the sender's status without a new probe. The last probe stays with its own time, so that it still grows old. In a copy of the
+ * cluster, it stores only that there is one. Throws `InputError`, and rejects with `StoreError`.
  */
-export async function sendStatus(fleet: Fleet, name: string, failures: SenderStatus['failures']): Promise<void> {
+export async function sendStatus(
+  fleet: Fleet,
+  name: string,
+  failures: SenderStatus['failures'],
+  givenContext?: string,
+): Promise<void> {
   const cluster = await existingCluster(fleet.store, name);
-  const last = await readReport(fleet.store, name, cluster);
-  const report = { ...(last instanceof Error ? {} : last), sender: statusOf(fleet, failures) };
-  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
+  const client = fleet.cluster(givenContext ?? contextOf(fleet.project, name, cluster));
+  const uid = await requireOwnCluster(fleet, name, cluster, client).catch((error: Error) => error);
+  if (uid instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, { uid: uid.uid });
+  const last = await lastReport(fleet, name, cluster);
+  if (typeof uid === 'string') {
+    const proof = uid === '' || last.proof?.uid === uid ? last.proof : undefined;
+    return storeReport(fleet, name, cluster, last, { proof, sender: statusOf(fleet, uid, failures) });
+  }
+  // It cannot tell where it runs. That is worth reporting, unless a sender that can is still at work.
+  if (last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS) throw uid;
+  const sender = statusOf(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
+  await storeReport(fleet, name, cluster, {}, { ...last, sender });
 }
 
-function statusOf({ now, signer }: Fleet, failures: SenderStatus['failures']): SenderStatus {
-  return { time: iso(now()), format: DOCUMENT_FORMAT, ...(signer && { key: signer.publicKey }), failures };
+/** A sender that works reports each minute. */
+const TWO_REPORTS_MS = 120_000;
+
+async function lastReport({ store }: Fleet, name: string, cluster: Cluster): Promise<SenderReport> {
+  const found = await readReport(store, name, cluster);
+  return found instanceof Error ? {} : found;
+}
+
+/** The `last` report may be the only trace of a copy whose sender is too old to say that it is one. */
+async function storeReport(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  last: SenderReport,
+  report: SenderReport,
+): Promise<void> {
+  await replaceReport(fleet.store, probeKey(name), senderReportText(report));
+  const copy = olderCopyIn(last, report.sender?.uid ?? '', fleet.now());
+  if (copy) await storeCopyNotice(fleet, name, cluster, { uid: copy.uid, replacesFacts: true });
+}
+
+function statusOf({ now, signer }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {
+  const key = signer?.publicKey;
+  return { time: iso(now()), format: DOCUMENT_FORMAT, ...(key && { key }), ...(uid && { uid }), failures };
 }
 
 /** Without the status, the field managers, and kubectl's copy of the whole object. */

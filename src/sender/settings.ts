@@ -1,8 +1,11 @@
 /** What a sender works with: its project, its key and its way to the store and the cluster. All of them can change while it runs. */
-import { type PodApi, podApi, podClient } from '#authoring/cluster';
+
+import { type ClusterClient, type PodApi, podApi, podClient } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
 import { type Fleet, openFleet, urlOf } from '#fleet/operations/fleet.ts';
+import { KUBE_SYSTEM } from '#fleet/operations/observe/directly.ts';
 import { findSigner, PROJECT_FILE, type Project, trustOf } from '#fleet/project';
 import { type BundleStore, clusterKey, type Signer, StoreError, signedStore } from '#runtime/bundle';
 import { fetchTrusting } from '#runtime/serve/node';
@@ -44,9 +47,21 @@ export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?
     api,
     async open() {
       const fleet = await openFleet(project, io, { anyKey: true, ...(joined && { store: joined.store }) });
-      return { ...fleet, signer, ...(api && { cluster: () => podClient(api) }) };
+      const client = api && rememberingUid(podClient(api));
+      return { ...fleet, signer, ...(client && { cluster: () => client }) };
     },
   };
+}
+
+/** A Pod never moves to another cluster. So a sender still knows where it is, and may report, after it has lost its API server or its rights. */
+function rememberingUid(client: ClusterClient): ClusterClient {
+  let known: readonly JsonObject[] | undefined;
+  const list: ClusterClient['list'] = async (query) => {
+    if (query !== KUBE_SYSTEM) return client.list(query);
+    known ??= await client.list(query);
+    return known;
+  };
+  return { ...client, list };
 }
 
 interface Joined {

@@ -1,7 +1,7 @@
 /** A real API server with its etcd on the loopback interface, with empty data. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomInt } from 'node:crypto';
-import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -28,6 +28,8 @@ export interface Cluster {
   log(): Promise<string>;
   /** Kills the API server and starts it again on the same data, as an upgrade does. Rejects if it does not get ready. */
   restart(): Promise<void>;
+  /** Copies the data of etcd. The result stops etcd and the API server, and starts both on that copy. */
+  backUp(): Promise<() => Promise<void>>;
   stop(): Promise<void>;
 }
 
@@ -74,7 +76,7 @@ export async function startCluster(
     await rm(folder, { recursive: true, force: true });
   };
 
-  await start('etcd', {
+  const etcdFlags = {
     'data-dir': file('etcd'),
     'listen-client-urls': `http://127.0.0.1:${client}`,
     'advertise-client-urls': `http://127.0.0.1:${client}`,
@@ -83,7 +85,8 @@ export async function startCluster(
     'initial-cluster': `default=http://127.0.0.1:${peer}`,
     'unsafe-no-fsync': 'true',
     'log-level': 'error',
-  });
+  };
+  await start('etcd', etcdFlags);
   const apiServerFlags = {
     'etcd-servers': `http://127.0.0.1:${client}`,
     'bind-address': '127.0.0.1',
@@ -136,7 +139,31 @@ export async function startCluster(
     await ended(apiServer);
     apiServer = await startApiServer();
   };
-  return { url, certificate: cert, kubeconfig: file('kubeconfig'), processes, kubectl, start, log, restart, stop };
+  const backUp: Cluster['backUp'] = async () => {
+    const etcd = children.findLast(({ pid }) => pid === processes['etcd']) as ChildProcess;
+    etcd.kill('SIGSTOP');
+    await cp(file('etcd'), file('backup'), { recursive: true });
+    etcd.kill('SIGCONT');
+    return async () => {
+      await Promise.all([apiServer, etcd].map(ended));
+      await rm(file('etcd'), { recursive: true });
+      await rename(file('backup'), file('etcd'));
+      await start('etcd', etcdFlags);
+      apiServer = await startApiServer();
+    };
+  };
+  return {
+    url,
+    certificate: cert,
+    kubeconfig: file('kubeconfig'),
+    processes,
+    kubectl,
+    start,
+    log,
+    restart,
+    backUp,
+    stop,
+  };
 }
 
 function isReady(url: string): Promise<boolean> {

@@ -1,8 +1,10 @@
-/** What a sender reads with its service account and its generated roles is what kubectl reads, also across a restart of the API server. */
+/** What a sender reads with its service account and its generated roles is what kubectl reads, also after a mishap. */
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } from '#authoring/cluster';
 import { readFacts } from '#fleet/operations';
 import { observe } from '#fleet/operations/observe/directly.ts';
@@ -25,11 +27,45 @@ const SCOPE = {
   ],
   lookups: [MAPS, WIDGETS].map((one) => ({ ...one, verb: 'list', fields: [['data', 'kept']] })),
 };
+const DEFINITION = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'widgets.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { kind: 'Widget', plural: 'widgets' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+};
 const map = (name) => object('ConfigMap', name, 'default', { data: { kept: name, dropped: name } });
 const soon = (check) => expect.poll(check, { timeout: 60_000, interval: 200 });
 
+/** Passes connections on to a port. After `stall`, those that are open stay so and carry nothing, as behind a firewall that has forgotten them. */
+async function startRelay(target) {
+  const sockets = new Set();
+  const server = createServer((client) => {
+    const upstream = connect(target, '127.0.0.1');
+    for (const [from, to] of [
+      [client, upstream],
+      [upstream, client],
+    ]) {
+      sockets.add(from);
+      from.on('error', () => to.destroy()).on('close', () => sockets.delete(from));
+      from.pipe(to);
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    port: server.address().port,
+    stall: () => [...sockets].map((one) => one.unpipe()),
+    close: () => [server.close(), ...[...sockets].map((one) => one.destroy())],
+  };
+}
+
 let cluster: Cluster;
 let folder: string;
+let relay: Awaited<ReturnType<typeof startRelay>>;
 let api: PodApi;
 let kubectl: ClusterClient;
 beforeAll(async () => {
@@ -49,16 +85,17 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'postern-account-'));
   await writeFile(join(folder, 'token'), await cluster.kubectl(['create', 'token', '-n', 'postern', 'postern-sender']));
   await writeFile(join(folder, 'ca.crt'), cluster.certificate);
-  const { hostname, port } = new URL(cluster.url);
+  relay = await startRelay(Number(new URL(cluster.url).port));
   api = podApi({
-    KUBERNETES_SERVICE_HOST: hostname,
-    KUBERNETES_SERVICE_PORT: port,
+    KUBERNETES_SERVICE_HOST: '127.0.0.1',
+    KUBERNETES_SERVICE_PORT: String(relay.port),
     POSTERN_SERVICE_ACCOUNT_DIR: folder,
   });
   const PATH = `${inject('programs')}:${process.env.PATH}`;
   kubectl = kubectlClient(testIo('', { PATH, HOME: folder, KUBECONFIG: cluster.kubeconfig }), 'admin');
 });
 afterAll(async () => {
+  relay?.close();
   await cluster?.stop();
   await rm(folder, { recursive: true, force: true });
 });
@@ -84,26 +121,89 @@ it('a watch reports what exists, and then a change', async () => {
   await ended;
 });
 
-it('snapshots', async () => {
+describe('snapshots', { shuffle: false }, () => {
   const stop = new AbortController();
-  onTestFinished(() => stop.abort());
-  const { client } = mirroredClient(api, stop.signal);
+  let client: ClusterClient;
+  beforeAll(() => {
+    const times = { watchSeconds: 4, retryMs: 500, tooLargeRetryMs: 500 };
+    ({ client } = mirroredClient(api, podClient(api), { signal: stop.signal, now: Date.now, times }));
+  });
+  afterAll(() => stop.abort());
+
+  /** The document, or why there is none. */
   const snapshot = async (reader = client) => {
     const { document, failures } = await readFacts(reader, SCOPE, 'self-managed');
-    return failures.length > 0 ? 'none' : document;
+    return failures[0]?.message ?? document;
   };
-  const expected = await snapshot(kubectl);
-  expect([expected.params['v1/ConfigMap'].length, expected.objects[1]]).toEqual([2, []]);
-  expect(expected.objects[0]).toContainEqual({
-    metadata: { name: 'map-9', namespace: 'default' },
-    data: { kept: 'map-9' },
-  });
-  await soon(snapshot).toEqual(expected);
+  const create = (...objects) => cluster.kubectl(['create', '-f', '-'], listOf(objects));
+  /** The names in the lists of the look-ups. */
+  const names = async () => (await snapshot()).objects?.flat().map(({ metadata }) => metadata.name) ?? [];
+  const newToken = async () =>
+    writeFile(join(folder, 'token'), await cluster.kubectl(['create', 'token', '-n', 'postern', 'postern-sender']));
 
-  const restarted = cluster.restart();
-  await soon(snapshot).toBe('none');
-  await restarted;
-  await cluster.kubectl(['create', '-f', '-'], listOf([map('new'), namespace('new')]));
-  await cluster.kubectl(['delete', 'configmap', 'map-1']);
-  await soon(snapshot).toEqual(await snapshot(kubectl));
+  it('have only the fields that policies read', async () => {
+    const expected = await snapshot(kubectl);
+    expect([expected.params['v1/ConfigMap'].length, expected.objects[1]]).toEqual([2, []]);
+    expect(expected.objects[0]).toContainEqual({
+      metadata: { name: 'map-9', namespace: 'default' },
+      data: { kept: 'map-9' },
+    });
+    await soon(snapshot).toEqual(expected);
+  });
+
+  it('etcd is restored while the sender runs', async () => {
+    const restore = await cluster.backUp();
+    // More changes than the restored server makes by itself, so that it stays behind the version of the watches.
+    await create(Array.from({ length: 60 }, (_, at) => map(`lost-${at}`)));
+    await soon(names).toContain('lost-59');
+    await restore();
+    await create(map('late'), namespace('late'));
+    await cluster.kubectl(['delete', 'configmap', 'map-1']);
+    await soon(names).toContain('late');
+    await soon(snapshot).toEqual(await snapshot(kubectl));
+  });
+
+  it('a watch stalls in silence', async () => {
+    relay.stall();
+    await create(map('unseen'));
+    await soon(snapshot).toMatch(/has stalled|no answer within/);
+    await soon(names).toContain('unseen');
+  });
+
+  it('a right is withdrawn', async () => {
+    const bindSender = (name) =>
+      cluster.kubectl([
+        'patch',
+        'clusterrolebinding',
+        'postern-facts',
+        '--type=json',
+        `--patch=${JSON.stringify([{ op: 'replace', path: '/subjects/0/name', value: name }])}`,
+      ]);
+    await bindSender('nobody');
+    await soon(snapshot).toMatch('403');
+    await create(map('meanwhile'));
+    await bindSender('postern-sender');
+    await soon(names).toContain('meanwhile');
+  });
+
+  it('a definition is removed and installed again', async () => {
+    for (const name of ['first', 'second']) {
+      await create(DEFINITION);
+      await soon(() => create({ ...object('Widget', name), apiVersion: 'example.com/v1' }).catch(String)).toContain(
+        'created',
+      );
+      await soon(names).toContain(name);
+      await cluster.kubectl(['delete', 'crd', DEFINITION.metadata.name]);
+      await soon(async () => (await snapshot()).objects?.[1]).toEqual([]);
+    }
+  });
+
+  it('the token of the service account is rotated', async () => {
+    await cluster.kubectl(['delete', 'serviceaccount', '-n', 'postern', 'postern-sender']);
+    await cluster.kubectl(['create', 'serviceaccount', '-n', 'postern', 'postern-sender']);
+    await soon(snapshot).toMatch('401');
+    await create(map('rotated'));
+    await newToken();
+    await soon(names).toContain('rotated');
+  });
 });

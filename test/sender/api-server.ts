@@ -32,7 +32,8 @@ export async function startApiServer() {
     if (type === 'DELETED') objects.delete(key);
     else objects.set(key, object);
     events.push({ type, object });
-    for (const [response, kind] of watches) if (kind === object.kind) response.write(line(events.at(-1)));
+    for (const [response, kind] of watches)
+      if (kind === object.kind && !api.isStalled && !response.writableEnded) response.write(line(events.at(-1)));
   };
   const line = (event) => `${JSON.stringify(event)}\n`;
 
@@ -54,8 +55,9 @@ export async function startApiServer() {
       response.flushHeaders();
       const missed = events.slice(Number(searchParams.get('resourceVersion')));
       for (const event of missed) if (event.object.kind === kind) response.write(line(event));
+      const timer = setTimeout(() => api.isStalled || response.end(), searchParams.get('timeoutSeconds') * 1000);
       watches.set(
-        response.on('close', () => watches.delete(response)),
+        response.on('close', () => [watches.delete(response), clearTimeout(timer)]),
         kind,
       );
       return undefined;
@@ -88,6 +90,8 @@ export async function startApiServer() {
       POSTERN_SERVICE_ACCOUNT_DIR: folder,
     },
     token: 'first',
+    /** Open watches get no event, and do not end. */
+    isStalled: false,
     /** The resource of each listing that was begun. */
     listings: [],
     /** Returns the body that replaces the right answer, if any. Its `code` is the status. */

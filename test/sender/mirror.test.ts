@@ -8,7 +8,7 @@ import { mirroredClient } from '#sender/mirrored-client.ts';
 import { object } from '../fleet/operations/manifests.ts';
 import { startApiServer, status } from './api-server.ts';
 
-const TIMES = { settleMs: 20, retryMs: 20, tooLargeRetryMs: 60_000 };
+const TIMES = { watchSeconds: 600, retryMs: 20, tooLargeRetryMs: 60_000 };
 const lookupOf = (fields, more = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -26,12 +26,13 @@ const pod = (name, labels = {}, spec = { nodeName: 'a' }) => ({
 });
 const soon = (check) => expect.poll(check, { timeout: 30_000, interval: 10 });
 
-async function start(pods = [pod('a'), pod('b')]) {
+async function start(pods = [pod('a'), pod('b')], times = {}) {
   const api = await startApiServer();
   api.put(...pods);
   const [stop, onChange] = [new AbortController(), vi.fn()];
   onTestFinished(() => stop.abort());
-  const { client, dropUnused } = mirroredClient(podApi(api.env), stop.signal, TIMES);
+  const options = { signal: stop.signal, now: Date.now, times: { ...TIMES, ...times } };
+  const { client, dropUnused, confirmedAt } = mirroredClient(podApi(api.env), podClient(podApi(api.env)), options);
   void client.watch({}, onChange, stop.signal);
   const read = (...lookups) => readFacts(client, { namespaces: false, access: false, params: [], lookups }, 'gke');
   /** The names in a snapshot, or why it has none. */
@@ -40,7 +41,7 @@ async function start(pods = [pod('a'), pod('b')]) {
     return failures[0]?.message ?? document.objects[0].map(({ metadata }) => metadata.name).join();
   };
   const watched = () => soon(() => api.watches().length).toBe(1);
-  return { api, client, onChange, dropUnused, read, names, watched };
+  return { api, client, onChange, dropUnused, confirmedAt, read, names, watched };
 }
 
 it('lists once, in pages, and keeps only the fields that policies read', async () => {
@@ -71,7 +72,7 @@ it.each([
   ['ends', (watch) => watch.end()],
   ['loses its connection', (watch) => watch.destroy()],
   ['is cut off within an event', (watch) => watch.end('{"type":"DELETED","object":{"metadata":{"name":"a"')],
-])('a watch that %s goes on where it was, with a renewed token', async (_, drop) => {
+])('after a watch that %s it lists again, with a renewed token', async (_, drop) => {
   const { api, names, watched } = await start();
   await names();
   await watched();
@@ -83,7 +84,27 @@ it.each([
   api.put(pod('c'));
   api.fault = () => undefined;
   await soon(names).toBe('a,b,c');
-  expect(api.listings).toEqual(['pods']);
+  expect(api.listings).toEqual(['pods', 'pods']);
+});
+
+it('only a watch that lasts its time confirms the copy, and one that stalls ends it', async () => {
+  const { api, names, confirmedAt, watched } = await start(undefined, { watchSeconds: 1 });
+  await names();
+  const listedAt = confirmedAt();
+  await soon(confirmedAt).toBeGreaterThan(listedAt + 900);
+  await watched();
+  api.isStalled = true;
+  api.fault = ({ searchParams }) => (searchParams.has('watch') ? undefined : status(503));
+  const stalledAt = Date.now();
+  api.put(pod('c'));
+  // A copy that lacks the Pod never claims a later time.
+  await soon(async () => {
+    const [time, seen] = [confirmedAt(), await names()];
+    return seen === 'a,b' && time > stalledAt ? 'wrong' : seen;
+  }).not.toBe('a,b');
+  expect(await names()).toMatch(/has stalled|503/);
+  Object.assign(api, { isStalled: false, fault: () => undefined });
+  await soon(names).toBe('a,b,c');
 });
 
 it('after a 410 it lists again, and no reader sees a part of that', async () => {
@@ -117,13 +138,22 @@ it.each([
 
 it.each([
   ['is refused', () => status(403, 'cannot watch'), 'cannot watch'],
-  ['ends at once', (response) => response.end().destroy(), /ended at once|cannot reach/],
+  ['ends at once', (response) => response.end().destroy(), /ended early|cannot reach/],
   ['is answered with a list', () => ({ items: [] }), 'no event'],
 ])('a copy whose watch %s does not count', async (_, fault, expected) => {
   const { api, names } = await start();
   api.fault = ({ searchParams }, response) => (searchParams.has('watch') ? fault(response) : undefined);
   await soon(names).toMatch(expected);
-  expect(api.listings).toEqual(['pods']);
+});
+
+it('while it may list and not watch, it lists less and less often', async () => {
+  const { api, names } = await start();
+  const times = [];
+  api.fault = ({ searchParams }) =>
+    searchParams.has('watch') ? times.push(performance.now()) && status(403) : undefined;
+  await names();
+  await soon(() => times.length).toBeGreaterThan(5);
+  expect(times[5] - times[4]).toBeGreaterThan(14 * TIMES.retryMs);
 });
 
 it('only discovery can say that a resource is not served', async () => {

@@ -17,4 +17,4 @@ export { FIRST_PAGE, limitAfter, pagesOf, resourceText, SNAPSHOT_LIMITS, without
 export { type PodApi, podApi, StatusError } from './pod-api.ts';
 export { podClient, readerOf } from './pod-client.ts';
 export { pathOf } from './pod-discovery.ts';
-export { openWatch, type WatchEvent } from './pod-watch.ts';
+export { eventsSince, WatchEnded } from './pod-watch.ts';

@@ -8,10 +8,13 @@ import { infoOfVersion } from './cluster-info.ts';
 import { keptObjects, pageAt, pagePath, type ReadText } from './listing.ts';
 import { objectIn, opened, type PodApi, textOf } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
-import { openWatch } from './pod-watch.ts';
+import { eventsSince } from './pod-watch.ts';
 
 /** RFC 7234: `299 - "text"`, where a backslash escapes the next character. */
 const WARNING = /^\d{3} \S+ "((?:[^"\\]|\\.)*)"/;
+
+/** With its margin, a watch that stalls is noticed within a minute, which is when the sender probes anyway. */
+const WATCH_SECONDS = 40;
 
 export function podClient(api: PodApi): ClusterClient {
   const read = readerOf(api);
@@ -52,16 +55,9 @@ export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
  */
 async function watch(api: PodApi, query: Query, onChange: () => void, signal: AbortSignal): Promise<void> {
   const path = await pathOf(api, query);
-  let version = stringAt(objectIn(await readerOf(api, signal)(`${path}&limit=1`)), 'metadata', 'resourceVersion');
+  const version = stringAt(objectIn(await readerOf(api, signal)(`${path}&limit=1`)), 'metadata', 'resourceVersion');
   onChange();
-  let before: string;
-  do {
-    before = version;
-    for await (const { type, object } of await openWatch(api, path, version, signal)) {
-      version = stringAt(object, 'metadata', 'resourceVersion');
-      if (type !== 'BOOKMARK') onChange();
-    }
-  } while (version !== before);
+  for await (const _ of eventsSince(api, path, version, { signal, seconds: WATCH_SECONDS })) onChange();
 }
 
 /** The text has the form that kubectl prints. */

@@ -1,37 +1,69 @@
-/** One watch of a Pod's API server ("Efficient detection of changes" in the Kubernetes API concepts). */
+/** Watches of a Pod's API server ("Efficient detection of changes" in the Kubernetes API concepts). */
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import { ClusterError } from './cluster-error.ts';
 import { objectIn, opened, type PodApi, StatusError, throwUnreachable } from './pod-api.ts';
 
-/** The server ends a watch after this time. One that lasts longer has lost its connection without a sign. */
-const WATCH_SECONDS = 45;
-const GRACE_MS = 10_000;
 const TYPES = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK'] as const;
+/** The server starts its timer after this side has, so a watch that lasts its time never seems shorter by more than a clock's error. */
+const LEAST_SHARE = 0.95;
+/** A watch that lasts so many times longer than asked has lost its connection without a sign. */
+const MOST_SHARE = 1.5;
 
-export interface WatchEvent {
+interface WatchEvent {
   readonly type: (typeof TYPES)[number];
   /** That of a bookmark has only its `resourceVersion`. */
   readonly object: JsonObject;
 }
 
+export interface WatchOptions {
+  readonly signal: AbortSignal;
+  /** The server ends each watch after this time. */
+  readonly seconds: number;
+  /** Called when the server has accepted the first watch. */
+  readonly onOpen?: () => void;
+  /** Called when it has ended one on time. Every change until so many milliseconds ago has then been delivered. */
+  readonly onConfirmed?: (agoMs: number) => void;
+}
+
+/** The server has ended a watch before its time, for example because it shuts down. */
+export class WatchEnded extends ClusterError {}
+
 /**
- * Resolves when the API server has accepted the watch. `path` is from `pathOf`. This and the events reject with `ClusterError`:
- * with a `StatusError` of 410 when the version is too old.
+ * The changes after a version, from one watch after another. `path` is from `pathOf`. It ends only by rejecting with `ClusterError`, which
+ * is a `StatusError` of 410 when the version is too old. The caller must then list again.
  */
-export async function openWatch(
+export async function* eventsSince(
   api: PodApi,
   path: string,
-  resourceVersion: string,
-  signal: AbortSignal,
-): Promise<AsyncIterable<WatchEvent>> {
-  const parameters = new URLSearchParams({
-    watch: 'true',
-    allowWatchBookmarks: 'true',
-    timeoutSeconds: String(WATCH_SECONDS),
-    resourceVersion,
-  });
-  const response = await opened(api, `${path}&${parameters}`, { signal, timeoutMs: WATCH_SECONDS * 1000 + GRACE_MS });
-  return eventsIn(response.setEncoding('utf8'), path);
+  firstVersion: string,
+  { signal, seconds, onOpen, onConfirmed }: WatchOptions,
+): AsyncGenerator<WatchEvent> {
+  const [lengthMs, place] = [seconds * 1000, path.replace(/\?.*/, '')];
+  let resourceVersion = firstVersion;
+  for (let isFirst = true; ; isFirst = false) {
+    const parameters = new URLSearchParams({
+      watch: 'true',
+      allowWatchBookmarks: 'true',
+      timeoutSeconds: String(seconds),
+      resourceVersion,
+    });
+    const started = performance.now();
+    const response = await opened(api, `${path}&${parameters}`, { signal, timeoutMs: lengthMs * MOST_SHARE });
+    if (isFirst) onOpen?.();
+    try {
+      for await (const event of eventsIn(response.setEncoding('utf8'), path)) {
+        resourceVersion = stringAt(event.object, 'metadata', 'resourceVersion');
+        if (event.type !== 'BOOKMARK') yield event;
+      }
+    } catch (error) {
+      // Node says only "aborted".
+      const hasStalled = performance.now() - started >= lengthMs * MOST_SHARE * LEAST_SHARE;
+      throw hasStalled ? new ClusterError('other', `the watch of ${place} has stalled`) : error;
+    }
+    const lastedMs = performance.now() - started;
+    if (lastedMs < lengthMs * LEAST_SHARE) throw new WatchEnded('other', `the watch of ${place} ended early`);
+    onConfirmed?.(Math.max(0, lastedMs - lengthMs));
+  }
 }
 
 /** Each line is an event. */

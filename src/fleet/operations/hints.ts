@@ -21,6 +21,11 @@ export const ADOPT_FIX = 'run `postern sync --adopt`';
 /** For a cluster whose sender does not do its job. */
 export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
 
+/** A sentence, for a cluster that has another uid than the store knows. */
+export function rebuiltFix(name: string, uid: string): string {
+  return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;
+}
+
 /** For a cluster in which postern runs no sender. */
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
-import { PROVIDERS } from '#runtime/report-schemas';
+import { PROVIDERS, UID } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import { CLUSTER_CREDENTIAL } from './credentials.ts';
 
@@ -136,6 +136,12 @@ export const DECLARED_CLUSTER = v.strictObject({
       v.array(CLUSTER_CREDENTIAL),
     ),
   ),
+  uid: v.exactOptional(
+    described(
+      'The uid of its namespace kube-system. A sender in any other cluster stores nothing. By default the first one seen.',
+      UID,
+    ),
+  ),
   localCopy: v.exactOptional(
     described('Run a copy of the function in the cluster, because its API server cannot call out.', v.boolean()),
   ),
@@ -200,7 +206,7 @@ export const PROJECT_SCHEMA = v.strictObject({
   clusterDefaults: v.exactOptional(
     described(
       'Fields for each cluster that does not have them. Labels are merged.',
-      v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'localCertificate']),
+      v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'uid', 'localCertificate']),
     ),
   ),
   clusters: v.nullish(

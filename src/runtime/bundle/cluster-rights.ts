@@ -16,6 +16,7 @@ export interface ClusterRight {
     | 'bundle'
     | 'snapshot'
     | 'probe'
+    | 'copy'
     | 'audit'
     | 'inventory'
     | 'violations';
@@ -35,6 +36,7 @@ export const CLUSTER_RIGHTS: readonly ClusterRight[] = [
   { kind: 'bundle', key: `${FOLDERS.bundles}{bundle}.json.gz`, access: ['read'] },
   { kind: 'snapshot', key: `${FOLDERS.facts}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'probe', key: `${FOLDERS.probes}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
+  { kind: 'copy', key: `${FOLDERS.probes}{cluster}/copy.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'audit', key: `${FOLDERS.audits}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'inventory', key: `${FOLDERS.inventories}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'violations', key: `${FOLDERS.violations}{cluster}/*`, access: ['create'] },
@@ -45,7 +47,8 @@ export const CLUSTER_RIGHTS: readonly ClusterRight[] = [
  * `probes/`, `audits/`, `inventories/` and `violations/`.
  */
 export function prefixesFor(access: Access): readonly string[] {
-  return CLUSTER_RIGHTS.filter((right) => right.access.includes(access)).map(({ key }) => key.replace(/\{.*/, ''));
+  const rights = CLUSTER_RIGHTS.filter((right) => right.access.includes(access));
+  return [...new Set(rights.map(({ key }) => key.replace(/\{.*/, '')))];
 }
 
 /** The files with a cluster's private keys, which are the fields of its Secret. `previous` exists only during a rotation. */

@@ -49,6 +49,7 @@ export {
   bundleKey,
   channelKey,
   clusterKey,
+  copyNoticeKey,
   FOLDERS,
   factsKey,
   HEAD_KEY,

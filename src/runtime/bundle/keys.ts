@@ -33,6 +33,8 @@ export const clusterKey = (name: string): string => `${FOLDERS.clusters}${name}.
 export const retiredKey = (cluster: string, routing: string): string => `${FOLDERS.retired}${cluster}/${routing}.json`;
 export const factsKey = (cluster: string): string => `${FOLDERS.facts}${cluster}.json.gz`;
 export const probeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}.json.gz`;
+/** In the folder of probes, so that the roles which may read and write those need no change. */
+export const copyNoticeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}/copy.json.gz`;
 export const auditKey = (cluster: string): string => `${FOLDERS.audits}${cluster}.json.gz`;
 export const inventoryKey = (cluster: string): string => `${FOLDERS.inventories}${cluster}.json.gz`;
 

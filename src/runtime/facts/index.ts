@@ -16,6 +16,7 @@ export {
   type ParamScope,
   scopeOf,
 } from './scope.ts';
+export { withSenderNote } from './sender-note.ts';
 export {
   answerFrom,
   atHandIn,

@@ -17,6 +17,7 @@ import { type AccessRules, decideAccess, readAccessRules } from './access-rules.
 import { FactError } from './fact-source.ts';
 import { decideByRbac, type Rbac, readRbac } from './rbac.ts';
 import { FACTS_SCOPE, type FactsScope, scopesFor } from './scope.ts';
+import { SENDER_NOTE, SENDER_NOTE_KEY, type SenderNote } from './sender-note.ts';
 import { objectsIn } from './snapshot-objects.ts';
 
 export interface Snapshot {
@@ -33,6 +34,7 @@ export interface Snapshot {
   readonly scope?: FactsScope;
   /** When each namespace was created, in milliseconds since the epoch. */
   readonly created?: ReadonlyMap<string, number>;
+  readonly sender?: SenderNote;
 }
 
 /** Store format 5: with a `time`, it takes the place of a snapshot that the store routes cannot carry. */
@@ -61,10 +63,13 @@ export function readSnapshot(document: Json): Snapshot {
   const namespaces = own(document, 'namespaces');
   const access = own(document, 'access');
   const rbac = own(document, 'rbac');
+  const params = readParams(own(document, 'params'));
+  const [note] = params.get(SENDER_NOTE_KEY) ?? [];
   return {
     ...(time === undefined ? {} : { time }),
     ...(namespaces === undefined ? {} : { namespaces: readNamespaces(namespaces) }),
-    params: readParams(own(document, 'params')),
+    params,
+    ...(note && { sender: readNote(note) }),
     ...(access === undefined ? {} : { access: readAccessRules(access) }),
     ...(rbac === undefined ? {} : { rbac: readRbac(rbac) }),
     ...(version >= 2 ? readScope(document) : {}),
@@ -154,6 +159,12 @@ function readScope(document: JsonObject): Pick<Snapshot, 'scope' | 'created'> {
   if ('faults' in read) throw malformed(`in \`scope\`, ${read.faults[0]?.message}`);
   const times = Object.entries(objectAt(document, 'created') ?? {});
   return { scope: read.value, created: new Map(times.map(([name, time]) => [name, Date.parse(String(time))])) };
+}
+
+function readNote(note: JsonObject): SenderNote {
+  const read = readBy(SENDER_NOTE, note);
+  if ('faults' in read) throw malformed(`in the note of the sender, ${read.faults[0]?.message}`);
+  return read.value;
 }
 
 function readTime(value: Json | undefined): number | undefined {

@@ -7,3 +7,9 @@ export const SENDER_TIME = v.pipe(
   v.isoTimestamp(),
   v.check((text) => !Number.isNaN(Date.parse(text)), 'a time'),
 );
+
+/**
+ * The uid of a cluster's namespace kube-system, which is the usual id of a cluster. API servers make UUIDs. Messages print it as a value
+ * to copy into a file, so it may have no character with a meaning in YAML.
+ */
+export const UID = v.pipe(v.string(), v.regex(/^[\w.-]{1,64}$/, 'the uid of the namespace kube-system'));

@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import type { Read } from '#engine/schema';
 import type { JsonObject } from '#engine/values';
 import { DOCUMENT_FORMAT, fieldsOfDocument, MINOR_VERSION, readFields } from '#runtime/bundle';
-import { SENDER_TIME } from './fields.ts';
+import { SENDER_TIME, UID } from './fields.ts';
 
 export const PROVIDERS = ['eks', 'gke', 'aks', 'self-managed'] as const;
 
@@ -72,8 +72,8 @@ const ANSWER = v.object({
 const PROOF = v.object({
   /** When the sender began to look. */
   time: SENDER_TIME,
-  /** That of the namespace kube-system; empty where it cannot be read. */
-  uid: v.string(),
+  /** Empty where it cannot be read. */
+  uid: v.union([UID, v.literal('')], 'the uid of the namespace kube-system'),
   version: v.string(),
   kubernetes: v.exactOptional(MINOR_VERSION),
   provider: v.picklist(PROVIDERS),
@@ -92,6 +92,10 @@ const SENDER_STATUS = v.object({
   format: v.number(),
   /** The public key that it signs with. */
   key: v.exactOptional(v.string()),
+  /** Format 6: that of the cluster in which it runs. */
+  uid: v.exactOptional(UID),
+  /** Format 6: a revision of its channel that it has seen, and that is newer than what the store has now. */
+  lostRevision: v.exactOptional(v.number()),
   /** Why a job fails, for each that does. */
   failures: v.object({
     snapshot: v.exactOptional(v.string()),
@@ -113,7 +117,7 @@ export interface SenderReport {
 }
 
 /** Reads a parsed document. Throws `BundleError`. */
-export function readSenderReport(document: JsonObject): SenderReport {
+export function senderReportIn(document: JsonObject): SenderReport {
   const fields = fieldsOfDocument(document, 'probe', DOCUMENT_FORMAT);
   if ('sender' in fields && !('probed' in fields)) return { sender: readFields(WITHOUT_PROOF, fields, 'probe').sender };
   const { sender, ...proof } = readFields(WITH_PROOF, fields, 'probe');

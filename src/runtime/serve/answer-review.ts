@@ -48,6 +48,8 @@ export interface Answered {
   readonly matched?: readonly string[];
   /** Set when the snapshot lacked a fact: a newer one may give another answer. */
   readonly miss?: Miss;
+  /** With `miss`: the `delayMs` of the snapshot's sender. */
+  readonly snapshotDelayMs?: number | undefined;
   /** Set when the `maxSteps` of the task were too few. Then only a denial by a policy holds. */
   readonly isCutShort?: true;
   /** Instead of a response, for a task with `fetched`: what else the main thread must fetch. */

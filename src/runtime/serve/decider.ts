@@ -9,7 +9,7 @@ import { BundleError, decodeBundle, unpackedSize } from '#runtime/bundle';
 import type { Snapshot } from '#runtime/facts';
 import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
-import { type Answered, answerReview } from './answer-review.ts';
+import { type Answered, answerReview, type ReviewQuestion } from './answer-review.ts';
 import { deferringAnswerer, FETCH_SHARE, type Fetched } from './deferred-facts.ts';
 import { type EngineChoice, type Engines, enginesOf } from './engines.ts';
 import {
@@ -19,6 +19,7 @@ import {
   liveSources,
   type Miss,
   snapshotSource,
+  withdrawnSource,
 } from './fact-sources.ts';
 import { sharesOf } from './memory.ts';
 import { createObjectCache } from './object-cache.ts';
@@ -152,10 +153,13 @@ export function createDecider({
       const onMiss = (one: Miss): void => {
         if (miss !== 'expected' && !(miss === 'behind' && one === 'possible')) miss = one;
       };
-      const withMiss = (answered: Answered): Answered => (miss ? { ...answered, miss } : answered);
+      const withMiss = (answered: Answered): Answered =>
+        miss ? { ...answered, miss, snapshotDelayMs: note?.delayMs } : answered;
       const bundle = bundles.peek(digest) ?? (await restoreBundle(digest));
       const id = facts?.id;
       const snapshot = id === undefined ? undefined : (snapshots.peek(id) ?? (await snapshots.restore(id)));
+      const note = snapshot?.sender;
+      const withdrawn = note?.failure === undefined ? undefined : withdrawnSource(note.failure, now, onMiss);
       const source =
         facts?.live && live
           ? live(cluster, facts.live, deadline, { onWait })
@@ -168,7 +172,7 @@ export function createDecider({
         const report = await answerProbe(
           { ...probe, registries },
           text,
-          source,
+          withdrawn ?? source,
           snapshot?.created?.keys().next().value,
         );
         return miss === 'evicted' ? withMiss(report) : report;
@@ -186,7 +190,11 @@ export function createDecider({
         images: bundle.attestors && images.source(imageDeadline),
         ...(source && { source }),
       };
-      const answered = await (task.fetched ? answerOrDefer(question, task.fetched) : answerReview(question));
+      const ask = (asked: ReviewQuestion): Promise<Answered> =>
+        task.fetched ? answerOrDefer(asked, task.fetched) : answerReview(asked);
+      const first = await ask(question);
+      // A snapshot that was withdrawn still denies, but admits nothing.
+      const answered = withdrawn && first.subject?.allowed ? await ask({ ...question, source: withdrawn }) : first;
       return withMiss(task.maxSteps !== undefined && work.isExhausted ? { ...answered, isCutShort: true } : answered);
     },
   };

@@ -125,6 +125,11 @@ export function snapshotSource(
   };
 }
 
+/** The source that has no facts, because the sender has withdrawn its snapshot for this `failure`. */
+export function withdrawnSource(failure: string, now: () => number, onMiss: (miss: Miss) => void): FactSource {
+  return snapshotSource({ failure: `the cluster's sender cannot renew its facts: ${failure}` }, undefined, now, onMiss);
+}
+
 function reportLookups({ objects = [] }: Needs, facts: Facts, onMiss: (miss: Miss) => void): void {
   for (const { key, verb } of objects)
     onMiss(verb === 'get' && facts.objects?.get(key)?.kind === 'absent' ? 'expected' : 'behind');

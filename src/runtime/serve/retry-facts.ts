@@ -21,10 +21,10 @@ export async function decideWithFreshFacts(
   let answered = await decider.decide(task);
   let id = task.facts?.id;
   for (let waited = 0; answered.miss && waited <= LONGEST_WAIT_MS; waited += FACTS_RETRY_MS) {
-    const left = deadline - now() - RESERVE_MS;
-    if (left <= 0) break;
+    const leftMs = (): number => longestWaitMs(answered, task.budgetMs) - Math.max(waited, now() - since);
+    if (leftMs() <= 0) break;
     const isEvicted = answered.miss === 'evicted';
-    const facts = await clusters.rereadFacts(task.cluster, left, isEvicted);
+    const facts = await clusters.rereadFacts(task.cluster, leftMs(), isEvicted);
     if (facts && (isEvicted || facts.id !== id)) {
       id = facts.id;
       const again = await decider.decide({ ...task, facts, since, budgetMs: deadline - now() });
@@ -36,10 +36,24 @@ export async function decideWithFreshFacts(
       answered.miss === 'expected' ||
       (answered.miss === 'behind' && answered.subject?.allowed === false) ||
       (answered.miss === 'evicted' && !facts?.failure);
-    if (!isComing) break;
-    await new Promise((resolve) => setTimeout(resolve, FACTS_RETRY_MS));
+    if (!isComing || leftMs() <= 0) break;
+    await new Promise((resolve) => setTimeout(resolve, Math.min(FACTS_RETRY_MS, leftMs())));
   }
   return answered;
+}
+
+/**
+ * From the arrival of the review. Waiting can turn a denial into an admission, as for an Ingress whose predecessor was deleted a moment
+ * ago. But most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a denial leaves half of
+ * the time for the network, and waits no longer than the sender needs for a change.
+ */
+function longestWaitMs(
+  { miss, subject, snapshotDelayMs = Number.POSITIVE_INFINITY }: Answered,
+  budgetMs: number,
+): number {
+  if (subject?.allowed !== false || miss === 'evicted') return budgetMs - RESERVE_MS;
+  // One more read must begin after the sender's delay. An object that is `expected` can be created after the review has come.
+  return Math.min(budgetMs / 2, miss === 'behind' ? snapshotDelayMs + 2 * FACTS_RETRY_MS : Number.POSITIVE_INFINITY);
 }
 
 function isVerdict({ body, subject }: Answered): boolean {

@@ -10,7 +10,7 @@ import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { withDefaults } from '#fleet/project';
 import { readSigningKey, signedStore } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';
-import { sendProbe } from '#sender';
+import { createAuditor, createProber, sendProbe, snapshotSender } from '#sender';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { build } from './manifests.ts';
 import { createWorld } from './world.ts';
@@ -52,14 +52,14 @@ export async function exportedFleet(declared = {}) {
       Object.assign(project.clusters, withDefaults({ [name]: { ...project.clusters[name], ...joined.fields } }));
       return joined;
     },
-    async sync(manifests, more, changes) {
+    async sync(manifests, more, changes, name) {
       const { clusters } = await syncFleet(ci(changes), {
         ...(await build(manifests)),
         allowRemoval: true,
         out,
         ...more,
       });
-      return clusters[0];
+      return name ? clusters.find((one) => one.name === name) : clusters[0];
     },
     /** What a user of derived credentials delivers by hand. */
     async deliverSecrets() {
@@ -77,17 +77,42 @@ export async function exportedFleet(declared = {}) {
       world.tick();
     },
     /** The sender, with the key in this field of its Secret, and the store that its ConfigMap names. */
-    async report(field = 'signing-key.pem') {
+    async senderFleet(field = 'signing-key.pem') {
       const signer = await readSigningKey(secretField(secret('postern-facts-key'), field));
       const { store: address } = JSON.parse(prod.objects.get('ConfigMap postern/postern-facts').data['postern.yaml']);
       const fetch = (url, init) => world.app.fetch(new Request(url, init));
       const options = { url: address, cluster: 'prod', signers: async () => [signer], fetch, now: world.now };
       const raw = address === project.url ? functionStore(options) : world.bucket;
-      const own = world.fleet({ signer, store: signedStore(raw, { trusted: project.publicKeys, signer }) });
+      return world.fleet({ signer, store: signedStore(raw, { trusted: project.publicKeys, signer }) });
+    },
+    async report(field) {
+      const own = await fleet.senderFleet(field);
       await sendFacts(own, 'prod');
       world.tick();
       await sendProbe(own, 'prod');
       world.tick();
+    },
+    /** A sender that keeps running in a context, with the newest key that the function accepts. `run` is one turn of its jobs, and gives their errors. */
+    async sender({ context = 'prod' } = {}) {
+      const newest = await fleet.senderFleet();
+      const isAccepted = (await fleet.document()).keys.includes(newest.signer.publicKey);
+      const own = isAccepted ? newest : await fleet.senderFleet('previous-key.pem');
+      let failures = {};
+      const sendSnapshot = snapshotSender(own, 'prod', { context });
+      const { send } = createProber(own, 'prod', { context, everyMs: 0, failures: () => failures });
+      const run = async () => {
+        const sent = await sendSnapshot().catch((error) => error);
+        const snapshot = sent.message ?? sent.failures[0];
+        failures = snapshot ? { snapshot } : {};
+        const errors = [snapshot];
+        for (const job of [send, createAuditor(own, 'prod', { context })]) {
+          world.tick();
+          await job().catch(({ message }) => errors.push(message));
+        }
+        return errors.filter(Boolean);
+      };
+      const signedBucket = signedStore(world.bucket, { trusted: [own.signer.publicKey], signer: own.signer });
+      return { fleet: own, run, signedBucket };
     },
     deliver: () => fleet.apply().then(() => fleet.report()),
   };

@@ -15,17 +15,35 @@ import { memoryStore } from '#runtime/store/memory.ts';
 
 export const newSigner = async () => readSigningKey(await createSigningKey());
 
-const BEGINNINGS = {
-  facts: (time) => ({ time, facts: 2 }),
-  probes: (time) => ({ probe: 4, time }),
-  audits: (time) => ({ audit: 4, time }),
-  inventories: (time) => ({ inventory: 5, time }),
+const VIEW = { digest: '', labels: {}, excluded: [] };
+const NO_FINDINGS = {
+  objects: 0,
+  judged: 0,
+  gaps: [],
+  findings: [],
+  owners: [],
+  history: { namespaces: [], days: [] },
 };
 
-/** A snapshot, probe, audit or inventory for a key, before it is signed. It is not compressed, so its size follows from that of `rest`. */
+/** The least that each schema accepts, with `rest` in a place that takes anything. */
+const DOCUMENTS = {
+  facts: (time, rest) => ({ time, facts: 1, namespaces: [{ metadata: {}, rest }] }),
+  probes: (time, rest) => ({ probe: 4, time, sender: { time, format: 5, failures: {} }, rest }),
+  copy: (time, rest) => ({ copy: 6, time, since: time, uid: 'other', rest }),
+  audits: (time, rest) => ({ audit: 4, time, revision: 1, view: VIEW, ...NO_FINDINGS, rest }),
+  inventories: (time, rest) => ({
+    inventory: 5,
+    time,
+    unavailable: [],
+    resources: [],
+    facts: [{ query: '', objects: [{ rest }] }],
+  }),
+};
+
+/** A document of a sender for a key, before it is signed. It is not compressed, so its size follows from that of `rest`. */
 export function documentFor(key, time, rest = {}) {
-  const beginning = BEGINNINGS[key.split('/')[0]]?.(new Date(time).toISOString());
-  return gzipSync(toBytes(JSON.stringify({ ...beginning, ...rest })), { level: 0 });
+  const kind = key.endsWith('/copy.json.gz') ? 'copy' : key.split('/')[0];
+  return gzipSync(toBytes(JSON.stringify(DOCUMENTS[kind]?.(new Date(time).toISOString(), rest) ?? {})), { level: 0 });
 }
 
 /** Bytes as they are stored, with their line of signatures. */
@@ -61,7 +79,8 @@ export function forAnyKey(store, signer, time) {
       const limit = maxBytes && { maxBytes: (await wrap(key, new Uint8Array(maxBytes))).length };
       const got = await store.get(own, { ...options, ...limit });
       if (got.kind !== 'object') return got;
-      const { bytes } = JSON.parse(await gunzipText(got.bytes.slice(got.bytes.indexOf(10) + 1), 1e8));
+      const text = await gunzipText(got.bytes.slice(got.bytes.indexOf(10) + 1), 1e8);
+      const bytes = JSON.parse(/"bytes":(\[.*?\])/.exec(text)[1]);
       return { ...got, bytes: Uint8Array.from(bytes, (one) => one - 100) };
     },
     putIfAbsent: async (key, bytes) => store.putIfAbsent(ownKey(key), await wrap(key, bytes)),

@@ -1,4 +1,5 @@
 /** A cluster can touch only what is its own. test/e2e/store-routes.test.ts runs the routes on each platform. */
+import { gunzipSync, strFromU8 } from 'fflate';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   type BundleStore,
@@ -85,6 +86,7 @@ const KEYS = [
   [bundleKey(OWN.digest), 'read'],
   [SNAPSHOT, 'read create replace'],
   ['probes/prod.json.gz', 'read create replace'],
+  ['probes/prod/copy.json.gz', 'read create replace'],
   ['audits/prod.json.gz', 'read create replace'],
   ['inventories/prod.json.gz', 'read create replace'],
   [VIOLATIONS, 'create'],
@@ -102,6 +104,7 @@ const KEYS = [
     'facts/dev.json.gz',
     'facts/prod-2.json.gz',
     'probes/dev.json.gz',
+    'probes/dev/copy.json.gz',
     'audits/dev.json.gz',
     'inventories/dev.json.gz',
     violationsKey('dev', START, '0001'),
@@ -211,7 +214,13 @@ it('a store without signatures has no store routes', async () => {
   expect(await statusOf('head.json')).toBe(404);
 });
 
-describe.each([SNAPSHOT, 'probes/prod.json.gz', 'audits/prod.json.gz', 'inventories/prod.json.gz'])('%s', (key) => {
+describe.each([
+  SNAPSHOT,
+  'probes/prod.json.gz',
+  'probes/prod/copy.json.gz',
+  'audits/prod.json.gz',
+  'inventories/prod.json.gz',
+])('%s', (key) => {
   it('is not replaced by a replay, nor by an older document', async () => {
     const old = await bodyFor(key);
     const create = await signed(key, { body: old, headers: CREATE });
@@ -235,6 +244,8 @@ describe.each([SNAPSHOT, 'probes/prod.json.gz', 'audits/prod.json.gz', 'inventor
     expect(await statusOf(key, { body: await bodyFor(key), headers: await replacing(key) })).toBe(204);
   });
 
+  const beginningOf = (document) =>
+    gzip(toBytes(`${strFromU8(gunzipSync(document)).split(',', 2)},"scope":1,"owners":1}`));
   const declaring = (size) => {
     const document = documentFor(key, START, { padding: 'x'.repeat(300_000) });
     new DataView(document.buffer).setUint32(document.length - 4, size, true);
@@ -247,6 +258,7 @@ describe.each([SNAPSHOT, 'probes/prod.json.gz', 'audits/prod.json.gz', 'inventor
     ['is not gzip', () => signedBy(prod, key, toBytes('nonsense')), 400],
     ['is cut short', () => signedBy(prod, key, documentFor(key, START).slice(0, -9)), 400],
     ['is of another kind', () => signedBy(prod, key, gzip(toBytes('{"cluster":1}'))), 400],
+    ['has only its beginning', () => signedBy(prod, key, beginningOf(documentFor(key, START))), 400],
     ['is dated in the future', () => bodyFor(key, START + 301_000), 400],
     ['is smaller than it says', () => signedBy(prod, key, declaring(400_000)), 400],
     ['is larger than it says', () => signedBy(prod, key, declaring(100)), 413],

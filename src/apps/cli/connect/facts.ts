@@ -2,8 +2,8 @@
 
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Audit, FACTS_MAX_AGE_SECONDS, isComplete, queriesOf, type Sent, sendFacts } from '#fleet/operations';
-import { createAuditor, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
+import { type Audit, FACTS_MAX_AGE_SECONDS, isComplete, queriesOf, type Sent } from '#fleet/operations';
+import { createAuditor, readSenderSettings, runSender, type SentProbe, sendProbe, snapshotSender } from '#sender';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';
@@ -40,7 +40,7 @@ export const facts: Verb = defineVerb({
     const target = { name, context, readProject: () => readProject(args) };
     if (action === 'push') {
       const fleet = await (await readSenderSettings(target, io)).open();
-      const code = print(name, await sendFacts(fleet, name, context), io);
+      const code = print(name, await snapshotSender(fleet, name, { context })(), io);
       const ofProbe = printProbe(name, await sendProbe(fleet, name, context), io);
       return printAudit(name, await createAuditor(fleet, name, { context })(), io) || ofProbe || code;
     }

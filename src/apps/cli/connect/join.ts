@@ -60,6 +60,9 @@ export const joinFleet: Verb = defineVerb({
       `${context}: ${observed.server}, Kubernetes ${observed.version}, ${observed.provider}`,
       ...objects.map((one) => `${isPrinted ? 'printed' : 'applied'} ${referenceText(referenceOf(one))}`),
       ...(joined.isStillRotating ? ['no new rotation was started, because the webhooks still use the old token'] : []),
+      ...(joined.replaces
+        ? [`after the merge, this cluster takes the place of the one with the uid ${joined.replaces}`]
+        : []),
       ...(joined.isReusing ? [REUSE_HINT] : []),
       isChanged ? `wrote ${file}, which has no secret: ${nextStep(project)}` : `${file} is up to date`,
       ...(project.out === undefined ? [] : controllerLines(name, context, joined)),

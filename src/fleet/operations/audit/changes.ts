@@ -1,20 +1,13 @@
 /** What other policies would change: which policies differ, and what that does to a workload. */
+
 import { storedRules, unjudgedRequests, type Workload } from '#authoring/check';
 import { boundRules } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
+import { EFFECTS } from '#runtime/report-schemas';
 import { isSameCheck, type Objection } from './findings.ts';
 
-/**
- * - `denies`: the workload was admitted.
- * - `undecided`: a fact or a registry is missing for a policy that differs.
- * - `redenies`: it was denied already, and another check denies it now.
- * - `admits`: it was denied.
- * - `patches`: it or its Pods get another patch.
- * - `warns`: it gets a new warning.
- */
-export const EFFECTS = ['denies', 'undecided', 'redenies', 'admits', 'patches', 'warns'] as const;
 export type Effect = (typeof EFFECTS)[number];
 
 export interface Change extends Workload {

@@ -1,10 +1,9 @@
 /** What an audit keeps of a verdict: names and messages, and no part of the object. */
+
 import { isSkipped, NOT_DECODED, type Result, type Workload } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
-
-/** The strongest first. `excepted` would be denied without its exception. */
-export const RESULTS = ['denied', 'undecided', 'warned', 'audited', 'excepted'] as const;
+import { type GAP_CODES, RESULTS } from '#runtime/report-schemas';
 
 /** What one check of one policy says about a workload. */
 export interface Objection {
@@ -19,16 +18,6 @@ export interface Objection {
 }
 
 export interface AuditFinding extends Workload, Objection {}
-
-/**
- * Why some objects were not judged.
- *
- * - `forbidden`: the account lacks the right to list them.
- * - `failed`: the cluster did not answer, or the list ended early.
- * - `secrets`: a policy matches Secrets, which no audit reads.
- * - `limit`: the scan reached its limit of time or of findings.
- */
-export const GAP_CODES = ['forbidden', 'failed', 'secrets', 'limit'] as const;
 
 export interface Gap {
   readonly code: (typeof GAP_CODES)[number];

@@ -4,8 +4,8 @@ import { type Query, resourceText } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
+import type { Inventory, Listed } from '#runtime/report-schemas';
 import { cutterFor } from '../facts/read.ts';
-import type { Inventory, Listed } from './inventory.ts';
 import { type AuditReader, refuseSecrets } from './reader.ts';
 
 /** The inventory has only one Pod of each template, and no old revisions or runs. So it cannot answer a query for them. */

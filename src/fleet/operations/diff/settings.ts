@@ -177,6 +177,10 @@ function credentialChanges(
       isJoined(request.settings) && oldKey && newKey && oldKey !== newKey && !isTokenNew,
       { text: `replace the key of the sender with ${newKey}; a sender with another key is refused` },
     ],
+    [
+      old.record.uid && connection.record.uid && old.record.uid !== connection.record.uid,
+      { text: `the cluster with the uid ${connection.record.uid} takes the place of ${old.record.uid}` },
+    ],
     [old.isRotating && !connection.isRotating, { text: 'end the old token' }],
     [
       oldKey && facts.hasSender && storeOf(before) !== storeOf(document),

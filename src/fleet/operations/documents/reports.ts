@@ -5,13 +5,14 @@ import {
   BundleError,
   type BundleStore,
   type Cluster,
+  copyNoticeKey,
   MAX_BUNDLE_BYTES,
   parseObject,
   probeKey,
   StoreError,
 } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
-import { readSenderReport, type SenderReport } from '#runtime/report-schemas';
+import { type CopyNotice, copyNoticeIn, type SenderReport, senderReportIn } from '#runtime/report-schemas';
 import { senderKeyOf } from './connection.ts';
 
 /** The public keys that may sign the reports of a cluster, besides those of the project: its derived key, and its own. */
@@ -44,8 +45,15 @@ export async function signedReport(
 /** Empty when there is none. Returns the error for one that is `unusable`. */
 export function readReport(store: BundleStore, name: string, cluster: Cluster): Promise<SenderReport | Error> {
   return signedReport(store, probeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'probe'))
-    .then((document) => (document ? readSenderReport(document) : {}))
+    .then((document) => (document ? senderReportIn(document) : {}))
     .catch(unusable);
+}
+
+/** `undefined` when there is none that can be used. Rejects with `StoreError` when the store does not answer. */
+export function readCopyNotice(store: BundleStore, name: string, cluster: Cluster): Promise<CopyNotice | undefined> {
+  return signedReport(store, copyNoticeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'copy'))
+    .then((document) => document && copyNoticeIn(document))
+    .catch((error: unknown) => void unusable(error));
 }
 
 function unpacked(key: string, bytes: Uint8Array): Buffer {

@@ -12,6 +12,9 @@ export const SENDER_ACCOUNT = { ...FACTS_ACCOUNT, name: 'postern-sender' } as co
 const ACCOUNT = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: FACTS_ACCOUNT };
 const ACCOUNT_SUBJECTS = [{ kind: 'ServiceAccount', ...FACTS_ACCOUNT }];
 
+/** A sender reads the uid of this namespace, to make sure that it does not run in a copy of its cluster. */
+export const UID_RULE = rule('', ['namespaces'], ['list'], ['kube-system']);
+
 /** The account with which the function asks the cluster, the Secret that the cluster puts its token into, and its roles. */
 export function liveRights(scope: FactsScope): readonly JsonObject[] {
   const rules = [
@@ -28,7 +31,7 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
 export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];
   const rules = [
-    ...(listsNamespaces(scope) ? [rule('', ['namespaces'], verbs)] : []),
+    ...(listsNamespaces(scope) ? [rule('', ['namespaces'], verbs)] : [UID_RULE]),
     ...(scope.access ? [rule(RBAC_GROUP, RBAC_RESOURCES, verbs)] : []),
   ];
   return readingRoles(FACTS_ACCOUNT.name, rules, scope, () => verbs, subjects);

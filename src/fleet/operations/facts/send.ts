@@ -1,7 +1,7 @@
 /** Sends the snapshot of a cluster's facts to the store. */
 
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { hasCode } from '#authoring/cluster';
+import { type ClusterClient, hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
 import {
@@ -22,7 +22,9 @@ import {
   joinScopes,
   TOO_LARGE_MESSAGE,
   TOO_LARGE_SNAPSHOT,
+  withSenderNote,
 } from '#runtime/facts';
+import { storedTimeOf } from '#runtime/serve/store-routes/check-document.ts';
 import { iso } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
@@ -44,26 +46,43 @@ export interface Sent {
 
 const MOST_ATTEMPTS = 3;
 
+/** What a sender adds to the snapshot of a command. */
+export interface SendOptions {
+  /** Rejects to stop the send. */
+  readonly check?: (cluster: Cluster, client: ClusterClient) => Promise<unknown>;
+  /** When the API server last confirmed what the client lists, in milliseconds since the epoch. By default each list asks it. */
+  readonly confirmedAt?: (() => number) | undefined;
+  /** As in `SenderNote`. */
+  readonly delayMs?: number | undefined;
+}
+
 /** Reads what the routings of a cluster need, and stores it. Throws `InputError` when the cluster does not answer, or has too many facts. */
-export async function sendFacts(fleet: Fleet, name: string, givenContext?: string): Promise<Sent> {
+export async function sendFacts(
+  fleet: Fleet,
+  name: string,
+  givenContext?: string,
+  { check, confirmedAt = fleet.now, delayMs }: SendOptions = {},
+): Promise<Sent> {
   const { store, project } = fleet;
   for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
     // Read before the scope: a sender that has an old scope must lose against a command that has sent a new one.
-    const etag = await etagOf(store, name);
+    const { etag, time: storedTime } = await replacedSnapshot(store, name);
     const cluster = await existingCluster(store, name);
     const context = givenContext ?? contextOf(project, name, cluster);
     const scope = cluster.facts?.source === 'snapshot' ? await snapshotScope(fleet, name, cluster) : joinScopes([]);
     // An empty snapshot still replaces an old one, which may hold unneeded objects.
     if (cluster.facts?.source !== 'snapshot' && etag === undefined) return { scope, context, failures: [] };
-    // What is created while this reads is younger than the snapshot says, and so it is not missed.
-    const time = iso(fleet.now());
+    await check?.(cluster, fleet.cluster(context));
+    // What is created while this reads is younger than the snapshot says, and so it is not missed. The store routes refuse a time before
+    // that of the stored snapshot, which a `sync` can have sent since the last confirmation.
+    const time = iso(Math.max(confirmedAt(), storedTime <= fleet.now() ? storedTime : 0));
     const { provider, secretParams } = connectionOf(name, cluster);
     const { document, read, failures: errors } = await readFacts(fleet.cluster(context), scope, provider);
     const failures = [...new Set(errors.map(({ message }) => message))];
     // During an outage, the last snapshot is better than one with gaps.
     if (!errors.every(isLasting)) throw new InputError(failures.join('; '));
     const stored = cluster.routings ? await withSealedSecrets(document, project.sealingKey) : inFirstFormat(document);
-    const bytes = pack({ time, ...stored });
+    const bytes = pack({ time, ...(delayMs === undefined ? stored : withSenderNote(stored, { delayMs })) });
     // Users of the cluster can make a snapshot large on purpose. If none were stored, that would count as an outage, and fail open.
     if (cluster.keys && (bytes.byteLength > MAX_ROUTED_DOCUMENT_BYTES || unpackedSize(bytes) > MAX_BUNDLE_BYTES)) {
       await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, etag);
@@ -119,10 +138,14 @@ function isLasting(error: Error): boolean {
   return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);
 }
 
-/** A snapshot is replaced whoever signed it. */
-async function etagOf(store: BundleStore, name: string): Promise<string | undefined> {
+/** A snapshot is replaced whoever signed it. `time` is in milliseconds since the epoch, and `NaN` without a snapshot that says one. */
+async function replacedSnapshot(
+  store: BundleStore,
+  name: string,
+): Promise<{ readonly etag?: string; readonly time: number }> {
   const got = await store.get(factsKey(name), { isUnverified: true });
-  return got.kind === 'object' ? got.etag : undefined;
+  if (got.kind !== 'object') return { time: Number.NaN };
+  return { etag: got.etag, time: await storedTimeOf('snapshot', got.bytes) };
 }
 
 /** Whether the stored snapshot has a valid signature, and covers the same as `document`. */

@@ -28,6 +28,8 @@ export interface Health {
   readonly suspended?: true;
   /** Its webhooks are too old to have a probe entry. */
   readonly lacksProbe?: true;
+  /** Present while another cluster has a copy of its Secrets. `time` is when that was last heard of. */
+  readonly copy?: { readonly uid: string; readonly time: string };
   /** Present when this machine cannot reach the cluster, and its sender should tell instead. */
   readonly sender?: NonNullable<Observation['reported']>;
 }
@@ -35,10 +37,11 @@ export interface Health {
 /** Never rejects. */
 export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Health> {
   const { name, cluster, channel, outage } = state;
-  const { installed, probed, reported } = state.observed;
+  const { installed, probed, reported, copy } = state.observed;
   const seen = {
     ...(installed && { failClosed: failsClosed(installed.configurations) }),
     ...(reported && { sender: reported }),
+    ...(copy && { copy: { uid: copy.uid, time: copy.time } }),
   };
   const unmet = unmetConditions(state);
   if (installed && isSuspended(installed)) {

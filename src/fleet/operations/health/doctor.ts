@@ -13,6 +13,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { presentPins } from '../rollout/pins.ts';
+import { copyReminder } from '../state/identity-condition.ts';
 import { readState } from '../state/read-state.ts';
 import { type Check, type Finding, runChecks, Skipped } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
@@ -73,7 +74,7 @@ async function clusterChecks(
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const client = fleet.cluster(context ?? contextOf(fleet.project, name, cluster));
   const state = await readState(fleet, { name, cluster, channel, client, functionOutage: functionFailure });
-  const { reported, version: reportedVersion } = state.observed;
+  const { reported, copy, version: reportedVersion } = state.observed;
   const version = async (): Promise<string> => {
     const { server, version } = reported
       ? { server: 'as its sender reports', version: reportedVersion }
@@ -94,6 +95,7 @@ async function clusterChecks(
   const conditions: readonly Check[] = [
     ['probe', probe],
     ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
+    ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
   ];
   // The other checks need the cluster itself.
   if (reported)

@@ -1,10 +1,12 @@
 /** What somebody has to do soon, although every cluster may be enforcing. */
+
 import type { Project } from '#fleet/project';
 import { declaredIn, isJoined } from '../documents/connection.ts';
 import { ADOPT_FIX } from '../hints.ts';
+import { copyReminder } from '../state/identity-condition.ts';
 import type { FleetStatus } from './status.ts';
 
-/** One line each: the reserve, rotations that have not ended, and exceptions that end. `now` is in milliseconds since the epoch. */
+/** One line each: the reserve, copies of clusters, rotations that have not ended, and exceptions that end. `now` is in milliseconds since the epoch. */
 export function reminders(
   { clusters, exceptions, warnings, fix }: FleetStatus,
   project: Project,
@@ -12,6 +14,9 @@ export function reminders(
 ): readonly string[] {
   return [
     ...warnings,
+    ...clusters.flatMap(({ name, copy, unmet }) =>
+      copy && !unmet?.some(({ type }) => type === 'identity') ? [copyReminder(name, copy.uid)] : [],
+    ),
     ...clusters
       .filter(({ tokens }) => tokens > 1)
       .map(({ name }) => `${name} has two tokens: ${rotationFix(project, name, fix)}`),

@@ -138,7 +138,9 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   const hasNoFailure =
     channels.size > 0 &&
     [...channels.values()].every((one) => !('problem' in one)) &&
-    clusters.every(({ state, sender }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent));
+    clusters.every(
+      ({ state, sender, copy }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent && !copy),
+    );
   const isUndecided = hasNoFailure && clusters.some((one) => one.unanswered);
   return {
     channels: Object.fromEntries(channels),

@@ -45,6 +45,8 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
   readonly fields: DeclaredCluster;
   /** Git had no credentials for it, and the cluster had some, such as those that a `disconnect` has ended. */
   readonly isReusing: boolean;
+  /** The uid that Git had for it, if this is another cluster. */
+  readonly replaces: string | undefined;
   /** The namespace of the Secret with the token. */
   readonly tokenNamespace: string;
   /** `own`: the team has its own Kustomization `postern`. `none`: the cluster has no Flux. */
@@ -56,10 +58,16 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const { name, context, rotates } = request;
   const declared = declaredIn(project, name) ?? {};
   const observed = await observe(client, name);
-  const { installed, kubernetes, provider } = observed;
+  const { installed, kubernetes, provider, uid } = observed;
   if (installed.otherName !== undefined)
     throw new InputError(
       `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\``,
+    );
+  // A copy from a backup has the same Secrets, so only its uid shows that the context is wrong.
+  const replaces = uid && declared.uid !== uid ? declared.uid : undefined;
+  if (replaces !== undefined && !rotates)
+    throw new InputError(
+      `this cluster has another uid than Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
     );
   refuseOldVersion(name, kubernetes);
   const repositories = await fluxRepositories(client);
@@ -91,12 +99,13 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
     ...(project.out === undefined && context !== name && { context }),
     ...(kubernetes && { kubernetes }),
     provider: declared.provider ?? provider,
+    ...(uid && { uid }),
     credentials: secrets.credentials,
     ...(tls && { localCopy: true, localCertificate: secretField(tls, 'ca.crt') || secretField(tls, 'tls.crt') }),
   };
   const isReusing = !declared.credentials && !rotates && found.key !== undefined;
   const { isStillRotating } = secrets;
-  return { observed, objects, fields, tokenNamespace, flux, anonymousUrl, isStillRotating, isReusing };
+  return { observed, objects, fields, tokenNamespace, flux, anonymousUrl, isStillRotating, isReusing, replaces };
 }
 
 const KEY_SECRET = referenceOf(senderKey(''));

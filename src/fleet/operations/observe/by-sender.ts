@@ -2,7 +2,7 @@
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, stringAt } from '#engine/values';
 import { type Cluster, StoreError } from '#runtime/bundle';
-import type { SenderReport } from '#runtime/report-schemas';
+import type { CopyNotice, SenderReport } from '#runtime/report-schemas';
 import { canDeploySender } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
@@ -44,6 +44,21 @@ export function observeBySender(
     natives: objects.filter((one) => !isConfiguration(one)),
     reported: { isSilent: false, time },
   };
+}
+
+/** Whether a time of a sender, RFC 3339, says something about `now`, in milliseconds since the epoch. */
+export function isRecent(time: string, now: number): boolean {
+  return Math.abs(now - Date.parse(time)) <= MAX_REPORT_AGE_MS;
+}
+
+/** The first store format whose senders store nothing in a copy of their cluster. */
+const IDENTITY_FORMAT = 6;
+
+/** The copy that has made a report, if that is recent, of an older sender, and not of the cluster with this `uid`. */
+export function olderCopyIn({ proof, sender }: SenderReport, uid: string, now: number): CopyNotice | undefined {
+  if (!proof?.uid || !uid || proof.uid === uid || !isRecent(proof.time, now)) return undefined;
+  if ((sender?.format ?? 0) >= IDENTITY_FORMAT) return undefined;
+  return { time: proof.time, since: proof.time, uid: proof.uid, replacesFacts: true };
 }
 
 const CUT_OFF = 'its sender cannot report while the function does not answer';

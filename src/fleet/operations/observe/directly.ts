@@ -1,8 +1,16 @@
 /** Looks at the cluster behind a context, and makes sure that it is the one that is meant. */
-import { type ClusterClient, type ClusterInfo, providerByMarks } from '#authoring/cluster';
+
+import {
+  type ClusterClient,
+  type ClusterInfo,
+  type ClusterReader,
+  providerByMarks,
+  type Query,
+} from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';
+import { rebuiltFix } from '../hints.ts';
 import { allWebhooks, asObject, type Installed, installedAmong } from '../objects/installed.ts';
 
 export interface Observed extends ClusterInfo {
@@ -12,13 +20,19 @@ export interface Observed extends ClusterInfo {
   readonly isOpenShift: boolean;
 }
 
+/** The namespace whose uid tells one cluster from another. A backup does not restore it, because every cluster has its own. */
+export const KUBE_SYSTEM: Query = { resource: 'namespaces', name: 'kube-system' };
+
+/** Empty where it cannot be read. Throws `InputError`. */
+export async function uidOf(client: ClusterReader): Promise<string> {
+  const [system] = await client.list(KUBE_SYSTEM);
+  return stringAt(system, 'metadata', 'uid');
+}
+
 /** Throws `InputError`. */
 export async function observe(client: ClusterClient, name: string): Promise<Observed> {
   const info = await client.info();
-  const [system, webhooks] = await Promise.all([
-    client.list({ resource: 'namespaces', name: 'kube-system' }),
-    allWebhooks(client),
-  ]);
+  const [system, webhooks] = await Promise.all([client.list(KUBE_SYSTEM), allWebhooks(client)]);
   return {
     ...info,
     provider: providerByMarks(info, [...system, ...webhooks.map(asObject)]),
@@ -37,7 +51,9 @@ export function refuseOtherCluster(
 ): void {
   const fix = `Fix the context; if it is right, run \`postern disconnect ${name} --force\`, and sync again`;
   if (record.uid !== undefined && record.uid !== uid)
-    throw new InputError(`the context \`${context}\` points to another cluster than before (${server}). ${fix}`);
+    throw new InputError(
+      `the context \`${context}\` points to another cluster than before (${server}). Fix the context. ${rebuiltFix(name, uid)}`,
+    );
   if (installed.otherName !== undefined)
     throw new InputError(
       `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\`. ${fix}`,

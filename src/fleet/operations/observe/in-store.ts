@@ -1,9 +1,9 @@
 /** Observes a cluster by all that its sender has stored. */
 import type { Cluster } from '#runtime/bundle';
 import { connectionOf } from '../documents/connection.ts';
-import { readReport } from '../documents/reports.ts';
+import { readCopyNotice, readReport } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
-import { observeBySender } from './by-sender.ts';
+import { isRecent, observeBySender, olderCopyIn } from './by-sender.ts';
 import type { Observation } from './observation.ts';
 import { observeSnapshot } from './snapshot.ts';
 
@@ -21,16 +21,25 @@ export async function observeInStore(
   cluster: Cluster,
   isFunctionDown = false,
 ): Promise<StoredObservations> {
-  const { sender: probes, service } = connectionOf(name, cluster);
-  const hasSender = probes || cluster.keys || cluster.facts?.source === 'snapshot';
-  const [report, snapshot] = await Promise.all([
-    hasSender ? readReport(fleet.store, name, cluster) : undefined,
-    observeSnapshot(fleet.store, name, cluster),
+  const { store, now } = fleet;
+  const { sender: probes, service, record } = connectionOf(name, cluster);
+  if (!probes && !cluster.keys && cluster.facts?.source !== 'snapshot') return { stored: {}, bySender: undefined };
+  const [found, notice, snapshot] = await Promise.all([
+    readReport(store, name, cluster),
+    readCopyNotice(store, name, cluster),
+    observeSnapshot(store, name, cluster),
   ]);
+  const last = found instanceof Error ? {} : found;
+  const reportedUid = last.sender?.uid || last.proof?.uid;
+  const uid = record.uid ?? reportedUid ?? '';
+  // The report of a copy, or of the cluster that this one has replaced, says nothing about this one.
+  const isOwn = !reportedUid || reportedUid === uid;
+  const isNoticed = notice && notice.uid !== uid && isRecent(notice.time, now());
+  const copy = olderCopyIn(last, uid, now()) ?? (isNoticed ? notice : undefined);
   // This machine need not reach a function behind a Service.
   const isCutOff = isFunctionDown && cluster.keys !== undefined && !service;
   return {
-    stored: { snapshot, sender: report instanceof Error ? undefined : report?.sender },
-    bySender: probes && report ? observeBySender(fleet, name, cluster, report, isCutOff) : undefined,
+    stored: { snapshot, copy, sender: isOwn ? last.sender : undefined },
+    bySender: probes ? observeBySender(fleet, name, cluster, isOwn ? found : {}, isCutOff) : undefined,
   };
 }

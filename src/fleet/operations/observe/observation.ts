@@ -2,7 +2,7 @@
 import type { Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import type { FactsScope } from '#runtime/facts';
-import type { SenderStatus } from '#runtime/report-schemas';
+import type { CopyNotice, SenderStatus } from '#runtime/report-schemas';
 import type { Installed } from '../objects/installed.ts';
 import type { Probed } from './probe.ts';
 
@@ -26,6 +26,8 @@ export interface Observation {
   readonly reported?: { readonly isSilent: boolean; readonly time?: string };
   /** What its sender last said of itself. A sender of store format 4 says nothing. */
   readonly sender?: SenderStatus | undefined;
+  /** Present while another cluster uses its Secrets. */
+  readonly copy?: CopyNotice | undefined;
   /** Absent for a cluster without snapshots. */
   readonly snapshot?: SnapshotState | undefined;
 }
@@ -34,5 +36,12 @@ export interface Observation {
 export type SnapshotState =
   | { readonly kind: 'missing' }
   | { readonly kind: 'unusable'; readonly reason: string }
-  /** `time` is in milliseconds since the epoch. A snapshot of format 1 has no `scope`. */
-  | { readonly kind: 'stored'; readonly time: number; readonly scope: FactsScope | undefined };
+  | {
+      readonly kind: 'stored';
+      /** Milliseconds since the epoch. */
+      readonly time: number;
+      /** Absent in format 1. */
+      readonly scope: FactsScope | undefined;
+      /** Why its sender has withdrawn it. */
+      readonly failure: string | undefined;
+    };

@@ -1,7 +1,7 @@
 /** What a sender may do in order to probe. */
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import { boundRole, rule } from '../facts/rights.ts';
+import { boundRole, rule, UID_RULE } from '../facts/rights.ts';
 import { NATIVE_RESOURCES, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 
 export const PROBE_ROLE = 'postern-probe';
@@ -9,7 +9,7 @@ export const PROBE_ROLE = 'postern-probe';
 /** A ClusterRole and its binding to the sender's account. */
 export function probeRights(subjects: readonly JsonObject[]): readonly JsonObject[] {
   const rules = [
-    rule('', ['namespaces'], ['list'], ['kube-system']),
+    UID_RULE,
     rule(POLICY_GROUP, WEBHOOK_RESOURCES, ['list', 'watch']),
     rule(POLICY_GROUP, NATIVE_RESOURCES, ['list']),
     // RBAC has no verb for a dry run.

@@ -14,8 +14,8 @@ export async function observeSnapshot(
   try {
     const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) });
     if (got.kind !== 'object') return { kind: 'missing' };
-    const { time = 0, scope } = await decodeSnapshot(got.bytes);
-    return { kind: 'stored', time, scope };
+    const { time = 0, scope, sender } = await decodeSnapshot(got.bytes);
+    return { kind: 'stored', time, scope, failure: sender?.failure };
   } catch (error) {
     return { kind: 'unusable', reason: unusable(error).message };
   }

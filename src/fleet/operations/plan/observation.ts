@@ -33,7 +33,9 @@ export async function observeWithAccess(
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
   const observed = await observe(client, name);
-  if (!isNewContext) refuseOtherCluster(name, { ...connectionOf(name, before), context }, observed);
+  const connection = { ...connectionOf(name, before), context };
+  if (settings.uid) refuseOtherCluster(name, { ...connection, record: { uid: settings.uid } }, observed);
+  else if (!isNewContext) refuseOtherCluster(name, connection, observed);
   const live = before?.facts?.source === 'live' ? before.facts : undefined;
   // Only the credentials of a joined cluster depend on its sender.
   const { stored } = before && isJoined(settings) ? await observeInStore(fleet, name, before) : {};

@@ -77,22 +77,37 @@ function mayFailClosed({ request, published: { before, last }, given }: RenderIn
 }
 
 /** Without what depends on the routing. `render` adds that. */
-function nextRecord(
-  { request, project, published, observed, secrets }: RenderInput,
-  known: ClusterRecord,
-): ClusterRecord {
+function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
+  const { request, project, published, observed, secrets } = input;
+  const uid = nextUid(input, known);
   const { settings, out, forgets } = request;
   const [applied, second] = observed.installed?.routings ?? [];
   const [callerDigest] = isJoined(settings) ? secrets.tokens : [];
   return {
-    ...without(known, 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest'),
+    ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest'),
     firstLabels: published.first,
     salt: secrets.salt,
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
-    ...(observed.uid && { uid: observed.uid }),
+    ...(uid && { uid }),
     ...(out !== undefined && { out: relative(project.folder, out) || '.' }),
     ...(applied !== undefined && second === undefined && { applied }),
     ...(forgets && published.previous && { forgotten: published.previous.digest }),
   };
+}
+
+/**
+ * The uid that a cluster must have. Any copy of the cluster can report, so a report never changes one that is known. Without a declared
+ * uid, a new key may belong to a cluster that was rebuilt, and the first report with that key counts.
+ */
+function nextUid(
+  { request: { settings }, published, observed }: RenderInput,
+  known: ClusterRecord,
+): string | undefined {
+  if (settings.uid !== undefined) return settings.uid;
+  if (observed.uid && !observed.reported) return observed.uid;
+  const { key } = settings.credentials?.at(-1) ?? {};
+  if (key !== undefined && published.before?.keys?.includes(key) === false) return undefined;
+  const isOfOlderKey = key !== undefined && (observed.sender?.key ?? key) !== key;
+  return known.uid ?? (isOfOlderKey ? undefined : observed.sender?.uid || observed.uid);
 }

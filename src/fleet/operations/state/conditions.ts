@@ -1,10 +1,12 @@
 /** The conditions of a cluster, from its state. It does no I/O. `status`, `doctor`, the console and the plan all print its result. */
+
 import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { ClusterState, ObservedCluster } from './cluster-state.ts';
 import { type ConditionType, failing, type Problem, type Unmet, unverified } from './condition.ts';
 import { factsProblem } from './facts-condition.ts';
+import { identityProblem } from './identity-condition.ts';
 import { hasOldWebhooks } from './older-webhooks.ts';
 import { webhooksProblem } from './webhooks-condition.ts';
 
@@ -32,29 +34,29 @@ export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
 }
 
 /**
- * Among equals the order stays, so a cause comes before its effects. After the worst, only failures follow: a cluster that fails is often
- * also not verified, or pending, for the same reason.
+ * Among equals the order stays, so a cause comes before its effects. After the worst, only failures and doubts about the
+ * identity follow: a cluster that fails is often also not verified, or pending, for the same reason.
  */
 function ranked(problems: readonly (readonly [ConditionType, Problem | undefined])[]): readonly Unmet[] {
   return problems
     .flatMap(([type, problem]) => (problem ? [{ type, ...problem }] : []))
     .sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state))
-    .filter(({ state }, index) => index === 0 || state === 'failing');
+    .filter(({ type, state }, index) => index === 0 || state === 'failing' || type === 'identity');
 }
 
 function answerOf({ observed: { probed } }: ObservedCluster): ProbeReport | undefined {
   return probed?.kind === 'answered' ? probed.report : undefined;
 }
 
-function identityProblem(state: ObservedCluster): Problem | undefined {
-  const { cluster = state.name } = answerOf(state) ?? {};
-  return cluster === state.name ? undefined : failing(`its context points to the cluster \`${cluster}\``);
-}
-
 function storeProblem(state: ClusterState): Problem | undefined {
   const { cluster, channel, now } = state;
   if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
   if (state.storeProblem !== undefined) return failing(state.storeProblem);
+  const { lostRevision } = state.observed.sender ?? {};
+  if (lostRevision !== undefined)
+    return failing(
+      `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`,
+    );
   const { store } = answerOf(state) ?? {};
   return store === undefined ? undefined : failing(`the function cannot read the store: ${store}`);
 }

@@ -1,9 +1,11 @@
 /** Whether the function has fresh facts of a cluster. */
 
-import { age } from '#authoring/output';
+import { age, oneLine } from '#authoring/output';
 import type { Cluster } from '#runtime/bundle';
+import { holdsScope } from '#runtime/facts';
 import { iso } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
+import { providedScope } from '../facts/send.ts';
 import { NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { SnapshotState } from '../observe/observation.ts';
@@ -13,7 +15,9 @@ import { failing, type Problem } from './condition.ts';
 
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
-  const problem = needsFacts(name, cluster, observed.installed) ? snapshotProblem(state, observed.snapshot) : undefined;
+  const problem = needsFacts(name, cluster, observed.installed)
+    ? (snapshotProblem(state, observed.snapshot) ?? gapProblem(state))
+    : undefined;
   if (problem !== undefined) return failing(problem);
   const { facts } = observed.probed?.kind === 'answered' ? observed.probed.report : {};
   if (facts === undefined) return undefined;
@@ -30,8 +34,17 @@ export function snapshotProblem(
   const fix = connectionOf(name, cluster).record.hasSender ? SENDER_LOGS : NO_SENDER_FIX;
   if (snapshot.kind === 'missing') return `its facts are missing: ${fix}`;
   if (snapshot.kind === 'unusable') return snapshot.reason;
+  if (snapshot.failure !== undefined) return `its sender cannot renew its facts: ${oneLine(snapshot.failure)}`;
   if (isStale(snapshot.time, cluster, now)) return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${fix}`;
   return undefined;
+}
+
+/** A sender leaves out what it may no longer read. Its last probe can be from before that. */
+function gapProblem({ name, cluster, observed: { snapshot, installed, sender } }: ObservedCluster): string | undefined {
+  if (snapshot?.kind !== 'stored' || !snapshot.scope || sender?.failures.snapshot === undefined) return undefined;
+  const inUse = (cluster.routings ?? []).filter(({ routing }) => installed?.routings.includes(routing));
+  if (holdsScope(snapshot.scope, providedScope(inUse, connectionOf(name, cluster).secretParams))) return undefined;
+  return `the function lacks facts, because its sender cannot read them: ${oneLine(sender.failures.snapshot)}`;
 }
 
 /** An export keeps old routings, and with them a source of facts. That counts only if the newest routing or one in use needs it. */

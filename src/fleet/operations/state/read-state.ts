@@ -1,4 +1,5 @@
 /** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
+
 import { type ClusterClient, hasCode, referenceOf } from '#authoring/cluster';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
@@ -9,6 +10,7 @@ import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
 import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
 import { joinReferences } from '../objects/objects.ts';
 import { type ClusterOutage, outageIn } from '../objects/outage.ts';
+import { uidOf } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import type { Observation } from '../observe/observation.ts';
 import { type Probed, probeCluster, SETTLE_MS } from '../observe/probe.ts';
@@ -95,8 +97,12 @@ async function observeReached(
   const probed = await probeSettled(fleet, request, client);
   if (probed.kind !== 'answered') return { installed, probed };
   try {
-    const [info, natives] = await Promise.all([client.info(), readNatives(fleet, request, client)]);
-    return { ...info, installed, probed, natives };
+    const [info, uid, natives] = await Promise.all([
+      client.info(),
+      uidOf(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? '' : Promise.reject(error))),
+      readNatives(fleet, request, client),
+    ]);
+    return { ...info, uid, installed, probed, natives };
   } catch (error) {
     return { installed, ...notSeen(error as Error) };
   }

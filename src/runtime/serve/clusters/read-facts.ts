@@ -43,6 +43,7 @@ export async function readFacts(
     const why = error instanceof Error ? error.message : '';
     const isTooLarge = (error instanceof BundleError || error instanceof StoreError) && error.code === 'too-large';
     const failure = `the cluster's facts cannot be read: ${why}`;
-    return { ...held, ...limit, failure, ...(isTooLarge && { isTooLarge }) };
+    // Users can make the snapshot too large on purpose. The last one that fitted would admit what they have done since.
+    return isTooLarge ? { ...limit, failure, isTooLarge } : { ...held, ...limit, failure };
   }
 }

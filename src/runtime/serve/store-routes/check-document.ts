@@ -1,32 +1,52 @@
 /**
- * What the function checks before it stores a document of a cluster. It parses no snapshot and no audit: that would hold up reviews, and
- * each reader checks what it reads.
+ * What the function checks before it stores a document of a cluster. It reads one by the same schema as its readers will, so that the
+ * sender learns of a fault at once. Of a large one it checks only the beginning: more would hold up reviews, and each reader checks again.
  */
+import type { JsonObject } from '#engine/values';
 import {
   BundleError,
   type ClusterRight,
   decodeViolations,
+  isSigned,
   MAX_BUNDLE_BYTES,
   MAX_VIOLATIONS_BYTES,
+  parseObject,
   StoreError,
+  toBytes,
   unpackedSize,
   VIOLATION_SLOTS,
   verifiedDocument,
   violationsKey,
 } from '#runtime/bundle';
+import { FactError, readSnapshot } from '#runtime/facts';
+import { auditIn, copyNoticeIn, inventoryIn, senderReportIn } from '#runtime/report-schemas';
 import { type Rejection, reject } from '#runtime/review';
 import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 
 /** The most that a cluster's clock may differ from the function's. S3 allows 15 minutes, and Kerberos 5. */
 export const MAX_SKEW_MS = 5 * 60_000;
 
-/** How each signed document begins: its kind and format, and its time. */
-const BEGINNINGS: Partial<Record<ClusterRight['kind'], RegExp>> = {
-  snapshot: /^\{"time":"([^"]+)","facts":\d+[,}]/,
-  probe: /^\{"probe":\d+,"time":"([^"]+)"/,
-  audit: /^\{"audit":\d+,"time":"([^"]+)"/,
-  inventory: /^\{"inventory":\d+,"time":"([^"]+)"/,
+interface SignedKind {
+  /** Its kind and format, and its time. */
+  readonly beginning: RegExp;
+  /** Throws `BundleError` or `FactError`. */
+  read(document: JsonObject): unknown;
+}
+
+const beginningOf = (kind: string): RegExp => new RegExp(`^\\{"${kind}":\\d+,"time":"([^"]+)"`);
+
+const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
+  snapshot: {
+    beginning: /^\{"time":"([^"]+)","facts":\d+[,}]/,
+    read: (document) => document['isTooLarge'] === true || readSnapshot(document),
+  },
+  probe: { beginning: beginningOf('probe'), read: senderReportIn },
+  copy: { beginning: beginningOf('copy'), read: copyNoticeIn },
+  audit: { beginning: beginningOf('audit'), read: auditIn },
+  inventory: { beginning: beginningOf('inventory'), read: inventoryIn },
 };
+/** Unpacked bytes of a document that is read whole. The prefilter of all shipped policies, which fills most of a report, has about half as many. */
+const MAX_PARSED_BYTES = 256 * 1024;
 /** Characters that hold any of these beginnings. */
 const BEGINNING_LENGTH = 100;
 
@@ -50,7 +70,7 @@ export async function objectionTo(
   try {
     return await (upload.kind === 'violations' ? checkViolations : checkSigned)(upload, now, charge);
   } catch (error) {
-    if (!(error instanceof BundleError || error instanceof StoreError)) throw error;
+    if (!(error instanceof BundleError || error instanceof StoreError || error instanceof FactError)) throw error;
     // A document that understates its size was charged too little.
     if (error instanceof BundleError) charge(MAX_STEP_OUTPUT);
     return reject(error.code === 'too-large' ? 413 : 400, `the ${upload.kind} cannot be stored: ${error.message}`);
@@ -63,9 +83,12 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
   const size = unpackedSize(document);
   if (size > MAX_BUNDLE_BYTES) return reject(400, `the ${kind} is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`);
   charge(size);
-  const time = timeIn(kind, await gunzipStart(document, BEGINNING_LENGTH, size));
+  const isParsed = size <= MAX_PARSED_BYTES;
+  const text = await gunzipStart(document, isParsed ? size : BEGINNING_LENGTH, size);
+  const time = timeIn(kind, text);
   if (Number.isNaN(time)) return reject(400, `the ${kind} does not begin with its format and its time`);
   if (time > now + MAX_SKEW_MS) return reject(400, `the ${kind} is dated in the future`);
+  if (isParsed) SIGNED[kind]?.read(parseObject(toBytes(text), kind));
   const storedTime = replaced ? await storedTimeOf(kind, replaced) : Number.NaN;
   // A stored document from the future would lock the sender out until then.
   if (time < storedTime && storedTime <= now)
@@ -87,11 +110,11 @@ const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now,
 };
 
 /** `NaN` for a damaged document, which anything may replace. Its signature does not matter: an old key may have made it. */
-async function storedTimeOf(kind: ClusterRight['kind'], stored: Uint8Array<ArrayBuffer>): Promise<number> {
-  const document = stored.subarray(stored.indexOf(0x0a) + 1);
+export async function storedTimeOf(kind: ClusterRight['kind'], stored: Uint8Array<ArrayBuffer>): Promise<number> {
+  const document = isSigned(stored) ? stored.subarray(stored.indexOf(0x0a) + 1) : stored;
   return timeIn(kind, await gunzipStart(document, BEGINNING_LENGTH).catch(() => ''));
 }
 
 function timeIn(kind: ClusterRight['kind'], beginning: string): number {
-  return Date.parse(BEGINNINGS[kind]?.exec(beginning)?.[1] ?? '');
+  return Date.parse(SIGNED[kind]?.beginning.exec(beginning)?.[1] ?? '');
 }

@@ -1,0 +1,27 @@
+/** Store format 6: says that another cluster has the Secrets of this one, as after a restore from a backup. */
+import * as v from 'valibot';
+import type { Read } from '#engine/schema';
+import type { JsonObject } from '#engine/values';
+import { DOCUMENT_FORMAT, fieldsOfDocument, readFields } from '#runtime/bundle';
+import { SENDER_TIME, UID } from './fields.ts';
+
+const COPY_NOTICE = v.object({
+  /** When the other cluster was last and first heard of. */
+  time: SENDER_TIME,
+  since: SENDER_TIME,
+  /** That of the other cluster. */
+  uid: UID,
+  /** Its sender is older than format 6, and so stores its snapshots all the same. */
+  replacesFacts: v.exactOptional(v.literal(true)),
+});
+export type CopyNotice = Read<typeof COPY_NOTICE>;
+
+/** Reads a parsed document. Throws `BundleError`. */
+export function copyNoticeIn(document: JsonObject): CopyNotice {
+  return readFields(COPY_NOTICE, fieldsOfDocument(document, 'copy', DOCUMENT_FORMAT), 'copy');
+}
+
+/** The reverse. The store routes need the format and the time first. */
+export function copyNoticeText({ time, ...rest }: CopyNotice): string {
+  return JSON.stringify({ copy: 6, time, ...rest });
+}

@@ -1,0 +1,56 @@
+/** One turn of the sender's probes. Each also reports the sender's own status, even when the probe cannot be made. */
+import { timeSince } from '#engine/values';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+import type { SenderStatus } from '#runtime/report-schemas';
+import { lostRevisionFinder } from './lost-revisions.ts';
+import { type SentProbe, sendProbe, sendStatus } from './send-probe.ts';
+
+export interface ProberOptions {
+  readonly context: string | undefined;
+  /** How often the sender probes while nothing changes. */
+  readonly everyMs: number;
+  /** Why the sender's jobs fail now. */
+  readonly failures?: () => SenderStatus['failures'];
+}
+
+export interface Prober {
+  /** Resolves and rejects like `sendProbe`. `watchFailure` is why the watch of the webhooks keeps failing. */
+  send(watchFailure?: string): Promise<SentProbe | undefined>;
+  /** Whether another job has begun or stopped failing since the last report. */
+  hasNews(): boolean;
+}
+
+export function createProber(fleet: Fleet, name: string, options: ProberOptions): Prober {
+  const { context, everyMs, failures = (): SenderStatus['failures'] => ({}) } = options;
+  const otherFailures = (): SenderStatus['failures'] => {
+    const { probe: _, ...others } = failures();
+    return others;
+  };
+  // Only the names of the jobs are compared: the text of a failure can differ each time.
+  const jobsIn = (some: SenderStatus['failures']): string => Object.keys(some).sort().join();
+  const findLost = lostRevisionFinder(fleet);
+  let reportedJobs = '';
+  let status = { jobs: '', at: Number.NEGATIVE_INFINITY };
+
+  /** Without a probe to report. A probe that fails is tried again soon, and that must not cost a write each time. */
+  const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
+    if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;
+    status = { jobs: jobsIn(all), at: fleet.now() };
+    await sendStatus(fleet, name, all, context).catch(({ message }: Error) =>
+      fleet.notify(`postern: cannot report the sender's status: ${message}`),
+    );
+  };
+  const send = async (watchFailure: string | undefined): Promise<SentProbe | undefined> => {
+    const others = otherFailures();
+    reportedJobs = jobsIn(others);
+    const all = { ...others, ...(watchFailure !== undefined && { probe: watchFailure }) };
+    const sent = await sendProbe(fleet, name, context, all, findLost).catch(async (error: Error) => {
+      await reportStatus({ ...others, probe: error.message });
+      throw error;
+    });
+    if (sent) status = { jobs: reportedJobs, at: fleet.now() };
+    else await reportStatus(others);
+    return sent;
+  };
+  return { send, hasNews: () => jobsIn(otherFailures()) !== reportedJobs };
+}
