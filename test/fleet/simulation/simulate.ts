@@ -2,6 +2,7 @@
  * A team and its bad days. In each round somebody commits, and up to three commands overlap. A step is one call to the store, a cluster,
  * the function or the disk; before each, its command can be killed or stalled, or get a fault. A seed always gives the same run.
  */
+
 import { deepStrictEqual as equal, ok } from 'node:assert';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
@@ -11,6 +12,7 @@ import { sendProbe } from '#sender';
 import { random as seeded } from '../../fuzz/random.ts';
 import { createAuditCheck } from './audits.ts';
 import { firstCommit, NAMES, nextCommit, weighted } from './commits.ts';
+import { runCopy } from './copies.ts';
 import { hasNewestToken, joined, withOwnKey } from './joins.ts';
 import { createJudge } from './judge.ts';
 import { checkOutage } from './outage.ts';
@@ -316,6 +318,12 @@ async function run(seed, broken, count, trace) {
     for (const name of NAMES) await judge.settle(name);
     await checkStatus();
     if (hasSenders) await checkAudits(alone);
+    if (hasSenders && round % 3 === 2) {
+      const name = NAMES[round % NAMES.length];
+      log(`a backup of ${name} is restored into another cluster`);
+      await runCopy(site, name, alone);
+      count('copy');
+    }
   }
   await converge();
 }

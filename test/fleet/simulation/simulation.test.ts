@@ -23,6 +23,7 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'audit current',
     'audit old',
     'join',
+    'copy',
     'rotation ends',
     'kill',
     'stall',

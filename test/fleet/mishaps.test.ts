@@ -1,0 +1,273 @@
+/**
+ * The ordinary mishaps of running clusters. After each, the violator is still refused, or `status` fails and names the cause. The other
+ * clusters notice nothing. A new mishap is a new row.
+ */
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { ClusterError } from '#authoring/cluster';
+import { diagnose, fleetStatus, readCluster, reminders, sendFacts } from '#fleet/operations';
+import { readReport } from '#fleet/operations/documents/reports.ts';
+import { auditKey, factsKey, gzip, inventoryKey, probeKey, toBytes } from '#runtime/bundle';
+import { senderReportText } from '#runtime/report-schemas';
+import { putDocument } from '../runtime/serve/fixtures.ts';
+import { exportedFleet } from './operations/exported-fleet.ts';
+import { object, policy } from './operations/manifests.ts';
+
+const FREE_NAME =
+  "!resource.List('v1', 'serviceaccounts', 'default').items.exists(one, one.metadata.name == object.metadata.name || one.?data.?name.orValue('') == 'x')";
+const POLICIES = [policy('taken', FREE_NAME, { clusters: 'env=prod' })];
+const STRICTER = [policy('taken', `${FREE_NAME} && object.metadata.name != 'late'`, { clusters: 'env=prod' })];
+const account = (name, more) => object('ServiceAccount', name, 'default', more);
+
+/** `prod` has joined and enforces. ConfigMaps may not have the name of one of its ServiceAccounts, of which `taken` is one. */
+async function start({ declaresUid = true, isSyncedAgain = true } = {}) {
+  const fleet = await exportedFleet({ other: {} });
+  fleet.prod.put(account('taken'));
+  await fleet.join();
+  fleet.declare({ inventory: true, labels: { env: 'prod' } });
+  if (!declaresUid) delete fleet.world.project.clusters.prod.uid;
+  const sync = async (policies = POLICIES) => {
+    const result = await fleet.sync(policies, {}, {}, 'prod');
+    await fleet.apply();
+    return result;
+  };
+  await sync();
+  const own = await fleet.sender();
+  await own.run();
+  if (isSyncedAgain) await sync();
+  const stored = () =>
+    Promise.all([factsKey, probeKey, auditKey, inventoryKey].map((keyOf) => fleet.world.bucket.get(keyOf('prod'))));
+  /** A second cluster with all objects of `prod`, but without the violator's name. */
+  const restoreInto = (context) => {
+    const kept = [...fleet.prod.objects.values()].filter(
+      ({ metadata }) => !/^(kube-system|taken)$/.test(metadata.name),
+    );
+    fleet.world.cluster(context).put(...kept);
+    return fleet.sender({ context });
+  };
+  return { ...fleet, own, sync, stored, restoreInto, syncOther: () => fleet.sync(POLICIES, {}, {}, 'other') };
+}
+
+/** What becomes of a ConfigMap with this name. */
+async function outcome({ prod }, name) {
+  const { allowed, warnings } = await prod.create(object('ConfigMap', name));
+  if (!allowed) return 'denied';
+  return warnings.length > 0 ? 'warned' : 'admitted';
+}
+
+async function drill(fleet) {
+  const [copy, before] = [await fleet.restoreInto('drill'), await fleet.stored()];
+  const refusal = expect.stringMatching(/has the Secrets of `prod`, but is another one: its uid is drill, not prod/);
+  expect(await copy.run()).toEqual([refusal, refusal, refusal]);
+  expect(await fleet.stored()).toEqual(before);
+}
+
+/** A report as a sender of store format 5 makes it, after a change. */
+async function storeOlderReport({ world, own }, change) {
+  const { proof, sender } = await readReport(world.store, 'prod', await readCluster(world.store, 'prod'));
+  const time = new Date(world.now()).toISOString();
+  const report = { proof: { ...proof, time }, sender: { time, format: 5, key: sender.key, failures: {} } };
+  change(report);
+  await putDocument(own.signedBucket, probeKey('prod'), gzip(toBytes(senderReportText(report))));
+}
+
+async function olderCopy(fleet) {
+  await storeOlderReport(fleet, ({ proof }) => Object.assign(proof, { uid: 'drill' }));
+  await sendFacts((await fleet.restoreInto('drill')).fleet, 'prod', 'drill');
+}
+
+/** The sender's lists fail from now on, while somebody takes the name `late`. */
+const failingLists = (error) => async (fleet) => {
+  const { client } = fleet.prod;
+  const { list } = client;
+  client.list = (query) => (query.resource === 'serviceaccounts' ? Promise.reject(error) : list(query));
+  fleet.prod.put(account('late'));
+  for (const _ of [1, 2, 3]) await fleet.own.run();
+};
+
+async function restoreBucket({ world, sync, own, start: startFunction }) {
+  const keys = [...(await world.bucket.list('channels/')), ...(await world.bucket.list('clusters/')), 'head.json'];
+  const backup = await Promise.all(keys.map(async (key) => [key, (await world.bucket.get(key)).bytes]));
+  await sync(STRICTER);
+  await own.run();
+  for (const [key, bytes] of backup) await putDocument(world.bucket, key, bytes);
+  world.app = startFunction();
+  await own.run();
+}
+
+const revertRotation = (hasEnded) => async (fleet) => {
+  const { credentials } = fleet.world.project.clusters.prod;
+  const deliver = () => fleet.sync().then(async () => (await fleet.sender()).run());
+  await fleet.join({ rotates: true });
+  await deliver();
+  if (hasEnded) await deliver();
+  fleet.declare({ credentials });
+  await deliver();
+};
+
+const reportAgain = ({ own }) => own.run();
+const wait = (seconds) => (fleet) => fleet.world.tick(seconds);
+const COPY = /another cluster, with the uid drill, has a copy of its Secrets/;
+const REBUILT = /If prod was rebuilt, declare `uid: drill` for it/;
+
+/** `violator` is the name that is tried, and `says` what `status` prints. It fails unless the row has `isWell`. */
+const MISHAPS = [
+  { mishap: 'nothing has happened', steps: [], gets: 'denied', isWell: true },
+  ...[
+    ['a joined cluster', {}],
+    ['one that Terraform or 0.4.0 has joined', { declaresUid: false }],
+  ].map(([which, options]) => ({
+    mishap: `a backup of ${which} is restored into a second cluster`,
+    options,
+    steps: [drill, ({ sync }) => sync(), drill, reportAgain],
+    gets: 'denied',
+    says: COPY,
+    isWell: true,
+  })),
+  {
+    mishap: 'a backup is restored before any sync has seen the uid',
+    options: { declaresUid: false, isSyncedAgain: false },
+    steps: [drill, ({ sync }) => sync(), reportAgain],
+    gets: 'denied',
+    says: COPY,
+    isWell: true,
+  },
+  {
+    mishap: 'the copy has a sender of 0.4.0',
+    steps: [olderCopy],
+    gets: 'admitted',
+    says: /older sender there replaces/,
+  },
+  {
+    mishap: 'the same, after a sync and after its own sender has reported again',
+    options: { declaresUid: false },
+    steps: [olderCopy, ({ sync }) => sync(), reportAgain],
+    gets: 'denied',
+    says: /older sender there replaces/,
+  },
+  { mishap: 'a cluster is rebuilt from its backup', steps: [drill], gets: 'denied', says: REBUILT },
+  { mishap: 'the same, ten minutes later', steps: [drill, wait(600), drill], gets: 'warned', says: REBUILT },
+  {
+    mishap: 'users grow the snapshot beyond its limit',
+    steps: [
+      ({ prod }) => prod.put(account('big', { data: { name: randomBytes(4_300_000).toString('base64') } })),
+      ({ prod }) => prod.put(account('late')),
+      reportAgain,
+    ],
+    violator: 'late',
+    gets: 'denied',
+    says: /more than the 4 MiB/,
+  },
+  {
+    mishap: 'a sender stores a signed report with a missing field',
+    steps: [(fleet) => storeOlderReport(fleet, ({ proof }) => delete proof.objects[0].webhooks[0].clientConfig)],
+    gets: 'denied',
+    says: /report of its sender cannot be used .*clientConfig` is missing/,
+  },
+  ...[
+    ['taken', 'denied'],
+    ['late', 'warned'],
+  ].map(([violator, gets]) => ({
+    mishap: `the sender's token is refused, and the name is ${violator}`,
+    steps: [failingLists(new ClusterError('other', 'Unauthorized'))],
+    violator,
+    gets,
+    says: /its sender cannot renew its facts: Unauthorized/,
+  })),
+  {
+    mishap: 'a right of the sender is withdrawn',
+    steps: [failingLists(new ClusterError('forbidden', 'serviceaccounts is forbidden'))],
+    violator: 'late',
+    gets: 'warned',
+    says: /lacks facts.*serviceaccounts is forbidden/,
+  },
+  {
+    mishap: 'the bucket is restored to yesterday',
+    steps: [restoreBucket],
+    violator: 'late',
+    gets: 'admitted',
+    says: /the store has lost revision 2/,
+  },
+  { mishap: 'a rotation is reverted', steps: [revertRotation(false)], gets: 'denied', isWell: true },
+  { mishap: 'a rotation is reverted after its end', steps: [revertRotation(true)], gets: 'denied', isWell: true },
+];
+
+it.each(MISHAPS.map((row) => [row.mishap, row]))('%s', async (_, row) => {
+  const { options, steps, violator = 'taken', gets, says, isWell = false } = row;
+  const fleet = await start(options);
+  const otherIn = ({ clusters }) => clusters.find(({ name }) => name === 'other');
+  for (const step of steps) await step(fleet);
+  fleet.world.tick();
+  const status = await fleetStatus(fleet.ci(), true);
+  const { reason = '' } = status.clusters.find(({ name }) => name === 'prod');
+  expect([await outcome(fleet, violator), status.healthy], reason).toEqual([gets, isWell]);
+  expect(gets === 'denied' || !isWell).toBe(true);
+  expect(otherIn(status).state).toBe('not verified');
+  if (says) expect(isWell ? reminders(status, fleet.world.project, 0).join() : reason).toMatch(says);
+  if (isWell) return;
+  // Without TLS, the checks of the function open no connection.
+  const project = { ...fleet.world.project, url: 'http://127.0.0.1' };
+  const [{ findings }] = (await diagnose(fleet.ci({ project }), 'prod')).clusters;
+  expect(findings.map(({ message }) => message).join()).toMatch(says);
+  expect(await fleet.syncOther()).not.toHaveProperty('failure');
+});
+
+describe('a rebuilt cluster gets back', () => {
+  const rebuild = async (fleet) => {
+    await drill(fleet);
+    fleet.prod.put({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'kube-system', uid: 'drill' } });
+  };
+  const withNewKey = async (fleet) => {
+    await fleet.join({ rotates: true });
+    delete fleet.world.project.clusters.prod.uid;
+  };
+
+  it.each([
+    ['with its declared uid', {}, (fleet) => fleet.declare({ uid: 'drill' })],
+    ['with a uid, although it had declared none', { declaresUid: false }, (fleet) => fleet.declare({ uid: 'drill' })],
+    ['with `join --rotate`', {}, (fleet) => fleet.join({ rotates: true })],
+    ['with a new key from Terraform', { declaresUid: false }, withNewKey],
+  ])('%s', async (_, options, step) => {
+    const fleet = await start(options);
+    await rebuild(fleet);
+    await step(fleet);
+    await fleet.sync();
+    expect(await (await fleet.sender()).run()).toEqual([]);
+    await fleet.sync();
+    const { healthy, clusters } = await fleetStatus(fleet.ci(), true);
+    expect([healthy, clusters[1].state, clusters[1].copy]).toEqual([true, 'enforcing', undefined]);
+    expect((await fleet.document()).connection.record.uid).toBe('drill');
+  });
+
+  it('not by a `join` with the wrong context, and a plan says what is wrong and what changes', async () => {
+    const fleet = await start();
+    await rebuild(fleet);
+    await expect(fleet.join()).rejects.toThrow('if the cluster was rebuilt, add --rotate');
+    fleet.declare({ uid: 'drill' });
+    const { actions, diagnostics } = await fleet.sync();
+    expect(actions).toContain('the cluster with the uid drill takes the place of prod');
+    expect(diagnostics).toContainEqual(expect.objectContaining({ message: expect.stringMatching(COPY) }));
+  });
+});
+
+it('a sync brings back what a restored bucket has lost', async () => {
+  const fleet = await start();
+  await restoreBucket(fleet);
+  await fleet.sync(STRICTER);
+  await fleet.own.run();
+  expect([await outcome(fleet, 'late'), (await fleetStatus(fleet.ci(), true)).healthy]).toEqual(['denied', true]);
+});
+
+/** These need a real API server, a kubelet or another tool. */
+const ELSEWHERE = [
+  ['cluster/pod-client.cluster.ts', 'etcd is restored while the sender runs'],
+  ['cluster/pod-client.cluster.ts', 'a watch stalls in silence'],
+  ['cluster/pod-client.cluster.ts', 'a right is withdrawn'],
+  ['cluster/pod-client.cluster.ts', 'a definition is removed and installed again'],
+  ['cluster/pod-client.cluster.ts', 'the token of the service account is rotated'],
+];
+
+it.each(ELSEWHERE)('%s has the mishap: %s', (file, mishap) => {
+  expect(readFileSync(`test/${file}`, 'utf8')).toContain(mishap);
+});
