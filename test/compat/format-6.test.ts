@@ -1,0 +1,28 @@
+/** Format 6: the notice of a copy, a sender's uid, and its note on a snapshot. The frozen cluster has a copy, and has withdrawn its snapshot. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { fleetStatus } from '#fleet/operations';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
+import { signedStore } from '#runtime/bundle';
+import { fileStore } from '#runtime/store/fs.ts';
+import { NO_ACCESS } from '../fleet/operations/fake-cluster.ts';
+import { object } from '../fleet/operations/manifests.ts';
+import { createWorld } from '../fleet/operations/world.ts';
+
+const FIXTURE = 'test/compat/fixtures/format-6';
+const { time, project, webhooks } = JSON.parse(readFileSync(`${FIXTURE}/recorded.json`, 'utf8'));
+
+it('a frozen store denies by a withdrawn snapshot and admits nothing by it, and has the copy', async () => {
+  const world = await createWorld({}, time);
+  Object.assign(world.project, project);
+  const store = signedStore(fileStore(`${FIXTURE}/store`), { trusted: project.publicKeys });
+  world.app = world.startFunction({ store });
+  const { put, create } = world.cluster('prod');
+  put(...webhooks);
+  expect(await create(object('ConfigMap', 'taken'))).toMatchObject({ allowed: false });
+  expect((await create(object('ConfigMap', 'free'))).warnings).toEqual([expect.stringContaining('was not decided')]);
+  const fleet = world.fleet({ store, archive: createArchive(store), cluster: () => NO_ACCESS });
+  expect((await fleetStatus(fleet, true)).clusters).toMatchObject([
+    { state: 'failing', reason: 'its sender cannot renew its facts: Unauthorized', copy: { uid: 'drill' } },
+  ]);
+});
