@@ -97,7 +97,8 @@ describe('an audit', () => {
     expect((await audit()).objects).toBe(1_100);
     const limits = requests.filter(({ resource }) => resource === 'configmaps').map(({ limit }) => limit);
     expect(limits).toEqual([25, 500, 500, 500]);
-    expect(world.now() - started).toBe((requests.length - 1) * 200);
+    // The check of the cluster's identity comes before the first of them.
+    expect(world.now() - started).toBe((requests.length - 2) * 200);
   });
 
   it('asks for fewer large objects at a time', async () => {
@@ -117,7 +118,7 @@ describe('an audit', () => {
   });
 
   it('of another cluster than the connected one is refused', async () => {
-    await expect(createAuditor(world.fleet(), 'prod', { context: 'dev' })()).rejects.toThrow('another cluster');
+    await expect(createAuditor(world.fleet(), 'prod', { context: 'dev' })()).rejects.toThrow('is another one');
   });
 
   it('loses against one that was stored while it ran', async () => {
@@ -321,7 +322,8 @@ describe('a scan that is cut short is marked so:', () => {
   });
 
   it('facts that cannot be read', async () => {
-    prod.client.list = () => Promise.reject(new ClusterError('forbidden', 'no'));
+    const { list } = prod.client;
+    prod.client.list = (query) => (query.name ? list(query) : Promise.reject(new ClusterError('forbidden', 'no')));
     await isPartial({ code: 'forbidden', what: 'facts' });
   });
 
@@ -419,8 +421,8 @@ describe('a reader', () => {
   it.each([
     ['none', async () => undefined, 'missing', 'no audit yet'],
     ['another key', async () => audit(await signedBy(await createSigningKey())), 'unusable', 'no signature'],
-    ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'not gzipped JSON'],
-    ['a newer format', () => store({ audit: 6 }), 'unusable', 'newer than 5'],
+    ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'is not gzip'],
+    ['a newer format', () => store({ audit: 7 }), 'unusable', 'newer than 6'],
     ['a finding without fields', () => changed({ findings: [{}] }), 'unusable', 'a list of findings'],
     [
       'an unknown result',

@@ -143,7 +143,9 @@ describe.each(['live', 'snapshot'])('the files of an export, with %s facts,', (f
     return {
       failure,
       waiting,
-      names: objects.flatMap(({ rules = [] }) => rules).flatMap((rule) => rule.resourceNames),
+      names: objects
+        .flatMap(({ rules = [] }) => rules)
+        .flatMap((rule) => (rule.resources.includes('configmaps') ? rule.resourceNames : [])),
     };
   };
   beforeEach(async () => {
