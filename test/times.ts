@@ -27,11 +27,3 @@ export function startTimer(): (kind: string, name: string) => void {
     appendFileSync(TIMES_FILE, `${[kind, name, ...seconds].join('\t')}\n`);
   };
 }
-
-/** Runs a build or an installation, and records its time if it succeeds. */
-export async function timedBuild<T>(name: string, build: () => T | Promise<T>): Promise<T> {
-  const record = startTimer();
-  const result = await build();
-  record('build', name);
-  return result;
-}

@@ -229,6 +229,7 @@ const DOCUMENTS = {
           excludedNamespaces: ['infra'],
           channel: 'stable',
           kubernetes: '1.30',
+          uid: '0b1f6c1e-7a52-4c0e-9d43-5e2a8f7c6d10',
           celCosts: '1.36',
           credentials: [{ token: `sha256-${'0'.repeat(64)}`, key: `ed25519:${'A'.repeat(43)}`, generation: 2 }],
           localCopy: true,
@@ -239,7 +240,7 @@ const DOCUMENTS = {
     },
     free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value))|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
     names:
-      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes/,
+      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid/,
     patterns: /excludedNamespaces|auditExcludes.*namespace/,
   },
   'tests.yaml': {

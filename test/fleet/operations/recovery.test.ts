@@ -157,7 +157,7 @@ describe.each([
       expect(await factsKey()).not.toBe(key);
       await expectEnforcing();
     },
-    async 'The bucket is lost'() {
+    async 'The bucket is lost or restored'() {
       for (const manifests of [WIDER, POLICIES]) await sync(manifests);
       const before = prod.objects.get(VALIDATING);
       loseBucket();
