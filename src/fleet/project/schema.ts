@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
-import { PROVIDERS, UID } from '#runtime/report-schemas';
+import { PROVIDERS } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import { CLUSTER_CREDENTIAL } from './credentials.ts';
 
@@ -139,7 +139,7 @@ export const DECLARED_CLUSTER = v.strictObject({
   uid: v.exactOptional(
     described(
       'The uid of its namespace kube-system. A sender in any other cluster stores nothing. By default the first one seen.',
-      UID,
+      v.pipe(v.string(), v.regex(/^[a-z\d_.-]{1,64}$/, 'a uid in lower case, as the API server writes it')),
     ),
   ),
   localCopy: v.exactOptional(
