@@ -4,7 +4,7 @@ import { PLUGIN_KINDS } from '#authoring/intake';
 import { type AdmissionRequest, POLICY_GROUP } from '#engine/kubernetes';
 import { type CompiledPolicies, clusterSelectorOf } from '#engine/policy';
 import { groupBy, type Json, type JsonObject, own, stringAt } from '#engine/values';
-import { readSnapshot, type Snapshot } from '#runtime/facts';
+import { readRbac, type Snapshot } from '#runtime/facts';
 import { type Kinds, kindsOf, typeOf } from './kinds.ts';
 import { buildRequest, RequestError, storedObject } from './request.ts';
 
@@ -82,14 +82,11 @@ const CLUSTER_ADMIN = {
 function rbacOf(objects: Snapshot['params']): Pick<Snapshot, 'rbac'> {
   if (!CONTEXT_KINDS.access.some((kind) => objects.has(kind))) return {};
   const all = (kind: string): readonly JsonObject[] => objects.get(`${RBAC}/${kind}`) ?? [];
-  const { rbac } = readSnapshot({
-    facts: 1,
-    rbac: {
-      clusterroles: [CLUSTER_ADMIN, ...all('ClusterRole')],
-      clusterrolebindings: all('ClusterRoleBinding'),
-      roles: all('Role'),
-      rolebindings: all('RoleBinding'),
-    },
+  const rbac = readRbac({
+    clusterroles: [CLUSTER_ADMIN, ...all('ClusterRole')],
+    clusterrolebindings: all('ClusterRoleBinding'),
+    roles: all('Role'),
+    rolebindings: all('RoleBinding'),
   });
-  return rbac ? { rbac } : {};
+  return { rbac };
 }

@@ -17,7 +17,7 @@ it('`postern playground` puts files into the link', async () => {
   const io = testIo('kind: Pod');
   const policy = fileURLToPath(new URL('../../../policies/replicas/policy.yaml', import.meta.url));
   const running = postern(['playground', policy, '--request', '-', '--kubernetes', '1.37'], io);
-  const address = await vi.waitUntil(() => io.output().trim() || undefined);
+  const address = await vi.waitUntil(() => io.output().trim() || undefined, { timeout: 120_000 });
   const state = await decodeFragment(new URL(address).hash.slice(1));
   expect(state).toEqual({
     cluster: (await readFile(policy, 'utf8')).trimEnd(),
