@@ -3,6 +3,7 @@ import type { Io } from '#authoring/output';
 import { assumedCluster, simulate } from '#authoring/simulate';
 import type { ImageSource } from '#runtime/facts';
 import { createImageVerifier } from '#runtime/images';
+import { registryFetch } from '#runtime/serve/node/registry-fetch.ts';
 import { readRegistryAuth } from '#runtime/settings';
 import type { PolicySet } from './judge.ts';
 import type { Targets } from './targets.ts';
@@ -11,7 +12,11 @@ const TIMEOUT_MS = 20_000;
 const CACHE_BYTES = 64 * 2 ** 20;
 
 export function withRegistries(targets: Targets, { objects = [] }: PolicySet, io: Io): Targets {
-  const verifier = createImageVerifier({ credentials: readRegistryAuth(io.env), cacheBytes: CACHE_BYTES });
+  const verifier = createImageVerifier({
+    credentials: readRegistryAuth(io.env),
+    cacheBytes: CACHE_BYTES,
+    registryFetch,
+  });
   const source = (): Required<ImageSource> => verifier.source(Date.now() + TIMEOUT_MS);
   const images: ImageSource = { known: source().known, fetch: (needs) => source().fetch(needs) };
   return {

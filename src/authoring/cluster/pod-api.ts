@@ -1,7 +1,7 @@
 /** Requests of a Pod to its own API server, with its service account ("Accessing the Kubernetes API from a Pod" in the Kubernetes manual). */
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import { Agent, request } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import type { Io } from '#authoring/output';
@@ -39,6 +39,8 @@ export function podApi(env: Io['env']): PodApi | undefined {
   if (!host || !port || kubeconfig) return undefined;
   const server = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
   const folder = env['POSTERN_SERVICE_ACCOUNT_DIR'] || ACCOUNT_FOLDER;
+  // With NODE_USE_ENV_PROXY, the global agent would send these requests to a proxy. The options are those of that agent.
+  const agent = new Agent({ keepAlive: true, timeout: 5_000 });
   const send: PodApi = async (path, { body, timeoutMs = TIMEOUT_MS, signal } = {}) => {
     // The kubelet replaces the token before it expires, so each request reads it again.
     const [token, ca] = await Promise.all([readFile(join(folder, 'token'), 'utf8'), readFile(join(folder, 'ca.crt'))]);
@@ -49,7 +51,13 @@ export function podApi(env: Io['env']): PodApi | undefined {
       ...(body !== undefined && { 'content-type': 'application/json' }),
     };
     return new Promise((resolve, reject) => {
-      const sent = request(`${server}${path}`, { method: body === undefined ? 'GET' : 'POST', headers, ca, signal });
+      const sent = request(`${server}${path}`, {
+        method: body === undefined ? 'GET' : 'POST',
+        headers,
+        ca,
+        signal,
+        agent,
+      });
       const timer = setTimeout(() => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
       sent.on('close', () => clearTimeout(timer));
       sent.on('error', reject).on('response', resolve).end(body);

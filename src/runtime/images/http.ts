@@ -5,7 +5,15 @@ import type { Connections } from './connections.ts';
 import { ImageFailure, isOutageStatus, timeoutFailure, Unavailable, untrustedFailure } from './failure.ts';
 import { MAX_BODY_BYTES, type Spend } from './limits.ts';
 
+/** As much of `fetch` as requests to registries need. */
+export type RegistryFetch = (
+  url: URL,
+  init: { method: string; headers: Record<string, string>; redirect: 'manual'; signal: AbortSignal },
+) => Promise<Response>;
+
 export interface Bounds {
+  /** By default the platform's `fetch`. */
+  readonly fetch?: RegistryFetch | undefined;
   readonly signal: AbortSignal;
   readonly spend: Spend;
   readonly connections: Connections;
@@ -48,7 +56,7 @@ async function sendOnce(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {
   const start = async (): Promise<Response> => {
     spend('requests');
     const headers = { 'user-agent': 'postern', ...sent.headers };
-    return fetch(url, { method: sent.method ?? 'GET', headers, redirect: 'manual', signal });
+    return (bounds.fetch ?? fetch)(url, { method: sent.method ?? 'GET', headers, redirect: 'manual', signal });
   };
   try {
     const response = await connections.use(() => hedged(start, () => connections.noteSilence(url.host)));

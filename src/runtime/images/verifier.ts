@@ -5,6 +5,7 @@ import { createCache, type ImageSource, orAfter, type SingleFlight, singleFlight
 import { createConnections } from './connections.ts';
 import type { Credentials } from './credentials.ts';
 import { ImageFailure, timeoutFailure, Unavailable } from './failure.ts';
+import type { RegistryFetch } from './http.ts';
 import { downloadLimit, reviewBudget } from './limits.ts';
 import { ping, type Repository, type Session } from './login.ts';
 import { openRegistry } from './registry.ts';
@@ -18,6 +19,8 @@ export interface VerifierOptions {
   readonly sharesRequests?: boolean | undefined;
   /** How many responses one review may wait for at a time, where the platform limits that. */
   readonly maxConnections?: number | undefined;
+  /** In place of the platform's `fetch`. */
+  readonly registryFetch?: RegistryFetch | undefined;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;
 }
@@ -61,6 +64,7 @@ export function createImageVerifier(options: VerifierOptions): ImageVerifier {
     credentials,
     tokens,
     withoutApi,
+    fetch: options.registryFetch,
     once: flights ?? singleFlight(),
     spend: reviewBudget(),
     connections: createConnections(options.maxConnections),

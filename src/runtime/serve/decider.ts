@@ -8,6 +8,7 @@ import type { Pair } from '#engine/webhook';
 import { BundleError, decodeBundle, unpackedSize } from '#runtime/bundle';
 import type { Snapshot } from '#runtime/facts';
 import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
+import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
 import { type Answered, answerReview, type ReviewQuestion } from './answer-review.ts';
 import { deferringAnswerer, FETCH_SHARE, type Fetched } from './deferred-facts.ts';
@@ -91,6 +92,8 @@ export interface DeciderOptions {
   readonly sharesRequests?: boolean;
   /** How many responses of registries one review may wait for at a time, where the platform limits that. */
   readonly maxConnections?: number;
+  /** In place of the platform's `fetch`. */
+  readonly registryFetch?: RegistryFetch;
 }
 
 /** A decider in this thread. */
@@ -98,6 +101,7 @@ export function createDecider({
   load = loadEngine,
   now = Date.now,
   connectApi,
+  registryFetch,
   unsealingKey,
   credentials,
   sharesRequests,
@@ -118,6 +122,7 @@ export function createDecider({
   });
   const live = connectApi && liveSources(connectApi, now);
   const images = createImageVerifier({
+    registryFetch,
     credentials,
     sharesRequests,
     maxConnections,

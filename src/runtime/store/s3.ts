@@ -14,6 +14,7 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { abortable, type BundleStore, checkedKey, checkSize, type PutResult, StoreError } from '#runtime/bundle';
+import { proxyAgent } from '#runtime/serve/node/proxy.ts';
 
 export interface S3Options {
   readonly bucket: string;
@@ -50,12 +51,18 @@ function putCommand(input: PutObjectCommandInput): PutObjectCommand {
 /** The store in a bucket. */
 export function s3Store(options: S3Options): BundleStore {
   const timeoutMs = options.timeoutMs ?? 3000;
+  const httpsAgent = proxyAgent();
   const client = new S3Client({
     maxAttempts: 3,
     followRegionRedirects: true,
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: { connectionTimeout: timeoutMs, requestTimeout: timeoutMs, throwOnRequestTimeout: true },
+    requestHandler: {
+      connectionTimeout: timeoutMs,
+      requestTimeout: timeoutMs,
+      throwOnRequestTimeout: true,
+      ...(httpsAgent && { httpsAgent }),
+    },
     ...options.client,
   });
   const allowedMs = (bytes: number): number => timeoutMs + Math.ceil(bytes / SLOWEST_BYTES_PER_MS);

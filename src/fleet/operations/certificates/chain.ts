@@ -1,7 +1,8 @@
 /** The certificates of the function: those in a file, and those that it presents. */
 import { X509Certificate } from 'node:crypto';
-import { connect, type DetailedPeerCertificate } from 'node:tls';
+import type { DetailedPeerCertificate } from 'node:tls';
 import { InputError } from '#engine/diagnostics';
+import { connectTls } from '#runtime/serve/node/proxy.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -24,7 +25,7 @@ export function hostOf(url: URL): string {
  * The chain that a client verifies: the server's certificate, its issuers, and last the one that is trusted. `trusted` is PEM; without it
  * the public authorities count. Rejects with the error of Node's TLS, whose `code` says why.
  */
-export function presentedChain(url: URL, trusted: string | undefined): Promise<readonly X509Certificate[]> {
+export async function presentedChain(url: URL, trusted: string | undefined): Promise<readonly X509Certificate[]> {
   const host = hostOf(url);
   const options = {
     host,
@@ -32,8 +33,9 @@ export function presentedChain(url: URL, trusted: string | undefined): Promise<r
     servername: /^[\d.]+$|:/.test(host) ? '' : host,
     timeout: TIMEOUT_MS,
   };
+  const socket = await connectTls({ ...options, ...(trusted !== undefined && { ca: trusted }) });
   return new Promise((resolve, reject) => {
-    const socket = connect({ ...options, ...(trusted !== undefined && { ca: trusted }) }, () => {
+    socket.on('secureConnect', () => {
       // A self-signed certificate is its own issuer, and the last one of another chain may have none.
       const chain = new Set<DetailedPeerCertificate>();
       for (let one = socket.getPeerCertificate(true); one && !chain.has(one); one = one.issuerCertificate)

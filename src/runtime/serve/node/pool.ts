@@ -15,6 +15,7 @@ import { clusterApi } from './cluster-api.ts';
 import type { Waiting } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';
 import { overloadDetector } from './overload.ts';
+import { registryFetch } from './registry-fetch.ts';
 import { sharedLookups } from './shared-lookups.ts';
 import type { Thread } from './thread-client.ts';
 import { createThreads, timeLeft, type Unfinished } from './threads.ts';
@@ -59,7 +60,13 @@ export function createPool(options: PoolOptions): Pool {
   const { threads: suggested, memoryBytes } = sizeFor(readLimits());
   const { thread: file, threads: size = suggested, unsealingKey, isOverloaded = overloadDetector() } = options;
   const keys = unsealingKey === undefined ? {} : { connectApi: clusterApi(unsealingKey), unsealingKey };
-  const local = createDecider({ ...keys, memoryBytes, credentials: options.credentials, sharesRequests: true });
+  const local = createDecider({
+    ...keys,
+    memoryBytes,
+    credentials: options.credentials,
+    sharesRequests: true,
+    registryFetch,
+  });
   const threads = createThreads(file, size, { unsealingKey, memoryBytes: memoryBytes / 2 / size });
   const lookups = sharedLookups(keys.connectApi && liveSources(keys.connectApi, Date.now));
   const turns = createTurns();

@@ -2,6 +2,7 @@ import { type Agent, type IncomingMessage, request as requestHttp } from 'node:h
 import { request as requestHttps } from 'node:https';
 import { ReplyTooLong } from '#runtime/facts';
 import type { StoreCall } from '#runtime/store/function.ts';
+import { proxyAgent, USER_AGENT } from './proxy.ts';
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -9,6 +10,7 @@ export interface RequestOptions {
   readonly body?: string;
   /** PEM. Absent: the authorities that Node trusts. */
   readonly certificate?: string;
+  /** With one, the request takes no proxy. */
   readonly agent?: Agent;
   readonly timeoutMs: number;
   /** Gets the size of each part of the response as it arrives, in bytes. */
@@ -42,8 +44,13 @@ export async function sendRequest(url: string, options: RequestOptions): Promise
 export async function fetchTrusting(certificate: string | undefined, url: string, call: StoreCall): Promise<Response> {
   const trust = certificate === undefined ? {} : { certificate };
   const { response, bytes } = await exchange(url, { ...call, ...trust, timeoutMs: STORE_TIMEOUT_MS });
-  const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
+  const headers = headersOf(response);
   return new Response(bytes.length === 0 ? null : new Uint8Array(bytes), { status: response.statusCode ?? 0, headers });
+}
+
+/** In the form that `Response` takes. */
+export function headersOf({ headers }: IncomingMessage): [string, string][] {
+  return Object.entries(headers).map(([name, value]) => [name, String(value)]);
 }
 
 interface Exchange extends Omit<RequestOptions, 'body'> {
@@ -53,12 +60,14 @@ interface Exchange extends Omit<RequestOptions, 'body'> {
 }
 
 function exchange(url: string, options: Exchange): Promise<{ response: IncomingMessage; bytes: Buffer }> {
-  const { method, headers, body, certificate, agent, timeoutMs, signal, onData } = options;
+  const { method, headers, body, certificate, timeoutMs, signal, onData } = options;
+  const isPlain = url.startsWith('http:');
+  const agent = options.agent ?? (isPlain ? undefined : proxyAgent());
   return new Promise((resolve, reject) => {
-    const send = url.startsWith('http:') ? requestHttp : requestHttps;
+    const send = isPlain ? requestHttp : requestHttps;
     const sent = send(url, {
       method,
-      headers,
+      headers: { 'user-agent': USER_AGENT, ...headers },
       signal,
       ...(certificate === undefined ? {} : { ca: certificate }),
       ...(agent ? { agent } : {}),
@@ -72,8 +81,14 @@ function exchange(url: string, options: Exchange): Promise<{ response: IncomingM
       () => fail(new Error(`no answer within ${Math.ceil(timeoutMs)} ms`)),
       Math.max(1, timeoutMs),
     );
-    sent.on('close', () => clearTimeout(timer));
-    sent.on('error', reject);
+    const onAbort = (): void => fail(signal?.reason);
+    const cleanUp = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', onAbort);
+    };
+    signal?.addEventListener('abort', onAbort);
+    sent.on('close', cleanUp);
+    sent.on('error', cleanUp).on('error', reject);
     sent.on('response', (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
