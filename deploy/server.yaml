@@ -53,7 +53,20 @@ spec:
   policyTypes: [Ingress]
   ingress:
   - ports:
-    - port: https
+    - port: 8443
+---
+# GKE allows the priority class only with a quota that names it. This one limits nothing.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: postern
+  namespace: postern
+spec:
+  scopeSelector:
+    matchExpressions:
+    - scopeName: PriorityClass
+      operator: In
+      values: [system-cluster-critical]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -61,7 +74,9 @@ metadata:
   name: postern
   namespace: postern
 spec:
-  minAvailable: 1
+  maxUnavailable: 1
+  # Remove this line for Kubernetes 1.25.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: postern
@@ -90,9 +105,21 @@ spec:
       # The Service would set POSTERN_PORT to tcp://<address>.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
+      priorityClassName: system-cluster-critical
+      nodeSelector:
+        kubernetes.io/os: linux
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: postern
       topologySpreadConstraints:
       - maxSkew: 1
-        topologyKey: kubernetes.io/hostname
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
         labelSelector:
           matchLabels:
@@ -121,19 +148,20 @@ spec:
           preStop:
             # Until the Service has forgotten the Pod, requests still arrive.
             exec:
-              command: [sleep, "8"]
+              command: [node, -e, "setTimeout(() => {}, 8000)"]
         readinessProbe:
           httpGet:
             scheme: HTTPS
             path: /readyz
             port: https
           periodSeconds: 5
+          timeoutSeconds: 3
         livenessProbe:
           httpGet:
             scheme: HTTPS
             path: /healthz
             port: https
-          periodSeconds: 10
+          timeoutSeconds: 3
           failureThreshold: 6
         resources:
           requests:
@@ -142,6 +170,8 @@ spec:
           limits:
             memory: 1Gi
         securityContext:
+          # The files of a Secret belong to this group.
+          runAsGroup: 0
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:
@@ -159,6 +189,8 @@ spec:
         secret:
           secretName: postern-store
           optional: true
+          defaultMode: 288 # 0440
       - name: tls
         secret:
           secretName: postern-tls
+          defaultMode: 288 # 0440

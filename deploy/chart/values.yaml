@@ -22,7 +22,7 @@ tls:
   # A ConfigMap with `ca.crt`. With it, reviews need a client certificate of this authority.
   clientCaConfigMap: ""
 
-# A ConfigMap with `ca.crt`: the private certificate authorities of registries whose images are verified.
+# A ConfigMap with `ca.crt`: the private certificate authorities of a proxy, or of registries whose images are verified.
 registryCaConfigMap: ""
 
 serviceAccount:
@@ -32,7 +32,15 @@ replicas: 2
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 1Gi}
-priorityClassName: ""
+# With a lower class or none, a workload can preempt the server.
+priorityClassName: system-cluster-critical
+# GKE allows a class `system-…` only with a ResourceQuota. Elsewhere you can turn it off.
+resourceQuota: true
+# Allows calls to the server's port from anywhere, and no others. Turn it off if you have a narrower policy.
+networkPolicy: true
 podAnnotations: {}
+# Added to kubernetes.io/os: linux.
 nodeSelector: {}
+# A `podAntiAffinity` replaces the default one, which prefers different nodes.
+affinity: {}
 tolerations: []

@@ -12,6 +12,7 @@ data:
     tigera-operator
     cilium
     gatekeeper-system
+    postern
   system-node-critical: |
     kube-system
     calico-system

@@ -14,7 +14,7 @@ export interface Readiness {
 }
 
 /** The file `POSTERN_READY_FILE` exists while no job fails. A first audit can take half an hour, so readiness does not wait for it. */
-export function createReadiness(io: Io): Readiness {
+export function createReadiness(io: Io, onTurn: (job: keyof Failures) => void): Readiness {
   const file = io.env['POSTERN_READY_FILE'];
   const untried = new Set<keyof Failures>(['snapshot', 'probe']);
   const failures = new Map<keyof Failures, string>();
@@ -30,6 +30,7 @@ export function createReadiness(io: Io): Readiness {
   update();
   return {
     note(job, failure) {
+      onTurn(job);
       untried.delete(job);
       if (failure === undefined) failures.delete(job);
       else failures.set(job, failure.slice(0, MAX_CAUSE));

@@ -4,6 +4,7 @@ import type { Io } from '#authoring/output';
 import type { Audit } from '#fleet/operations/audit/document.ts';
 import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
+import { startHeartbeat } from './heartbeat.ts';
 import { watchAudits, watchFacts, watchProbes } from './loops.ts';
 import { mirroredClient } from './mirrored-client.ts';
 import { createReadiness, type Readiness } from './readiness.ts';
@@ -28,7 +29,7 @@ interface Session {
 
 /** Runs until the signal. Throws `InputError` when the first settings cannot be used. Later such settings are logged, and the last stay. */
 export async function runSender(run: SenderRun, io: Io): Promise<void> {
-  const readiness = createReadiness(io);
+  const readiness = createReadiness(io, startHeartbeat(io, run));
   const settings = await readSenderSettings(run, io);
   let session: Session | undefined = { settings, fleet: await settings.open() };
   while (session) {

@@ -26,7 +26,7 @@ const needed = {
 };
 
 it.each<readonly [string, () => Promise<string>, number]>([
-  ['deploy/server.yaml', () => readFile('deploy/server.yaml', 'utf8'), 7],
+  ['deploy/server.yaml', () => readFile('deploy/server.yaml', 'utf8'), 8],
   [
     'the Deployment of `facts watch`',
     async () =>

@@ -72,7 +72,7 @@ it('sync deploys a sender, and doctor fails until that is ready', async () => {
   const inPod = `env ${assignments({ ...endpoint, ...variables, KUBECONFIG: join(cwd, 'pod/kubeconfig') })}`;
   await start(`${inPod} ${container.command.join(' ')}`);
   const { command: probe } = container.readinessProbe.exec;
-  await soon(() => run(probe.join(' ')));
+  await soon(() => run(probe.map((word) => `'${word}'`).join(' ')));
   const status = { observedGeneration: metadata.generation, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
   await kubectl(
     `-n postern patch deployment postern-facts --subresource=status --type=merge -p ${JSON.stringify({ status })}`,

@@ -19,14 +19,27 @@ spec:
       terminationGracePeriodSeconds: 45
       priorityClassName: {{ .Values.priorityClassName | quote }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
+      nodeSelector: {{ merge (dict) (.Values.nodeSelector | default dict) (dict "kubernetes.io/os" "linux") | toJson }}
       tolerations: {{ toJson .Values.tolerations }}
       topologySpreadConstraints:
       - maxSkew: 1
-        topologyKey: kubernetes.io/hostname
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
         labelSelector:
           matchLabels: {{ include "postern.labels" . }}
+      affinity:
+        {{- range $kind, $rules := .Values.affinity }}
+        {{ $kind }}: {{ toJson $rules }}
+        {{- end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{ include "postern.labels" . }}
+        {{- end }}
       securityContext:
         runAsNonRoot: true
         seccompProfile: {type: RuntimeDefault}
@@ -64,7 +77,7 @@ spec:
           preStop:
             # Requests still arrive until the Service has dropped the Pod.
             exec:
-              command: [sleep, "8"]
+              command: [node, -e, "setTimeout(() => {}, 8000)"]
         readinessProbe:
           httpGet: {scheme: HTTPS, path: /readyz, port: https}
           periodSeconds: 5
@@ -75,6 +88,8 @@ spec:
           failureThreshold: 6
         resources: {{ toJson .Values.resources }}
         securityContext:
+          # The files of a Secret belong to this group.
+          runAsGroup: 0
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities: {drop: [ALL]}
@@ -93,10 +108,12 @@ spec:
       - name: tls
         secret:
           secretName: {{ .Values.tls.secret | quote }}
+          defaultMode: 288 # 0440
       {{- with .Values.envSecret }}
       - name: secrets
         secret:
           secretName: {{ quote . }}
+          defaultMode: 288 # 0440
       {{- end }}
       {{- with .Values.tls.clientCaConfigMap }}
       - name: client-ca

@@ -107,11 +107,56 @@ const TOLERATION = v.strictObject({
   tolerationSeconds: v.exactOptional(v.pipe(v.number(), v.integer('whole seconds'))),
 });
 
-/** Each field has the form that it has in a Pod. */
+const KEY_SELECTOR = v.strictObject({ name: v.string(), key: v.string(), optional: v.exactOptional(v.boolean()) });
+
+/** k8s: the fields of an `EnvVar`. */
+const VARIABLE = v.pipe(
+  v.strictObject({
+    name: v.pipe(v.string(), v.regex(/^[A-Za-z_][\w.-]*$/, 'the name of a variable, like HTTPS_PROXY')),
+    value: v.exactOptional(v.string()),
+    valueFrom: v.exactOptional(
+      v.strictObject({
+        secretKeyRef: v.exactOptional(KEY_SELECTOR),
+        configMapKeyRef: v.exactOptional(KEY_SELECTOR),
+        fieldRef: v.exactOptional(STRINGS),
+        resourceFieldRef: v.exactOptional(STRINGS),
+      }),
+    ),
+  }),
+  v.check(({ value, valueFrom }) => !(value && valueFrom), 'a variable with `value` or `valueFrom`, not with both'),
+);
+
+/** k8s: each of the three kinds of affinity has these fields. The API server checks what is in them. */
+const AFFINITY_RULES = v.exactOptional(
+  v.strictObject({
+    requiredDuringSchedulingIgnoredDuringExecution: v.exactOptional(v.unknown()),
+    preferredDuringSchedulingIgnoredDuringExecution: v.exactOptional(v.array(v.unknown())),
+  }),
+);
+
+/** Each field without a description has the form that it has in a Pod. */
 const POD = v.strictObject({
   annotations: v.exactOptional(STRINGS),
   labels: v.exactOptional(LABELS),
   tolerations: v.exactOptional(v.array(TOLERATION)),
+  nodeSelector: v.exactOptional(LABELS),
+  affinity: v.exactOptional(
+    v.strictObject({ nodeAffinity: AFFINITY_RULES, podAffinity: AFFINITY_RULES, podAntiAffinity: AFFINITY_RULES }),
+  ),
+  priorityClassName: v.exactOptional(v.pipe(v.string(), v.regex(/^[a-z\d.-]*$/, 'the name of a PriorityClass, or ""'))),
+  env: v.exactOptional(v.array(VARIABLE)),
+  replicas: v.exactOptional(
+    described(
+      'The number of Pods of the local copy. By default 2.',
+      v.pipe(v.number(), v.integer('a whole number from 1 on'), v.minValue(1, 'a whole number from 1 on')),
+    ),
+  ),
+  caConfigMap: v.exactOptional(
+    described(
+      'A ConfigMap in the namespace postern whose `ca.crt` has further authorities to trust, such as that of a proxy.',
+      v.pipe(v.string(), v.regex(/^[a-z\d.-]+$/, 'the name of a ConfigMap')),
+    ),
+  ),
   imagePullSecrets: v.exactOptional(v.array(v.strictObject({ name: v.string() }))),
   resources: v.exactOptional(
     v.strictObject({ requests: v.exactOptional(QUANTITIES), limits: v.exactOptional(QUANTITIES) }),

@@ -98,7 +98,7 @@ export async function startPod({ folder, images, bubblewrap, internet, authority
   return pod;
 }
 
-/** Its readiness probe: `test -f <file>`, or a GET. As for a kubelet, the certificate does not count. */
+/** Its readiness probe: whether a file exists, or a GET. As for a kubelet, the certificate does not count. */
 export async function isReady({ container: { readinessProbe, volumeMounts }, home, child, port }) {
   if (child.exitCode !== null) return false;
   if (readinessProbe.httpGet) {

@@ -198,6 +198,23 @@ describe('API Priority and Fairness', () => {
   });
 });
 
+it('with roles that may not manage the quota, the sender runs without a priority class', async () => {
+  Object.assign(world.project, { image: 'postern:1', store: 's3://bundles', clusters: { prod: { sender: true } } });
+  const { get } = prod.client;
+  const sync = async () => {
+    const [{ diagnostics, failure }] = (await world.sync([policy('maps')])).clusters;
+    const { priorityClassName } = prod.objects.get('Deployment postern/postern-facts').spec.template.spec;
+    return [failure, diagnostics.map(({ code }) => code), priorityClassName];
+  };
+  prod.client.get = (references) =>
+    references.some(({ kind }) => kind === 'ResourceQuota')
+      ? Promise.reject(new ClusterError('forbidden', 'no'))
+      : get(references);
+  expect(await sync()).toEqual([undefined, ['pod-rights'], undefined]);
+  prod.client.get = get;
+  expect(await sync()).toEqual([undefined, [], 'system-cluster-critical']);
+});
+
 it('a looked-up resource that the cluster does not serve is named', async () => {
   const list = async ({ resource }) =>
     resource.startsWith('tenants')

@@ -142,6 +142,6 @@ describe('doctor, for webhooks without a probe', () => {
 it('for OpenShift no manifest names a user ID, and the image has one that `runAsNonRoot` can check', () => {
   const read = (path) => readFileSync(new URL(`../../../deploy/${path}`, import.meta.url), 'utf8');
   for (const path of ['server.yaml', 'chart/templates/deployment.yaml'])
-    expect(read(path).match(/runAs\w+|fsGroup/g)).toEqual(['runAsNonRoot']);
+    expect(read(path).match(/(runAs|fsGroup).*/g)).toEqual(['runAsNonRoot: true', 'runAsGroup: 0']);
   expect(read('Dockerfile')).toMatch(/^USER [1-9]\d*$/m);
 });

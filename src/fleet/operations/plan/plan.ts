@@ -27,7 +27,7 @@ import { conditionWarnings } from './condition-warnings.ts';
 import { refuseEditedCredentials } from './edited-credentials.ts';
 import { type Known, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
-import { lacksFlowControl, readPresent } from './present.ts';
+import { missingRights, readPresent } from './present.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
 
@@ -113,8 +113,9 @@ async function planWithAccess(
   const known = await observeWithAccess(fleet, request, before, isNewContext);
   let input = await inputOf(fleet, request, { before, last: before }, channel, known, isDryRun);
   let target = renderTarget(input);
-  if (await lacksFlowControl(client, target)) {
-    input = { ...input, given: { ...known.given, lacksFlowControl: true } };
+  const missing = await missingRights(client, target);
+  if (missing.lacksFlowControl || missing.lacksPodRights) {
+    input = { ...input, given: { ...known.given, ...missing } };
     target = renderTarget(input);
   }
   const present = await readPresent(fleet, target, before, isDryRun);

@@ -11,6 +11,8 @@ import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import type { Fleet } from '../fleet.ts';
 import { nativeIn } from '../objects/installed.ts';
 import { joinReferences, readObjects } from '../objects/objects.ts';
+import { needsPodRights } from '../render/facts.ts';
+import type { Preconditions } from '../render/input.ts';
 import type { Wanted } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
@@ -44,11 +46,19 @@ export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectR
   return nativeIn(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
 }
 
-/** Roles that an older release has printed lack this right. That must not stop the sync. Throws `InputError`. */
-export async function lacksFlowControl(client: ClusterReader, { facts }: Wanted): Promise<boolean> {
-  const objects = facts.objects.filter((one) => stringAt(one, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
-  return client.get(objects.map(referenceOf)).then(
-    () => false,
-    (error: unknown) => hasCode(error, 'forbidden') || Promise.reject(error),
-  );
+/** Roles that an older release has printed lack these rights. That must not stop the sync. Throws `InputError`. */
+export async function missingRights(
+  client: ClusterReader,
+  { facts: { objects } }: Wanted,
+): Promise<Pick<Preconditions, 'lacksFlowControl' | 'lacksPodRights'>> {
+  const isForbidden = (some: readonly JsonObject[]): Promise<boolean> =>
+    client.get(some.map(referenceOf)).then(
+      () => false,
+      (error: unknown) => hasCode(error, 'forbidden') || Promise.reject(error),
+    );
+  const ofFlowControl = objects.filter((one) => stringAt(one, 'apiVersion').startsWith(FLOW_CONTROL_GROUP));
+  return {
+    lacksFlowControl: await isForbidden(ofFlowControl),
+    lacksPodRights: await isForbidden(objects.filter(needsPodRights)),
+  };
 }

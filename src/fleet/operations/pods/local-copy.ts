@@ -1,52 +1,57 @@
-/** The Node server for a cluster whose API server cannot call out. Its store is the function, so it needs no bucket. */
+/**
+ * The Node server for a cluster whose API server cannot call out. Its store is the function, so it needs no bucket. The chart and
+ * deploy/server.yaml describe the same server; test/fleet/operations/server-pod.test.ts compares the three.
+ */
 
+import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import type { Project } from '#fleet/project';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { tokenDigest } from '../tokens.ts';
 import type { OwnPod, PodSettings } from './pod-template.ts';
-import { podTemplate } from './pod-template.ts';
+import { nodeAction, podTemplate, secretVolume } from './pod-template.ts';
 import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
 
-const NAME = 'postern';
+/** Of each of its objects. */
+export const COPY_NAME = 'postern';
 const PORT = 8443;
 /** As the setting `service` has it. */
-export const LOCAL_SERVICE = `${OWN_NAMESPACE}/${NAME}`;
+export const LOCAL_SERVICE = `${OWN_NAMESPACE}/${COPY_NAME}`;
 /** The name that its certificate is for. */
-export const LOCAL_HOST = `${NAME}.${OWN_NAMESPACE}.svc`;
+export const LOCAL_HOST = `${COPY_NAME}.${OWN_NAMESPACE}.svc`;
 /** `postern join` makes this Secret. */
 export const LOCAL_TLS_SECRET = 'postern-tls';
 const CERTIFICATE_FILE = 'function.crt';
+/** k8s: `unhealthyPodEvictionPolicy` is on by default since 1.27. 1.26 drops the field, and 1.25 refuses it. */
+const EVICTION_POLICY_SINCE = 27;
 
-/** `certificate` is that of the function, in PEM. Throws `InputError` for a project without `url`. */
-export function localCopyManifests(
-  project: Project,
-  cluster: string,
-  certificate: string | undefined,
-  pod: PodSettings | undefined,
-): readonly JsonObject[] {
-  const labels = { 'app.kubernetes.io/name': NAME };
-  const metadata = { name: NAME, namespace: OWN_NAMESPACE, labels };
+export interface LocalCopy {
+  readonly project: Project;
+  readonly name: string;
+  /** That of the function, in PEM. */
+  readonly certificate?: string | undefined;
+  /** The cluster's minor version. */
+  readonly kubernetes: string;
+  readonly pod?: PodSettings | undefined;
+}
+
+/** Throws `InputError` for a project without `url`. */
+export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
+  const { project, name: cluster, certificate, kubernetes, pod } = copy;
+  const labels = { 'app.kubernetes.io/name': COPY_NAME };
+  const metadata = { name: COPY_NAME, namespace: OWN_NAMESPACE, labels };
   const selector = { matchLabels: labels };
   const spec = {
-    serviceAccountName: NAME,
+    serviceAccountName: COPY_NAME,
     // The Service would set POSTERN_PORT to tcp://<address>.
     enableServiceLinks: false,
     terminationGracePeriodSeconds: 45,
-    topologySpreadConstraints: [
-      {
-        maxSkew: 1,
-        topologyKey: 'kubernetes.io/hostname',
-        whenUnsatisfiable: 'ScheduleAnyway',
-        labelSelector: selector,
-      },
-    ],
-    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+    ...spreading(selector),
     volumes: [
-      { name: 'tls', secret: { secretName: LOCAL_TLS_SECRET } },
-      { name: 'keys', secret: { secretName: SENDER_KEY_SECRET } },
-      { name: 'project', configMap: { name: NAME } },
+      secretVolume('tls', LOCAL_TLS_SECRET),
+      secretVolume('keys', SENDER_KEY_SECRET),
+      { name: 'project', configMap: { name: COPY_NAME } },
     ],
   };
   const container = containerOf(project, cluster, certificate !== undefined);
@@ -66,20 +71,50 @@ export function localCopyManifests(
       metadata,
       spec: { selector: labels, ports: [{ name: 'https', port: 443, targetPort: 'https' }] },
     },
-    { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec: { minAvailable: 1, selector } },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata,
+      // The API server is not a Pod, so no selector can name it as the only caller.
+      spec: { podSelector: selector, policyTypes: ['Ingress'], ingress: [{ ports: [{ port: PORT }] }] },
+    },
+    {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata,
+      spec: {
+        maxUnavailable: 1,
+        selector,
+        ...(minorOf(kubernetes) >= EVICTION_POLICY_SINCE && { unhealthyPodEvictionPolicy: 'AlwaysAllow' }),
+      },
+    },
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata,
       spec: {
-        replicas: 2,
-        // A new Pod is ready only once it has the policies. So while the function is down, the old Pods stay.
+        replicas: pod?.replicas ?? 2,
+        // A new Pod is ready only once it has the policies. Until then, the old Pods stay.
         strategy: { rollingUpdate: { maxUnavailable: 0 } },
         selector,
         template: podTemplate({ labels, annotations, spec, container }, pod),
       },
     },
   ];
+}
+
+/**
+ * Prefers other zones, and other nodes. The nodes are not a second spread constraint, because the scheduler skips all constraints for a node
+ * that lacks the label of one, and many clusters have no zones.
+ */
+function spreading(labelSelector: JsonObject): JsonObject {
+  const otherNode = { weight: 100, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname', labelSelector } };
+  return {
+    topologySpreadConstraints: [
+      { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway', labelSelector },
+    ],
+    affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [otherNode] } },
+  };
 }
 
 function containerOf(project: Project, cluster: string, hasCertificate: boolean): OwnPod['container'] {
@@ -89,22 +124,22 @@ function containerOf(project: Project, cluster: string, hasCertificate: boolean)
     POSTERN_CLUSTERS: cluster,
     POSTERN_CLUSTER_KEY: `/keys/${SENDER_KEY_FILE}`,
     POSTERN_PUBLIC_KEYS: project.publicKeys.join(','),
+    POSTERN_VIOLATIONS: 'true',
     POSTERN_TLS_CERT: '/tls/tls.crt',
     POSTERN_TLS_KEY: '/tls/tls.key',
   };
   const check = (path: string): JsonObject => ({ scheme: 'HTTPS', path, port: 'https' });
   return {
-    name: NAME,
+    name: COPY_NAME,
     image: project.image ?? '',
     command: ['node', '/postern/node/index.mjs'],
     env: Object.entries(variables).map(([name, value]) => ({ name, value })),
     ports: [{ name: 'https', containerPort: PORT }],
     // Until the Service has forgotten the Pod, requests still arrive.
-    lifecycle: { preStop: { exec: { command: ['sleep', '8'] } } },
-    readinessProbe: { httpGet: check('/readyz'), periodSeconds: 5 },
-    livenessProbe: { httpGet: check('/healthz'), periodSeconds: 10, failureThreshold: 6 },
+    lifecycle: { preStop: nodeAction('setTimeout(() => {}, 8000)') },
+    readinessProbe: { httpGet: check('/readyz'), periodSeconds: 5, timeoutSeconds: 3 },
+    livenessProbe: { httpGet: check('/healthz'), timeoutSeconds: 3, failureThreshold: 6 },
     resources: { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } },
-    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
     volumeMounts: ['tls', 'keys', 'project'].map((name) => ({ name, mountPath: `/${name}`, readOnly: true })),
   };
 }

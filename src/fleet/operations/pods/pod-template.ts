@@ -1,6 +1,7 @@
-/** Applies a cluster's setting `pod` to a Pod that postern runs there. */
+/** What all of postern's Pods have in common, and how a cluster's setting `pod` changes them. */
 import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
+import { OWN_NAMESPACE } from '../documents/connection.ts';
 
 export type PodSettings = NonNullable<DeclaredCluster['pod']>;
 
@@ -8,18 +9,66 @@ export interface OwnPod {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   /** Without `containers`. */
-  readonly spec: JsonObject;
-  readonly container: JsonObject & { readonly resources: Required<NonNullable<PodSettings['resources']>> };
+  readonly spec: JsonObject & { readonly volumes: readonly JsonObject[]; readonly affinity?: JsonObject };
+  readonly container: JsonObject & {
+    readonly env: readonly JsonObject[];
+    readonly volumeMounts: readonly JsonObject[];
+    readonly resources: Required<NonNullable<PodSettings['resources']>>;
+  };
 }
 
-/** The `template` of a Deployment. postern's own labels and annotations win, because its selector needs them. The setting's resources win. */
-export function podTemplate({ labels, annotations, spec, container }: OwnPod, pod: PodSettings = {}): JsonObject {
-  const { tolerations, imagePullSecrets } = pod;
+/** Every cluster has this class, and it is higher than any that a user can create. */
+const PRIORITY_CLASS = 'system-cluster-critical';
+export const PRIORITY_QUOTA = 'postern-priority';
+
+/** No user ID: OpenShift gives each namespace its own range. Elsewhere that of the image counts. */
+const POD_SECURITY = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } };
+
+const CONTAINER_SECURITY = {
+  // The files of a Secret belong to the group 0. `fsGroup` would change that, but OpenShift refuses any fixed value for it.
+  runAsGroup: 0,
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+};
+
+/** A volume whose files only their owner and their group can read. */
+export function secretVolume(name: string, secretName: string): JsonObject {
+  return { name, secret: { secretName, defaultMode: 0o440 } };
+}
+
+/** A probe or a hook that runs a script. Node is the only program that every image of postern has. */
+export function nodeAction(script: string, ...args: readonly string[]): JsonObject {
+  return { exec: { command: ['node', '-e', script, ...args] } };
+}
+
+/** GKE admits a Pod with one of the system's priority classes only where a quota names that class. This one limits nothing. */
+export function priorityQuota({ priorityClassName = PRIORITY_CLASS }: PodSettings = {}): readonly JsonObject[] {
+  if (!priorityClassName.startsWith('system-')) return [];
+  const scope = { scopeName: 'PriorityClass', operator: 'In', values: [priorityClassName] };
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: PRIORITY_QUOTA, namespace: OWN_NAMESPACE },
+      spec: { scopeSelector: { matchExpressions: [scope] } },
+    },
+  ];
+}
+
+/** The `template` of a Deployment. postern's own labels and annotations win, because its selector needs them. In all else the setting wins. */
+export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
+  const { tolerations, imagePullSecrets, caConfigMap, priorityClassName = PRIORITY_CLASS } = pod;
+  const { labels, annotations, spec, container } = caConfigMap === undefined ? own : withAuthorities(own, caConfigMap);
   const allAnnotations = { ...pod.annotations, ...annotations };
+  // INVARIANT: the setting was read from YAML or JSON
+  const affinity = { ...spec.affinity, ...(pod.affinity as JsonObject | undefined) };
   const resources = {
     requests: { ...container.resources.requests, ...pod.resources?.requests },
     limits: { ...container.resources.limits, ...pod.resources?.limits },
   };
+  // Server-side apply refuses a name that occurs twice.
+  const env = [...new Map([...container.env, ...(pod.env ?? [])].map((one) => [one['name'], one])).values()];
   return {
     metadata: {
       labels: { ...pod.labels, ...labels },
@@ -27,9 +76,26 @@ export function podTemplate({ labels, annotations, spec, container }: OwnPod, po
     },
     spec: {
       ...spec,
+      ...(priorityClassName !== '' && { priorityClassName }),
+      nodeSelector: { 'kubernetes.io/os': 'linux', ...pod.nodeSelector },
+      ...(Object.keys(affinity).length > 0 && { affinity }),
       ...(tolerations && { tolerations }),
       ...(imagePullSecrets && { imagePullSecrets }),
-      containers: [{ ...container, resources }],
+      securityContext: POD_SECURITY,
+      containers: [{ ...container, env, resources, securityContext: CONTAINER_SECURITY }],
+    },
+  };
+}
+
+/** Makes Node trust the certificates in the field `ca.crt` of a ConfigMap, besides the public authorities. */
+function withAuthorities({ spec, container, ...rest }: OwnPod, name: string): OwnPod {
+  return {
+    ...rest,
+    spec: { ...spec, volumes: [...spec.volumes, { name: 'ca', configMap: { name } }] },
+    container: {
+      ...container,
+      env: [...container.env, { name: 'NODE_EXTRA_CA_CERTS', value: '/ca/ca.crt' }],
+      volumeMounts: [...container.volumeMounts, { name: 'ca', mountPath: '/ca', readOnly: true }],
     },
   };
 }

@@ -10,7 +10,7 @@ import type { FactsScope } from '#runtime/facts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
 import { FACTS_ACCOUNT, SENDER_ACCOUNT, snapshotRoles } from '../facts/rights.ts';
 import { probeRights } from '../observe/rights.ts';
-import { type PodSettings, podTemplate } from './pod-template.ts';
+import { nodeAction, type PodSettings, podTemplate, secretVolume } from './pod-template.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 /** Another name than that of the service account: a Secret cannot change its type. */
@@ -19,6 +19,13 @@ export const SENDER_KEY_SECRET = 'postern-facts-key';
 export const SENDER_KEY_FILE = CLUSTER_KEY_FILES.newest;
 /** Exists while all jobs of the sender work. A variable names it: an older image ignores that, and would stop at a flag. */
 const READY_FILE = '/tmp/postern-ready';
+const IS_READY = 'process.exit(fs.existsSync(process.argv[1]) ? 0 : 1)';
+/** The sender writes it every few seconds, unless it hangs. An older image never does, so a missing file passes. */
+const HEARTBEAT_FILE = '/tmp/postern-heartbeat';
+const IS_ALIVE =
+  'const file = process.argv[1]; process.exit(fs.existsSync(file) && Date.now() - fs.statSync(file).mtimeMs > 60000 ? 1 : 0)';
+/** On a busy node, Node can take longer to start than the default of one second. */
+const PROBE_TIMEOUT_SECONDS = 10;
 const CERTIFICATE_FILE = 'function.crt';
 const LABELS = { 'app.kubernetes.io/name': NAME };
 
@@ -108,7 +115,7 @@ function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], cer
     },
     env: [{ name: 'POSTERN_CLUSTER_KEY', value: `/keys/${SENDER_KEY_FILE}` }],
     volumeMounts: [{ name: 'keys', mountPath: '/keys', readOnly: true }],
-    volumes: [{ name: 'keys', secret: { secretName: SENDER_KEY_SECRET } }],
+    volumes: [secretVolume('keys', SENDER_KEY_SECRET)],
   };
 }
 
@@ -138,15 +145,15 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
     name: 'watch',
     image: project.image ?? 'postern:latest',
     command: ['node', '/postern/postern.mjs', 'facts', 'watch', cluster, '--context=', '--project=/project'],
-    env: [...env, { name: 'POSTERN_READY_FILE', value: READY_FILE }],
+    env: [
+      ...env,
+      { name: 'POSTERN_READY_FILE', value: READY_FILE },
+      { name: 'POSTERN_HEARTBEAT_FILE', value: HEARTBEAT_FILE },
+    ],
     ...(envFrom && { envFrom }),
-    readinessProbe: { exec: { command: ['test', '-f', READY_FILE] } },
+    readinessProbe: { ...nodeAction(IS_READY, READY_FILE), timeoutSeconds: PROBE_TIMEOUT_SECONDS },
+    livenessProbe: { ...nodeAction(IS_ALIVE, HEARTBEAT_FILE), timeoutSeconds: PROBE_TIMEOUT_SECONDS },
     resources: { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: '512Mi' } },
-    securityContext: {
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: true,
-      capabilities: { drop: ['ALL'] },
-    },
     volumeMounts: [
       { name: 'project', mountPath: '/project', readOnly: true },
       { name: 'tmp', mountPath: '/tmp' },
@@ -155,8 +162,6 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
   };
   const spec = {
     serviceAccountName: account,
-    // No user ID: OpenShift gives each namespace its own range. Elsewhere that of the image counts.
-    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
     volumes: [
       { name: 'project', configMap: { name: NAME } },
       { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },

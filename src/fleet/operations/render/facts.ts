@@ -1,6 +1,6 @@
 /** How the function gets the facts of a cluster, and what runs in the cluster: the account for facts, the sender and the local copy. */
 
-import type { ObjectReference } from '#authoring/cluster';
+import { type ObjectReference, referenceOf } from '#authoring/cluster';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';
@@ -14,7 +14,8 @@ import { priorityObjects } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
 import { FACTS_MAX_AGE_SECONDS, providedScope } from '../facts/send.ts';
 import { marked } from '../objects/objects.ts';
-import { localCopyManifests } from '../pods/local-copy.ts';
+import { COPY_NAME, localCopyManifests } from '../pods/local-copy.ts';
+import { priorityQuota } from '../pods/pod-template.ts';
 import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import type { RenderInput } from './input.ts';
@@ -36,6 +37,10 @@ export interface Installation {
   readonly audited: readonly CompiledPolicies[] | undefined;
   /** Whether the account that reads facts gets its own level in API Priority and Fairness. */
   readonly hasPriority: boolean;
+  /** The cluster's minor version. */
+  readonly kubernetes: string;
+  /** As in `Preconditions`. */
+  readonly lacksPodRights?: boolean | undefined;
 }
 
 /** `routings` are those of the cluster's next document. Live facts need the token of a service account, which no file can provide. */
@@ -72,13 +77,15 @@ export function installedObjects(installation: Installation, scope: FactsScope):
   const account = senderAccount({ hasKeys, isLive: source === 'live', installed: made });
   const probes = settings.sender === true && canDeploySender(project, hasKeys);
   const priority = (reader: string): readonly JsonObject[] => (hasPriority ? priorityObjects(reader) : []);
+  // Without its quota, GKE would refuse a Pod with the default priority class.
+  const pod = installation.lacksPodRights ? { priorityClassName: '', ...settings.pod } : settings.pod;
   const sender = (): readonly JsonObject[] => [
     ...senderManifests({
       project,
       cluster: name,
       credentials: hasKeys ? { kind: 'own', certificate } : { kind: 'derived', publicKey: credentials.senderKey },
       account,
-      pod: settings.pod,
+      pod,
       scope: source === 'snapshot' ? scope : undefined,
       probes,
       audited: probes ? audited : undefined,
@@ -86,11 +93,23 @@ export function installedObjects(installation: Installation, scope: FactsScope):
     }),
     ...(source === 'snapshot' ? priority(account) : []),
   ];
+  const workloads = [
+    ...(hasSenderManifests(installation) ? sender() : []),
+    ...(settings.localCopy ? localCopyManifests({ ...installation, pod }) : []),
+  ];
   return [
     ...(source === 'live' ? [...liveRights(scope), ...priority(FACTS_ACCOUNT.name)] : []),
-    ...(hasSenderManifests(installation) ? sender() : []),
-    ...(settings.localCopy ? localCopyManifests(project, name, certificate, settings.pod) : []),
-  ].map(marked);
+    ...(workloads.length > 0 ? priorityQuota(pod) : []),
+    ...workloads,
+  ]
+    .filter((one) => !(installation.lacksPodRights && needsPodRights(one)))
+    .map(marked);
+}
+
+/** Whether an object is one that the roles of 0.4.0 and before do not allow. */
+export function needsPodRights(object: JsonObject): boolean {
+  const { kind, name } = referenceOf(object);
+  return kind === 'ResourceQuota' || (kind === 'NetworkPolicy' && name === COPY_NAME);
 }
 
 /** The Secret with the sender's key, unless only the cluster has that key. */

@@ -74,6 +74,7 @@ export function warningsOf(
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
+    ...(given.lacksPodRights && facts.areDelivered ? [NO_POD_RIGHTS] : []),
     ...(request.settings.facts === 'live' && facts.source === 'snapshot' ? [noLiveFacts(input)] : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
@@ -87,6 +88,13 @@ const NO_FLOW_SCHEMA: Diagnostic = {
   code: 'flow-schema',
   message: `this account may not manage the FlowSchema \`${FACTS_ACCOUNT.name}\`, so facts can time out in a burst of requests`,
   help: 'apply the output of `postern sync --roles plan` and `--roles sync` again',
+};
+
+const NO_POD_RIGHTS: Diagnostic = {
+  ...NO_FLOW_SCHEMA,
+  code: 'pod-rights',
+  message:
+    "this account may not manage the ResourceQuota or the NetworkPolicy of postern's Pods, so they get neither, and no default priority class",
 };
 
 function secretsWarning(name: string): Diagnostic {

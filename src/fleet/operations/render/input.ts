@@ -85,6 +85,8 @@ export interface Preconditions {
   readonly hasNewAuthority?: boolean;
   /** No FlowSchema for facts can be applied, because the user's role is of an older release. */
   readonly lacksFlowControl?: boolean;
+  /** The same for the ResourceQuota of postern's Pods, and the NetworkPolicy of a local copy. */
+  readonly lacksPodRights?: boolean;
 }
 
 /** What is derived from the signing key, or read from the cluster. */

@@ -91,6 +91,8 @@ function designOf(
     made: connection.record.rights,
     audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
     hasPriority: servesPriority(kubernetes) && !given.lacksFlowControl,
+    kubernetes,
+    lacksPodRights: given.lacksPodRights,
   };
   if (connection.record.hasSender || !dependsOnSender(input, installation, routed))
     return { ...routed, connection, installation };

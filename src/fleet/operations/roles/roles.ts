@@ -114,7 +114,17 @@ function installationGrants(
   const objects = sources.flatMap((source) =>
     stores.flatMap((keys) => {
       const credentials = { senderKey: '', derivedKey: { salt: '', pem: '' }, keys };
-      const installation = { project, name, settings, source, credentials, made, audited, hasPriority: true };
+      const installation = {
+        project,
+        name,
+        settings,
+        source,
+        credentials,
+        made,
+        audited,
+        hasPriority: true,
+        kubernetes: DEFAULT_VERSION,
+      };
       return [...installedObjects(installation, scope), ...installedSecrets(installation)];
     }),
   );

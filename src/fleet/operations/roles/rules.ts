@@ -8,6 +8,8 @@ import { RBAC_GROUP, RBAC_RESOURCES } from '../facts/read.ts';
 import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
 import { LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 import { PROBE_ROLE } from '../observe/rights.ts';
+import { COPY_NAME } from '../pods/local-copy.ts';
+import { PRIORITY_QUOTA } from '../pods/pod-template.ts';
 
 /** A rule of RBAC, for one namespace or for the whole cluster. */
 export interface Grant {
@@ -24,10 +26,13 @@ export const PLAN_RULES: readonly JsonObject[] = [
   rule(POLICY_GROUP, [...WEBHOOK_RESOURCES, ...NATIVE_RESOURCES], ['get', 'list']),
   // To name one that overrules a policy of postern.
   rule(POLICY_GROUP, ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'], ['list']),
-  rule('', ['configmaps', 'serviceaccounts'], ['get'], [FACTS_ACCOUNT.name]),
+  rule('', ['configmaps', 'serviceaccounts'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
   rule('', ['serviceaccounts'], ['get'], [SENDER_ACCOUNT.name]),
-  rule('apps', ['deployments'], ['get'], [FACTS_ACCOUNT.name]),
-  rule('networking.k8s.io', ['networkpolicies'], ['get'], [FACTS_ACCOUNT.name]),
+  rule('apps', ['deployments'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
+  rule('networking.k8s.io', ['networkpolicies'], ['get'], [FACTS_ACCOUNT.name, COPY_NAME]),
+  rule('', ['services'], ['get'], [COPY_NAME]),
+  rule('policy', ['poddisruptionbudgets'], ['get'], [COPY_NAME]),
+  rule('', ['resourcequotas'], ['get'], [PRIORITY_QUOTA]),
   rule(RBAC_GROUP, RBAC_RESOURCES, ['get'], [FACTS_ACCOUNT.name, PROBE_ROLE, AUDIT_ROLE]),
   rule(FLOW_CONTROL_GROUP, ['flowschemas', 'prioritylevelconfigurations'], ['get'], [FACTS_ACCOUNT.name]),
   // The probe. RBAC has no verb for a dry run.

@@ -1,0 +1,36 @@
+/** Shows the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job that fails does not hang. */
+import { writeFileSync } from 'node:fs';
+import type { Io } from '#authoring/output';
+
+/** How long one turn of each job may take. Each request has a timeout of about a minute, and an audit ends after half an hour. */
+const LONGEST_TURN_MS = { snapshot: 15 * 60_000, probe: 15 * 60_000, audit: 120 * 60_000 };
+const BEAT_MS = 10_000;
+
+/**
+ * Writes the file `POSTERN_HEARTBEAT_FILE` until the signal, except while a job is overdue. `everyMs` is the pause between two turns.
+ * Call the result whenever a job has ended a turn.
+ */
+export function startHeartbeat(
+  io: Io,
+  { everyMs, signal }: { readonly everyMs: number; readonly signal: AbortSignal },
+): (job: keyof typeof LONGEST_TURN_MS) => void {
+  const file = io.env['POSTERN_HEARTBEAT_FILE'];
+  if (!file) return () => undefined;
+  const startedAt = performance.now();
+  const endedAt = new Map<string, number>();
+  const beat = (): void => {
+    const overdue = Object.entries(LONGEST_TURN_MS).find(
+      ([job, longestMs]) => performance.now() - (endedAt.get(job) ?? startedAt) > everyMs + longestMs,
+    );
+    try {
+      if (overdue) io.err(`postern: the ${overdue[0]} hangs, so the liveness probe will fail\n`);
+      else writeFileSync(file, `${new Date().toISOString()}\n`);
+    } catch (error) {
+      io.err(`postern: cannot write POSTERN_HEARTBEAT_FILE: ${(error as Error).message}\n`);
+    }
+  };
+  beat();
+  const timer = setInterval(beat, BEAT_MS).unref();
+  signal.addEventListener('abort', () => clearInterval(timer));
+  return (job) => void endedAt.set(job, performance.now());
+}

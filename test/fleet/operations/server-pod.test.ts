@@ -1,0 +1,95 @@
+/** The local copy, the chart and deploy/server.yaml describe one server. They may differ only in their names and in the server's settings. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { objectsIn } from '#fleet/operations/gitops/folder.ts';
+import { localCopyManifests } from '#fleet/operations/pods/local-copy.ts';
+import { priorityQuota } from '#fleet/operations/pods/pod-template.ts';
+import { readSettings } from '#runtime/settings';
+import { condaPrograms } from '../../conda.ts';
+import { runIn } from '../scaffold/packaged.ts';
+
+const helm = await condaPrograms('kubernetes-helm=4.2.0');
+const project = { url: 'https://postern.test', publicKeys: [], image: 'postern:1' };
+const copyOf = (pod = {}, kubernetes = '1.36') => [
+  ...priorityQuota(pod),
+  ...localCopyManifests({ project, name: 'prod', kubernetes, pod }),
+];
+const podOf = (objects) => objects.find(({ kind }) => kind === 'Deployment').spec.template.spec;
+const variablesOf = (objects) =>
+  Object.fromEntries(podOf(objects).containers[0].env.map(({ name, value }) => [name, value]));
+
+async function chartOf(values, kubernetes = '1.36') {
+  const all = JSON.stringify({ image: 'postern:1', store: 's3://bundles', publicKeys: ['key'], ...values });
+  return objectsIn(
+    await runIn('.', [
+      `${helm}/helm`,
+      'template',
+      'postern',
+      'deploy/chart',
+      `--kube-version=${kubernetes}`,
+      `--set-json=${all}`,
+    ]),
+  );
+}
+
+/** The objects by their kinds, without what may differ, and without empty values. */
+function essence(objects) {
+  const replacer = (key, value) => {
+    if (key === 'containers') return value.map(({ image, command, env, envFrom, volumeMounts, ...rest }) => rest);
+    if (key === 'volumes') return value.flatMap(({ secret }) => (secret ? [secret.defaultMode] : []));
+    return key === 'app.kubernetes.io/instance' || ['""', '[]', '{}'].includes(JSON.stringify(value))
+      ? undefined
+      : value;
+  };
+  const { Namespace, ConfigMap, ...others } = Object.fromEntries(
+    objects.map(({ kind, metadata, ...rest }) => [kind, rest]),
+  );
+  return JSON.parse(JSON.stringify(others, replacer));
+}
+
+it('server.yaml agrees with the local copy', () => {
+  expect(essence(objectsIn(readFileSync('deploy/server.yaml', 'utf8')))).toEqual(essence(copyOf()));
+});
+
+it('`env` replaces a variable of postern, and `caConfigMap` adds authorities', () => {
+  const objects = copyOf({ env: [{ name: 'POSTERN_VIOLATIONS', value: 'false' }], caConfigMap: 'proxy' });
+  expect([copyOf(), objects].map((one) => readSettings(variablesOf(one)).keepsViolations)).toEqual([true, undefined]);
+  const { containers, volumes } = podOf(objects);
+  expect(containers[0].env).toHaveLength(Object.keys(variablesOf(objects)).length);
+  expect(variablesOf(objects).NODE_EXTRA_CA_CERTS).toBe(`${containers[0].volumeMounts.at(-1).mountPath}/ca.crt`);
+  expect(volumes.at(-1).configMap).toEqual({ name: 'proxy' });
+});
+
+describe.skipIf(!helm)('the chart (needs micromamba)', () => {
+  const rules = { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'rack' }] };
+  it.each([
+    [{}, '1.27'],
+    [{}, '1.26'],
+    [
+      { replicas: 3, nodeSelector: { pool: 'system' }, priorityClassName: 'high', affinity: { podAffinity: rules } },
+      '1.36',
+    ],
+    [{ priorityClassName: '', affinity: { podAntiAffinity: rules }, tolerations: [{ operator: 'Exists' }] }, '1.36'],
+  ])('agrees with the local copy for %j on %s', async (settings, kubernetes) => {
+    expect(essence(await chartOf(settings, kubernetes))).toEqual(essence(copyOf(settings, kubernetes)));
+  });
+
+  it('passes its values on to the server', async () => {
+    const objects = await chartOf({
+      clusters: ['prod', 'dev'],
+      tls: { clientCaConfigMap: 'ca' },
+      registryCaConfigMap: 'registry',
+    });
+    expect(readSettings(variablesOf(objects)).clusters).toEqual(['prod', 'dev']);
+    expect(variablesOf(objects)).toMatchObject({
+      POSTERN_TLS_CLIENT_CA: '/client-ca/ca.crt',
+      NODE_EXTRA_CA_CERTS: '/registry-ca/ca.crt',
+    });
+    expect(podOf(objects).volumes.flatMap(({ configMap }) => configMap?.name ?? [])).toEqual(['ca', 'registry']);
+  });
+
+  it.each([
+    [{ env: { POSTERN_UNSEALING_KEY: 'x' } }, 'is a secret'],
+    [{ store: '' }, 'set `store`'],
+  ])('refuses %j', (values, message) => expect(chartOf(values)).rejects.toThrow(message));
+});
