@@ -10,7 +10,10 @@ import { type BuildOptions, build, type Metafile, transform } from 'esbuild';
 
 const ENTRY = 'main.js';
 
-/** Each chunk is a CommonJS module. `posternUrl` takes the place of `import.meta.url`. */
+/**
+ * Each chunk is a CommonJS module. `posternUrl` takes the place of `import.meta.url`. esbuild exports each name through two getters, which
+ * took a twentieth of a plan's time. So the loader copies the values, and no module may export a variable that it assigns later.
+ */
 const LOADER = `const builtins = createRequire(import.meta.url);
 const loaded = new Map();
 
@@ -21,7 +24,8 @@ function load(specifier) {
     const module = { exports: {} };
     const run = compileFunction(CHUNKS[name](), ['module', 'require', 'posternUrl'], { filename: \`postern/\${name}\` });
     run(module, load, import.meta.url);
-    loaded.set(name, module.exports);
+    const keys = Object.getOwnPropertyNames(module.exports);
+    loaded.set(name, Object.fromEntries(keys.map((key) => [key, module.exports[key]])));
   }
   return loaded.get(name);
 }

@@ -20,10 +20,14 @@ export interface CompiledSources {
   readonly source: string;
 }
 
-/** Compiles manifests for a version of Kubernetes; by default for 1.36. */
-export async function compileSources(sources: readonly ManifestFile[], kubernetes?: string): Promise<CompiledSources> {
+/** Compiles manifests for a version of Kubernetes; by default for 1.36. `checkTypes` is as in `CompileOptions`. */
+export async function compileSources(
+  sources: readonly ManifestFile[],
+  kubernetes?: string,
+  checkTypes = true,
+): Promise<CompiledSources> {
   const loaded = loadPolicyFiles(sources);
-  const result = compilePolicies(loaded.documents, kubernetes === undefined ? {} : { kubernetes });
+  const result = compilePolicies(loaded.documents, { checkTypes, ...(kubernetes !== undefined && { kubernetes }) });
   const diagnostics = [...loaded.diagnostics, ...result.diagnostics];
   const failed = diagnostics.some(({ severity }) => severity === 'error');
   const source = await digestOf(toBytes(sources.map(({ text }) => `${text.length}\n${text}`).join('')));

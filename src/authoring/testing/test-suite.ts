@@ -14,7 +14,7 @@ import {
 } from '#authoring/simulate';
 import type { Manifest } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
-import { stringAt } from '#engine/values';
+import { once, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import { readTestCase, readTestFile, type TestCase, type TestFile } from './test-file.ts';
 import { testNodes } from './test-nodes.ts';
@@ -105,9 +105,10 @@ export async function loadTests(
   const folder = dirname(path);
   const paths = file.policies.length === 0 ? [folder] : file.policies.map((one) => resolve(folder, one));
   const sources = await readManifests(paths, io, exclude);
-  const { compiled, diagnostics, objects, documents } = await compileSources(sources, kubernetes);
+  const { compiled, diagnostics, objects, documents } = await compileSources(sources, kubernetes, false);
   if (compiled) printWithoutEffect(diagnostics, io);
-  else printDiagnostics(diagnostics, io);
+  // The warnings of the type check are shown only here, where they can explain an error.
+  else printDiagnostics((await compileSources(sources, kubernetes)).diagnostics, io);
   const own = compiled && clusterView(compiled, { now: io.now(), ...view, ...file.view });
   return (
     own && {
@@ -129,11 +130,19 @@ export function chosenTests({ tests }: TestFile, filter = /(?:)/): readonly (rea
 
 async function runFile(loaded: LoadedTests, filter?: RegExp): Promise<readonly TestResult[]> {
   const { file, text, simulation } = loaded;
-  const nodes = testNodes(text);
+  // Finding the lines parses the file again, and a sync prints only those of tests that fail.
+  const nodes = once(() => testNodes(text));
   const results: TestResult[] = [];
   for (const [index, name] of chosenTests(file, filter)) {
     const differences = await differencesOf(() => readTestCase(file, index, simulation), loaded);
-    results.push({ file: file.path, line: nodes[index]?.line ?? 1, name, differences });
+    results.push({
+      file: file.path,
+      get line() {
+        return nodes()[index]?.line ?? 1;
+      },
+      name,
+      differences,
+    });
   }
   return results;
 }

@@ -35,15 +35,25 @@ export function builderFor<T extends Tree<T>>(nodes: Nodes<T>): Builder<T> {
 
   function joined(junction: Junction, given: readonly T[]): T {
     const decisive = junction === '||';
-    if (given.some(({ value }) => value === decisive)) return bool(decisive);
-    const relevant = given.filter(({ value }) => value !== !decisive);
-    if (relevant.length < 2) return relevant[0] ?? bool(!decisive);
+    // Most calls join one condition with a constant, so that way allocates nothing.
+    let only: T | undefined;
+    let count = 0;
+    for (const term of given) {
+      if (term.value === decisive) return bool(decisive);
+      if (term.value === !decisive) continue;
+      only = term;
+      count++;
+    }
+    if (count < 2) return only ?? bool(!decisive);
     const seen = new TreeMap<T, true>(nodes);
     const terms: T[] = [];
-    for (const term of relevant.flatMap((one) => operands(junction, one))) {
-      if (seen.get(term)) continue;
-      seen.set(term, true);
-      terms.push(term);
+    for (const one of given) {
+      if (one.value === !decisive) continue;
+      for (const term of operands(junction, one)) {
+        if (seen.get(term)) continue;
+        seen.set(term, true);
+        terms.push(term);
+      }
     }
     const isContradicted = (term: T): boolean => isNegative(term) && !nodes.isOpaque?.(term) && !!seen.get(not(term));
     if (terms.some(isContradicted)) return bool(decisive);

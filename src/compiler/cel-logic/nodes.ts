@@ -26,26 +26,44 @@ export interface Nodes<T extends Tree<T>> {
   opposite?(tree: T): T | undefined;
 }
 
+interface Entry<T, V> {
+  readonly key: T;
+  value: V | undefined;
+}
+
+/** Most maps hold the few operands of one chain. Comparing with each of those is faster than hashing a long text. */
+const MOST_UNHASHED = 8;
+
 /** A map whose keys are trees. */
 export class TreeMap<T extends Tree<T>, V> {
   readonly #nodes: Nodes<T>;
-  readonly #buckets = new Map<string, { readonly key: T; value: V | undefined }[]>();
+  readonly #first: Entry<T, V>[] = [];
+  #buckets: Map<string, Entry<T, V>[]> | undefined;
 
   constructor(nodes: Nodes<T>) {
     this.#nodes = nodes;
   }
 
   get(key: T): V | undefined {
-    return this.#buckets.get(this.#nodes.hashOf(key))?.find((one) => this.#nodes.isSame(one.key, key))?.value;
+    return this.#entryOf(key)?.value;
   }
 
   /** `undefined` removes the value. */
   set(key: T, value: V | undefined): void {
-    const hash = this.#nodes.hashOf(key);
-    const bucket = this.#buckets.get(hash);
-    const entry = bucket?.find((one) => this.#nodes.isSame(one.key, key));
+    const entry = this.#entryOf(key);
     if (entry) entry.value = value;
-    else if (bucket) bucket.push({ key, value });
-    else this.#buckets.set(hash, [{ key, value }]);
+    else if (this.#first.length < MOST_UNHASHED) this.#first.push({ key, value });
+    else {
+      const hash = this.#nodes.hashOf(key);
+      this.#buckets ??= new Map();
+      this.#buckets.set(hash, [...(this.#buckets.get(hash) ?? []), { key, value }]);
+    }
+  }
+
+  #entryOf(key: T): Entry<T, V> | undefined {
+    const nodes = this.#nodes;
+    const hash = nodes.hashOf(key);
+    for (const one of this.#first) if (nodes.hashOf(one.key) === hash && nodes.isSame(one.key, key)) return one;
+    return this.#buckets?.get(hash)?.find((one) => nodes.isSame(one.key, key));
   }
 }

@@ -1,4 +1,5 @@
 /** Compiles one expression as the API server does (API server: plugin/cel/compile.go CompileCELExpression). */
+
 import {
   type CelType,
   check,
@@ -22,6 +23,7 @@ import {
 } from '#engine/cel/runtime.ts';
 import { DEFAULT_VERSION, type ExactVersion, functionSince, minorOf, rulesOf } from '#engine/kubernetes';
 import { extensionLibraries, jsonPatch, kubernetesLibraries, patchStructs, SLOTS } from '#engine/policy';
+import { memo } from '#engine/values';
 import {
   AUTHORIZER,
   JSON_PATCHES,
@@ -145,12 +147,17 @@ function baseOf(version: ExactVersion, libraries: readonly Library[]): Env {
   return createEnv({ variables: {}, libraries: declared, dialect: rulesOf({ kubernetes: version }) });
 }
 
+/** A sync compiles each policy for the bundle, and again for its tests. The size is that of about 300 policies. */
+const expressions = memo<CompiledExpressionResult>(4_000);
+
 export function compileExpression(
   source: string,
   use: ExpressionUse,
   scope: ExpressionScope,
 ): CompiledExpressionResult {
-  return compileIn(environment(use, scope), source, USES[use].results, SLOTS);
+  return expressions(JSON.stringify([source, use, scope]), () =>
+    compileIn(environment(use, scope), source, USES[use].results, SLOTS),
+  );
 }
 
 /** The names that are declared for an expression. */

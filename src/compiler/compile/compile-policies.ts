@@ -61,6 +61,8 @@ export interface CompileOptions {
    * expression that does not compile is then part of the result instead of an error. Default: `true`.
    */
   readonly validate?: boolean;
+  /** `false` leaves out the warnings of the type check for each matched kind, which takes most of the time. Default: `true`. */
+  readonly checkTypes?: boolean;
   /** Whether policies and bindings keep the order of the documents. By default they are sorted by name. */
   readonly keepOrder?: boolean;
   /**
@@ -77,7 +79,7 @@ export interface Compilation {
 }
 
 export function compilePolicies(given: readonly PolicyDocument[], options: CompileOptions = {}): Compilation {
-  const { validate = true, keepOrder = false } = options;
+  const { validate = true, keepOrder = false, checkTypes = true } = options;
   const documents = validate ? usedDocuments(given) : given;
   const kubernetes = exactVersion(options.kubernetes ?? DEFAULT_VERSION);
   const diagnostics: Diagnostic[] = [];
@@ -104,6 +106,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
     customResources,
     kubernetes,
     served: servedResources(customResources),
+    checkTypes,
     types: once(() => objectTypes(goTypes(), definitions)),
   };
   const validating = ofKind('ValidatingAdmissionPolicy').map((policy) =>
@@ -196,6 +199,7 @@ interface Context {
   readonly kubernetes: ExactVersion;
   readonly served: readonly Served[];
   /** Made when they are first needed: that takes some time. */
+  readonly checkTypes: boolean;
   types(): ObjectTypes;
 }
 
@@ -271,7 +275,7 @@ function expressionDiagnostics(
   document: PolicyDocument,
   { matchConstraints, paramKind }: PolicySpec,
   { diagnostics, valid }: ExpressionCompiler,
-  { kubernetes, served, types }: Context,
+  { kubernetes, served, checkTypes, types }: Context,
 ): readonly Diagnostic[] {
   const params = paramKind && { apiVersion: paramKind.apiVersion ?? '', kind: paramKind.kind ?? '' };
   const policy = {
@@ -284,7 +288,7 @@ function expressionDiagnostics(
   return [
     ...diagnostics,
     ...ruleWarnings(document, matchConstraints, ['spec', 'matchConstraints'], served),
-    ...typeWarnings(policy, types()),
+    ...(checkTypes ? typeWarnings(policy, types()) : []),
   ];
 }
 

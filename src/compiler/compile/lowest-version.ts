@@ -6,7 +6,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { kindSince, minorOf, type NativeSchema } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
-import { stringAt } from '#engine/values';
+import { memo, stringAt } from '#engine/values';
 import { fieldWarnings } from './cluster-warnings.ts';
 import { featuresOf } from './language-features.ts';
 import type { PolicyDocument } from './policy-document.ts';
@@ -32,10 +32,15 @@ export function lowestVersion(policy: Policy): Need {
  * recorded server with match conditions.
  */
 export function lowestVersionOfExpression(source: string): Need {
-  return featuresOf(source)
-    .map(({ key, text }) => ({ minor: acceptedSince(key), because: text }))
-    .reduce(newer, { minor: OLDEST_WITH_CEL, because: 'CEL' });
+  return needs(source, () =>
+    featuresOf(source)
+      .map(({ key, text }) => ({ minor: acceptedSince(key), because: text }))
+      .reduce(newer, { minor: OLDEST_WITH_CEL, because: 'CEL' }),
+  );
 }
+
+/** The prefilter asks for each call in each case, and a routing for each condition. */
+const needs = memo<Need>(4_000);
 
 function newer(one: Need, other: Need): Need {
   return other.minor > one.minor ? other : one;

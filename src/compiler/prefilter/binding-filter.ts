@@ -11,6 +11,7 @@ import { type Selected, selectedCases } from './selection.ts';
 import type { Subject } from './subject.ts';
 import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
+import type { Translations } from './translate/reuse.ts';
 import { translator } from './translate/translate.ts';
 import { asCondition, literal, sure, type Translated } from './translate/values.ts';
 import { AND, and, junctionOf, not, OR, operands, or } from './tree/logic.ts';
@@ -57,14 +58,14 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 
 function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
   try {
-    const all = subject.params.map((param) => policyTrees(subject, param, evaluator));
+    const all = subject.params.map((param) => ({ ...policyTrees(subject, param, evaluator), earlier: new Map() }));
     if (all.length === 0) return unfiltered(subject, subject.obstacle);
     const translated = selectedCases(subject).flatMap((selected): readonly CaseFilter[] =>
       selected.isForeign.value === true
         ? [{ ...selected, matches: TRUE, clauses: [] }]
         : all.map((trees) => ({ ...selected, ...clausesOf(subject, trees, selected.of, evaluator) })),
     );
-    return { cases: translated.map(written), obstacle: subject.obstacle ?? firstUnknown(translated) };
+    return { cases: written(translated), obstacle: subject.obstacle ?? firstUnknown(translated) };
   } catch (error) {
     if (!(error instanceof TooComplex || error instanceof OutOfWork)) throw error;
     return unfiltered(subject, unknown('its filter would be too large'));
@@ -109,11 +110,11 @@ export function unfiltered(subject: Subject, obstacle: Node | undefined): Bindin
 
 function clausesOf(
   { policy }: Subject,
-  trees: PolicyTrees,
+  trees: PolicyTrees & { readonly earlier: Translations },
   { roots }: Case,
   evaluator: Evaluator,
 ): Pick<CaseFilter, 'matches' | 'clauses'> {
-  const translate = translator(roots, trees.variables, evaluator);
+  const translate = translator(roots, trees.variables, evaluator, trees.earlier);
   const conditions = trees.conditions.map(translate).map(asCondition);
   // k8s: one false condition skips the policy, also if another one fails
   const matches = simplify(and(...conditions.map(({ isFalse }) => not(isFalse))));
@@ -157,13 +158,18 @@ function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
   return undefined;
 }
 
-function written({ matches, clauses, ...selected }: CaseFilter): CaseFilter {
-  const passed = (tree: Node): Node => runPasses(CLAUSE_PASSES, tree, selected.of);
-  return {
-    ...selected,
-    matches: passed(matches),
-    clauses: clauses.flatMap((one) => alternativesOf(passed(one.objects)).map((objects) => ({ ...one, objects }))),
-  };
+/** Many cases translate to the same trees, which then go through the passes once: a Deployment and a Job have the same path to their Pod. */
+function written(cases: readonly CaseFilter[]): readonly CaseFilter[] {
+  const trees = memo<Node>(1_000);
+  return cases.map(({ matches, clauses, ...selected }) => {
+    const { of } = selected;
+    const passed = (tree: Node): Node => trees(`${of.template} ${tree.text}`, () => runPasses(CLAUSE_PASSES, tree, of));
+    return {
+      ...selected,
+      matches: passed(matches),
+      clauses: clauses.flatMap((one) => alternativesOf(passed(one.objects)).map((objects) => ({ ...one, objects }))),
+    };
+  });
 }
 
 /** An `||` with at least this share of a clause's text is split. The rest is then repeated for each of its operands. */

@@ -13,7 +13,7 @@ import {
   splitResource,
 } from '#engine/kubernetes';
 import { builtinNative, subresourceKind } from '#engine/kubernetes/types/author.ts';
-import { once } from '#engine/values';
+import { memo, once } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import {
   ANY,
@@ -79,12 +79,17 @@ export function hasWildcard({ apiGroups, resources }: Rule): boolean {
   return [...apiGroups, ...resources].some((name) => name.includes('*') || name === 'events');
 }
 
+/** Most policies match the same few resources, and a case keeps the shapes of the fields that they have read. */
+const cases = memo<Case>(1_000);
+
 export function casesOf(rule: Rule): readonly Case[] {
   const operations = rule.operations.includes('*') ? ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'] : rule.operations;
   return operations.flatMap((operation) =>
     hasWildcard(rule)
       ? [untypedCase({ key: operation, operation, mayLackOwner: true }, ANY)]
-      : rule.apiGroups.flatMap((group) => rule.resources.map((entry) => caseOf(operation, group, entry))),
+      : rule.apiGroups.flatMap((group) =>
+          rule.resources.map((entry) => cases(`${operation} ${group} ${entry}`, () => caseOf(operation, group, entry))),
+        ),
   );
 }
 
@@ -115,7 +120,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
     kind: fixed(kind.kind),
     apiVersion: fixed(kind.apiVersion),
   });
-  const object = template ? assuming(typed, [...template, 'spec', 'containers']) : typed;
+  const object = template ? withTemplate(typed, template, template.length === 0 ? 'Pod' : 'PodTemplateSpec') : typed;
   const request = {
     subResource: subresource ? fixed(subresource) : optional(NOTHING),
     kind: required(withFields(KIND, { kind: fixed(kind.kind) })),
@@ -130,6 +135,14 @@ function caseOf(operation: string, group: string, entry: string): Case {
     version,
     template,
   };
+}
+
+/** By Go type. All workloads get the same object, which shows that a translation for one of them holds for another (translate/reuse.ts). */
+const templates = memo<Shape>(2);
+
+function withTemplate(shape: Shape, [name, ...rest]: readonly string[], type: string): Shape {
+  if (name === undefined) return templates(type, () => assuming(shape, ['spec', 'containers']));
+  return withFields(shape, { [name]: required(withTemplate(shape.field(name).shape, rest, type)) });
 }
 
 function assuming(shape: Shape, [name, ...rest]: readonly string[]): Shape {

@@ -2,7 +2,7 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
-import { encodeBase64, encodeUtf8 } from '#engine/values';
+import { encodeBase64, encodeUtf8, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, WebhookConfiguration } from '#engine/webhook';
 import { type Caller, callerText, policiesOfEntry } from '#engine/webhook';
 import { NO_AKS_EXEMPTIONS } from './providers.ts';
@@ -97,8 +97,12 @@ export function clientConfig(address: WebhookAddress, phase: Phase, caller: Call
   return { service: { ...service, path: `${(service.path ?? '').replace(/\/$/, '')}/${path}` }, ...trust };
 }
 
+const policiesByEntry = memoFor<CompiledPolicies>();
+
 function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: CompiledPolicies): string {
-  const { validating, mutating } = policiesOfEntry(compiled, phase, name);
+  const { validating, mutating } = policiesByEntry(compiled, `${phase} ${name}`, () =>
+    policiesOfEntry(compiled, phase, name),
+  );
   const names = [...validating, ...mutating].map((policy) => policy.name).sort();
   const purpose = names.length > 0 ? `Policies: ${names.join(', ')}.` : 'For the previous revision or the canary only.';
   return `${purpose}\nWhile postern does not answer, requests${parts ? ' that its conditions send here' : ''} are ${webhook.failurePolicy === 'Fail' ? 'refused' : 'admitted'}.`;

@@ -7,7 +7,7 @@ import { lowestVersionOfExpression } from '#compiler/compile';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern, type Phase } from '#engine/policy';
-import { order } from '#engine/values';
+import { memoFor, order } from '#engine/values';
 import type { Rule, Webhook, WebhookRule } from '#engine/webhook';
 import { entryName, outsideOfNames, outsideOfPatterns, versionsOf } from '#engine/webhook';
 import { type Bound, boundPolicies, type EntryPlan, type EntrySettings, planEntries } from './entries.ts';
@@ -130,9 +130,13 @@ export function planRouting(
   return { routing, diagnostics };
 }
 
+const boundSets = memoFor<readonly Bound[]>();
+
 /** The policies of a phase, each with each of its bindings. */
 export function boundIn(compiled: CompiledPolicies, phase: Phase, settings: EntrySettings): readonly Bound[] {
-  return boundPolicies(phase === 'validate' ? compiled.validating : compiled.mutating, settings);
+  const policies = phase === 'validate' ? compiled.validating : compiled.mutating;
+  const { excluded, failClosed, lacks } = settings;
+  return boundSets(policies, JSON.stringify([excluded, failClosed, lacks]), () => boundPolicies(policies, settings));
 }
 
 /** The namespaces that no policy is enforced in. */

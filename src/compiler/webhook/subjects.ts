@@ -1,4 +1,5 @@
 /** The bindings of an entry, as the prefilter's compiler takes them. */
+
 import {
   bindingFilter,
   hasWildcard,
@@ -11,10 +12,13 @@ import {
   withForeignUndecided,
 } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectText, ruleText } from './condition-text.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { termsOf } from './terms.ts';
+
+const subjects = memoFor<readonly Subject[]>();
 
 /** The bindings that an entry evaluates, without what it has checked. */
 export function subjectsOf(
@@ -22,7 +26,13 @@ export function subjectsOf(
   compiled: CompiledPolicies,
   excluded: readonly string[],
 ): readonly Subject[] {
-  const { validating, mutating } = policiesOfEntry(compiled, phase, name);
+  return subjects(compiled, JSON.stringify([phase, name, excluded]), () =>
+    subjectsIn(policiesOfEntry(compiled, phase, name), excluded),
+  );
+}
+
+function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly Subject[] {
+  const { validating, mutating } = compiled;
   return [...validating, ...mutating].flatMap((policy) =>
     policy.bindings.flatMap((binding) => {
       const selectors = termsOf({ ...policy, matchConditions: [] }, binding, excluded).map(

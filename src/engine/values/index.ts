@@ -21,7 +21,7 @@ export {
   valueAt,
 } from './json.ts';
 export { countJson, JsonError, parseJson, stringifyJson, withBareNumbers } from './json-text.ts';
-export { memo } from './memo.ts';
+export { memo, memoFor } from './memo.ts';
 export { checkNesting, MAX_NESTING } from './nesting.ts';
 export {
   Boxed,

@@ -12,3 +12,19 @@ export function memo<T>(size: number): (key: string, make: () => T) => T {
     return result;
   };
 }
+
+/**
+ * One such cache for each object that never changes, such as a bundle. The key must hold all else that a result depends on. The results
+ * are freed together with their object.
+ */
+export function memoFor<T>(size = 64): (owner: object, key: string, make: () => T) => T {
+  const caches = new WeakMap<object, ReturnType<typeof memo<T>>>();
+  return (owner, key, make) => {
+    let cache = caches.get(owner);
+    if (!cache) {
+      cache = memo<T>(size);
+      caches.set(owner, cache);
+    }
+    return cache(key, make);
+  };
+}

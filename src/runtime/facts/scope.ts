@@ -9,7 +9,7 @@ import {
   requirements,
 } from '#engine/policy';
 import type { Read } from '#engine/schema';
-import { order } from '#engine/values';
+import { memoFor, order } from '#engine/values';
 
 const PARAM_SCOPE = v.strictObject({
   apiVersion: v.string(),
@@ -40,8 +40,14 @@ export const FACTS_SCOPE = v.strictObject({
 });
 export type FactsScope = Read<typeof FACTS_SCOPE>;
 
+const scopes = memoFor<FactsScope>();
+
 /** What policies can ask of a cluster. */
 export function scopeOf(compiled: CompiledPolicies): FactsScope {
+  return scopes(compiled, '', () => findScope(compiled));
+}
+
+function findScope(compiled: CompiledPolicies): FactsScope {
   const { namespaces, access, lookups = [] } = requirements({ compiled, params: new Map() });
   const params = [...compiled.validating, ...compiled.mutating].flatMap(({ paramKind, bindings }) => {
     if (!paramKind?.resource) return [];

@@ -47,7 +47,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     if (isCall(tree, '_?_:_')) return visitChoice(tree, inner);
     const parts = args.map((part) => visit(part, inner));
     const own = ownBound(tree, parts);
-    return { ...own, cost: total([own.cost, ...parts.map(({ cost }) => cost)]) };
+    return { cost: total([own.cost, ...parts.map(({ cost }) => cost)]), value: own.value, isDyn: own.isDyn };
   };
 
   /** From the last operand to the first. All operands before one decide together whether it is evaluated. */
@@ -56,7 +56,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     const isAnd = junctionOf(tree) === AND;
     const costs = args.map((operand, index) => {
       const isDecisive = context.isDecisive && (!isAnd || index === args.length - 1);
-      return visit(operand, { ...context, isDecisive }).cost;
+      return visit(operand, isDecisive === context.isDecisive ? context : { ...context, isDecisive }).cost;
     });
     if (!guards || (context.isDecisive && !isAnd)) return total(costs);
     const settled: Operand[] = [];

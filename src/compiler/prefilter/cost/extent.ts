@@ -2,7 +2,7 @@
 
 import { entriesOf } from '#compiler/cel-text';
 import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
-import { memo, once } from '#engine/values';
+import { memo, memoFor, once } from '#engine/values';
 import { STRING } from '../shapes.ts';
 import { freshVariable } from '../tree/node.ts';
 import { fieldOf, itemOf, onlyAs, type Place, rootPlace, valueUnder } from './place.ts';
@@ -100,8 +100,14 @@ const visiting: string[] = [];
 /** At most so large is a value whose shape `isSmall`. */
 const SMALL = 253;
 
+const extents = memoFor<Extent>();
+
 /** A part of the request. */
 export function extentAt(place: Place): Extent {
+  return extents(place, '', () => newExtent(place));
+}
+
+function newExtent(place: Place): Extent {
   const { shape } = place;
   if (shape.constant !== undefined) return extentOfValue(shape.constant);
   const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));

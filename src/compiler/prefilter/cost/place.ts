@@ -1,5 +1,7 @@
 /** Parts of a request, as CEL that can read them without failing. */
+
 import { CONTAINER_LISTS } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { TEMPLATE_NAMES } from '../cases.ts';
 import { containersOf } from '../passes/share.ts';
 import { hasType, keyShape, listOf, oneOf, type Shape } from '../shapes.ts';
@@ -24,12 +26,19 @@ export const ITEM = '#';
 export const VALUE = '@';
 const CONTAINERS = '*';
 
+/** By its parent, or for a root by its shape. An estimate asks for the same place at each of its uses. */
+const places = memoFor<Place>();
+
 export function rootPlace(name: string, shape: Shape): Place {
-  return { path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape };
+  return places(shape, name, () => ({ path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape }));
+}
+
+export function fieldOf(parent: Place, name: string): Place {
+  return places(parent, `.${name}`, () => newField(parent, name));
 }
 
 /** Policies treat a Pod's containers of all kinds alike, so one place stands for each of the three lists, and one loop measures them. */
-export function fieldOf(parent: Place, name: string): Place {
+function newField(parent: Place, name: string): Place {
   const { path, key, node, isPresent, shape } = parent;
   if (CONTAINER_LISTS.includes(name) && TEMPLATE_NAMES.some(([, root]) => key === `${root}/.spec`))
     return allContainers(parent);
@@ -68,9 +77,12 @@ export function onlyAs(place: Place, type: 'list' | 'map'): Place {
  * The variable of a loop over a place. `depth` counts the loops over the same place around it. Equal loops get equal variables, so that
  * their costs add up to one loop. The name has the form of `freshVariable`.
  */
-export function itemOf({ path, key, shape }: Place, depth = 0): Place {
-  const own = `${key}/${ITEM}${depth}`;
-  return { path: [...path, ITEM], key: own, node: ident(`«${own}»`), isPresent: TRUE, shape: keyShape(shape) };
+export function itemOf(parent: Place, depth = 0): Place {
+  return places(parent, `${ITEM}${depth}`, () => {
+    const { path, key, shape } = parent;
+    const own = `${key}/${ITEM}${depth}`;
+    return { path: [...path, ITEM], key: own, node: ident(`«${own}»`), isPresent: TRUE, shape: keyShape(shape) };
+  });
 }
 
 /** The value under the key that a loop over the map visits. */

@@ -1,4 +1,5 @@
 /** Evaluates the tree of a policy's expression symbolically, for requests of known shapes. */
+
 import { DIFFERENCES } from '#engine/kubernetes';
 import { isExtension } from '#engine/policy';
 import type { Evaluator } from '../constants.ts';
@@ -14,6 +15,7 @@ import { macro } from './macros.ts';
 import { materialized } from './materialize.ts';
 import { comparison, concatenation, emptiness, flattened, membership, size, strict } from './operators.ts';
 import { mayPanic, unlessPanicked } from './panics.ts';
+import { isReusable, type Translations } from './reuse.ts';
 import {
   apply,
   asCondition,
@@ -41,29 +43,58 @@ const MOST_STEPS = 30_000;
 
 export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
 
-/** `roots` are `object`, `oldObject` and `request`; `variables` are the policy's, by their whole names. It throws `TooComplex`. */
+const TYPES = TYPE_NAMES.map((name) => [name, sure(computed(ident(name), scalar('type')))] as const);
+
+/**
+ * `roots` are `object`, `oldObject` and `request`; `variables` are the policy's, by their whole names. `earlier` has the translations for
+ * other roots, and gets the new ones. It throws `TooComplex`.
+ */
 export function translator(
   roots: ReadonlyMap<string, Shape>,
   variables: ReadonlyMap<string, Node>,
   evaluator: Evaluator,
+  earlier: Translations = new Map(),
 ): (tree: Node) => Translated {
   const known = new Map([...roots].map(([name, shape]) => [name, sure(computed(ident(name), shape))]));
-  for (const name of TYPE_NAMES) known.set(name, sure(computed(ident(name), scalar('type'))));
+  for (const [name, type] of TYPES) known.set(name, type);
   let steps = 0;
+  /** What the expression has read and taken that is being translated now. */
+  let current = { reads: new Map<string, Translated | undefined>(), steps: 0 };
+
+  const valueFor = (name: string): Translated | undefined => {
+    const definition = variables.get(name);
+    if (definition && !known.has(name)) known.set(name, expression(definition));
+    return known.get(name);
+  };
+
+  const expression = (tree: Node): Translated => {
+    const same = earlier.get(tree)?.find((one) => isReusable(one, valueFor));
+    if (same) {
+      steps += same.steps;
+      if (steps > MOST_STEPS) throw new TooComplex();
+      return same.result;
+    }
+    const outer = current;
+    current = { reads: new Map(), steps: 0 };
+    const result = translate(tree, new Map());
+    earlier.set(tree, [...(earlier.get(tree) ?? []), { ...current, result }]);
+    current = outer;
+    return result;
+  };
 
   const named = (name: string): Translated => {
-    const definition = variables.get(name);
-    const value = known.get(name) ?? (definition && translate(definition, new Map()));
+    const value = valueFor(name);
+    current.reads.set(name, value);
     if (!value)
       throw new Unsupported(
         name === 'params' ? 'its params are Secrets, or not in the bundle' : `it reads \`${name}\``,
       );
-    known.set(name, value);
     return value;
   };
 
   const translate = (tree: Node, scope: Scope): Translated => {
     if (++steps > MOST_STEPS) throw new TooComplex();
+    current.steps++;
     const inner = (part: Node): Translated => translate(part, scope);
     try {
       if (tree.kind === 'ident') return scope.get(tree.name) ?? named(tree.name);
@@ -89,7 +120,7 @@ export function translator(
       return { ok: unknown(error.message, tree.place), value: NONE };
     }
   };
-  return (tree) => translate(tree, new Map());
+  return expression;
 }
 
 type Operation = (...operands: readonly Translated[]) => Translated | undefined;

@@ -36,8 +36,8 @@ export interface Translated {
   readonly ok: Node;
   readonly value: Symbolic;
   /** Shorter forms of `ok` together with: it is true, it is false, its size is 0. */
-  readonly isTrue?: Node;
-  readonly isFalse?: Node;
+  readonly isTrue?: Node | undefined;
+  readonly isFalse?: Node | undefined;
   readonly isEmpty?: Node | undefined;
 }
 
@@ -99,9 +99,14 @@ export function branch(test: Node, yes: Translated, no: Translated): Translated 
 /** The result, if `guard` holds. */
 export function guarded(guard: Node, result: Translated): Translated {
   if (guard.kind === 'const') return guard.value === true ? result : ERROR;
-  const { value, ...conditions } = result;
-  const entries = Object.entries(conditions).map(([name, one]) => [name, one && and(guard, one)]);
-  return { ...Object.fromEntries(entries), value };
+  const { ok, value, isTrue, isFalse, isEmpty } = result;
+  return {
+    ok: and(guard, ok),
+    value,
+    isTrue: isTrue && and(guard, isTrue),
+    isFalse: isFalse && and(guard, isFalse),
+    isEmpty: isEmpty && and(guard, isEmpty),
+  };
 }
 
 type Definite = Exclude<Symbolic, { readonly kind: 'choice' | 'none' }>;

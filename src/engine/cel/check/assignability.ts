@@ -5,20 +5,26 @@
 import { type CelType, DYN, paramType, sameType, typeType } from '../values/types.ts';
 
 /** The types of type parameters. */
-export type Substitution = ReadonlyMap<string, CelType>;
-
-/** The substitution under which each type of `from` fits its type of `to`; `undefined` when there is none. */
-export function assignable(
-  substitution: Substitution,
-  from: readonly CelType[],
-  to: readonly CelType[],
-): Substitution | undefined {
-  if (from.length !== to.length) return undefined;
-  const attempt = new Map(substitution);
-  return from.every((type, index) => fits(attempt, type, to[index] as CelType)) ? attempt : undefined;
+export interface Substitution {
+  get(name: string): CelType | undefined;
+  set(name: string, type: CelType): unknown;
 }
 
-function fits(bound: Map<string, CelType>, a: CelType, b: CelType): boolean {
+/** Whether each type of `from` fits its type of `to`. If so, `bound` gets the types that this takes; otherwise it stays as it is. */
+export function assign(bound: Substitution, from: readonly CelType[], to: readonly CelType[]): boolean {
+  if (from.length !== to.length) return false;
+  // Only the changes are collected. A copy of `bound` for each attempt would take time by the square of an expression's length.
+  const changes = new Map<string, CelType>();
+  const attempt: Substitution = {
+    get: (name) => changes.get(name) ?? bound.get(name),
+    set: (name, type) => changes.set(name, type),
+  };
+  if (!from.every((type, index) => fits(attempt, type, to[index] as CelType))) return false;
+  for (const [name, type] of changes) bound.set(name, type);
+  return true;
+}
+
+function fits(bound: Substitution, a: CelType, b: CelType): boolean {
   if (b.kind === 'param') {
     const outcome = bind(bound, a, b);
     if (outcome !== 'unbound') return outcome === 'fits';
@@ -41,7 +47,7 @@ function sameForm(a: CelType, b: CelType, match: (a: CelType, b: CelType) => boo
 }
 
 /** Sets a parameter to a type. `unbound`: it contains the parameter itself, so the caller tries the other direction. */
-function bind(bound: Map<string, CelType>, type: CelType, param: CelType): 'fits' | 'conflict' | 'unbound' {
+function bind(bound: Substitution, type: CelType, param: CelType): 'fits' | 'conflict' | 'unbound' {
   if (sameType(type, param)) return 'fits';
   const known = bound.get(param.name);
   if (known) {

@@ -18,7 +18,7 @@ import {
   TYPE_NAMES,
   typeType,
 } from '../values/types.ts';
-import { assignable, instantiate, isDynOrError, mostGeneral, type Substitution, substitute } from './assignability.ts';
+import { assign, instantiate, isDynOrError, mostGeneral, type Substitution, substitute } from './assignability.ts';
 import type { DeclaredOverload, Env } from './env.ts';
 
 /** A checked expression: the tree with resolved names, its types, and the overloads that each call can take. */
@@ -51,7 +51,7 @@ class Checker {
   readonly #types = new Map<number, CelType>();
   readonly #overloads = new Map<number, readonly string[]>();
   readonly #scopes: Map<string, CelType>[] = [];
-  #bound: Substitution = new Map();
+  readonly #bound: Substitution = new Map();
   #lastParam = 0;
   #untyped = false;
 
@@ -97,9 +97,7 @@ class Checker {
   }
 
   #assign(from: CelType, to: CelType): boolean {
-    const extended = assignable(this.#bound, [from], [to]);
-    if (extended) this.#bound = extended;
-    return extended !== undefined;
+    return assign(this.#bound, [from], [to]);
   }
 
   #set<E extends Expr>(expr: E, type: CelType): E {
@@ -231,9 +229,7 @@ class Checker {
     for (const { id, signature } of declared) {
       if (signature.member !== (expr.target !== undefined)) continue;
       const [resultType, ...params] = instantiate([signature.result, ...signature.params], () => this.#freshParam());
-      const extended = assignable(this.#bound, types, params);
-      if (!extended) continue;
-      this.#bound = extended;
+      if (!assign(this.#bound, types, params)) continue;
       ids.push(id);
       const type = this.#current(resultType as CelType);
       if (!result) result = type;

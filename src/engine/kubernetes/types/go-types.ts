@@ -5,7 +5,7 @@
  * struct are in four groups, by what is written when the field is absent, null or zero.
  */
 
-import type { Json } from '#engine/values';
+import { type Json, memoFor } from '#engine/values';
 import type { ObjectKind } from '../group-version.ts';
 
 /**
@@ -135,8 +135,14 @@ const GROUPS: readonly (readonly ['o' | 'p' | 'r' | 'n', Presence])[] = [
   ['n', 'nullable'],
 ];
 
+const schemas = memoFor<NativeSchema>();
+
 /** The linked form of a table. Throws a `RangeError` when the table is invalid. */
 export function linkNative(stored: StoredNative): NativeSchema {
+  return schemas(stored, '', () => link(stored));
+}
+
+function link(stored: StoredNative): NativeSchema {
   const linked = new Map<number, NativeType>();
   const at = (index: number): NativeType => {
     const known = linked.get(index);

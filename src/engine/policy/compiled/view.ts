@@ -1,6 +1,6 @@
 /** One bundle serves a whole fleet. A view is the part of it that applies to one cluster at one time. */
 import { type Labels, parseSelectorText, selectorMatches } from '#engine/kubernetes';
-import { type JsonObject, objectAt, stringAt } from '#engine/values';
+import { type JsonObject, memoFor, objectAt, stringAt } from '#engine/values';
 import type { CompiledBinding, CompiledException, CompiledPolicies } from './format.ts';
 
 /** On a binding, a param or an exception: a label selector of the clusters that it is for. */
@@ -14,9 +14,18 @@ export interface Viewpoint {
   readonly now?: number | undefined;
 }
 
-/** The view of a cluster. It has no selectors of clusters left, so every view of it is the same. */
+const views = memoFor<CompiledPolicies>();
+
+/**
+ * The view of a cluster. It has no selectors of clusters left, so every view of it is the same. Clusters with equal views get the same
+ * object, so that callers can cache what follows from it.
+ */
 export function viewOf(compiled: CompiledPolicies, viewpoint: Viewpoint): CompiledPolicies {
   if (!hasGroups(compiled) && !compiled.exceptions) return compiled;
+  return views(compiled, viewKey(compiled, viewpoint), () => narrowedTo(compiled, viewpoint));
+}
+
+function narrowedTo(compiled: CompiledPolicies, viewpoint: Viewpoint): CompiledPolicies {
   const { labels } = viewpoint;
   const narrowed = <Policy extends { readonly bindings: readonly CompiledBinding[] }>(policy: Policy): Policy => ({
     ...policy,
@@ -66,7 +75,7 @@ export function activeExceptions(
 
 /** Equal for viewpoints that have the same view. */
 export function viewKey(compiled: CompiledPolicies, viewpoint: Viewpoint): string {
-  const selected = [...new Set(clusterSelectors(compiled))].map((one) => Number(selects(one, viewpoint.labels)));
+  const selected = clusterSelectors(compiled).map((one) => Number(selects(one, viewpoint.labels)));
   return `${selected.join('')} ${activeExceptions(compiled, viewpoint).map(({ name }) => name)}`;
 }
 
@@ -75,9 +84,17 @@ export function hasGroups(compiled: CompiledPolicies): boolean {
   return clusterSelectors(compiled).length > 0;
 }
 
-function clusterSelectors({ validating, mutating, params }: CompiledPolicies): readonly string[] {
-  const ofBindings = [...validating, ...mutating].flatMap(({ bindings }) => bindings.map((one) => one.clusterSelector));
-  return [...ofBindings, ...params.map(clusterSelectorOf)].filter((text) => text !== undefined);
+const selectors = memoFor<readonly string[]>();
+
+/** Each once. */
+function clusterSelectors(compiled: CompiledPolicies): readonly string[] {
+  return selectors(compiled, '', () => {
+    const { validating, mutating, params } = compiled;
+    const ofBindings = [...validating, ...mutating].flatMap(({ bindings }) =>
+      bindings.map((one) => one.clusterSelector),
+    );
+    return [...new Set([...ofBindings, ...params.map(clusterSelectorOf)])].filter((text) => text !== undefined);
+  });
 }
 
 /** A message for each two params of one name that both apply to a cluster with these labels. */
