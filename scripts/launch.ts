@@ -24,7 +24,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     runtime: { file: 'test/bench/runtime.ts', about: 'bursts, reads of the store, memory and cost' },
     sender: { file: 'test/bench/sender.ts', about: "the sender's memory, with many Pods under a look-up and an audit" },
     start: { file: 'test/bench/start.ts', about: 'the CPU time that the command needs to start' },
-    sync: { file: 'test/bench/sync.ts', about: 'a sync of up to 300 simulated clusters' },
+    sync: { file: 'test/bench/sync.ts', about: 'the plan, the sync and the status of 30 and 300 clusters' },
   },
   fuzz: {
     admission: {

@@ -1,27 +1,55 @@
-/** `npm run bench -- sync`: how `sync` grows with the fleet. The function is real; store and clusters are in memory, and waiting takes no time. */
-import { NOT_BAD, policy } from '../fleet/operations/manifests.ts';
-import { createWorld } from '../fleet/operations/world.ts';
+/**
+ * `npm run bench -- sync [<other postern.mjs>]`: CPU time and peak memory of the built command, for 30 and 300 clusters. Another build is
+ * measured in the same run, with 30. Put kubectl on the path, as the runners of CI have it.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { loadavg, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { measured, runSenders, serve, writeProject } from './joined-project.ts';
 
-const RUNS = {
-  connect: [policy('maps')],
-  'no change': [policy('maps')],
-  'new resource': [policy('maps'), policy('secrets', NOT_BAD, { resources: ['secrets'] })],
-};
+/** It checks Pods, so it changes the largest condition of the prefilter. */
+const NEW_POLICY = 'latest-tag';
 
-/** Milliseconds of CPU for each cluster, by run. */
-async function measure(count: number): Promise<Record<string, number>> {
-  const world = await createWorld(Object.fromEntries(Array.from({ length: count }, (_, index) => [`c${index}`, {}])));
-  const row: Record<string, number> = { clusters: count };
-  for (const [name, manifests] of Object.entries(RUNS)) {
-    const before = process.cpuUsage();
-    const failed = (await world.sync(manifests)).clusters.find(({ enforcing }) => enforcing === undefined);
-    if (failed) throw new Error(`${failed.name}: ${failed.failure}`);
-    const { user, system } = process.cpuUsage(before);
-    row[name] = Math.round((user + system) / count / 100) / 10;
+async function measure(command: string, clusters: number) {
+  console.error(`${clusters} clusters with ${command}`);
+  const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+  const postern = (...args: readonly string[]) => measured(command, folder, ...args);
+  await writeProject(command, folder, clusters, NEW_POLICY);
+  const stop = await serve(command, folder);
+  try {
+    // The first sync writes the senders. The webhooks wait for their facts, and come with the second.
+    for (let round = 0; round < 2; round++) {
+      await postern('sync');
+      await runSenders(folder);
+    }
+    const status = await postern('status');
+    const unchanged = await postern('sync');
+    await postern('add', '--deny', NEW_POLICY);
+    const plan = await postern('sync', '--dry-run');
+    return {
+      'the plan for one new policy': plan,
+      'its sync': await postern('sync'),
+      'an unchanged sync': unchanged,
+      status,
+    };
+  } finally {
+    stop();
+    rmSync(folder, { recursive: true, force: true });
   }
-  return row;
 }
 
-await measure(30);
-console.log('milliseconds of CPU for each cluster');
-console.table([await measure(30), await measure(100), await measure(300)]);
+const [own, other] = ['dist/postern.mjs', ...process.argv.slice(2)].map((path) => resolve(path));
+const few = await measure(own, 30);
+const columns = {
+  '30 clusters': few,
+  '300 clusters': await measure(own, 300),
+  ...(other && { 'the other build, 30': await measure(other, 30) }),
+};
+console.log(`CPU seconds (multiple of the first column), and peak memory; load average ${loadavg()[1]?.toFixed(1)}\n`);
+console.log(`| | ${Object.keys(columns).join(' | ')} |\n|---|${'---|'.repeat(Object.keys(columns).length)}`);
+for (const [what, first] of Object.entries(few)) {
+  const cells = Object.values(columns).map(({ [what]: { seconds, mebibytes } }) => {
+    return `${seconds.toFixed(1)} s (${(seconds / first.seconds).toFixed(1)}), ${mebibytes.toFixed(0)} MiB`;
+  });
+  console.log(`| ${what} | ${cells.join(' | ')} |`);
+}

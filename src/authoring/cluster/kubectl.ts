@@ -1,7 +1,7 @@
 /** Reads clusters with kubectl: it has the user's kubeconfig, and the login plugins of all providers (docs/adr/0006-kubectl.md). */
 import { execFile } from 'node:child_process';
 import type { Io } from '#authoring/output';
-import { isList, isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
+import { isList, isObject, type Json, type JsonObject, objectsAt, own, parseJson, stringAt } from '#engine/values';
 import { ClusterError, errorOfKubectl, withoutTokens } from './cluster-error.ts';
 import { toolEnvironment } from './environment.ts';
 
@@ -61,4 +61,13 @@ export async function getObjects(io: Io, context: string, ...args: readonly stri
   const found: Json = parseJson(await kubectl(io, context, ['get', ...args, '--output=json']));
   const items = isObject(found) ? own(found, 'items') : undefined;
   return isList(items) ? items.filter(isObject) : [];
+}
+
+/** The names of the contexts in the kubeconfig. `undefined` when kubectl does not tell. */
+export async function contextNames(io: Io): Promise<ReadonlySet<string> | undefined> {
+  const config = await kubectl(io, '', ['config', 'view', '--output=json'])
+    .then((text): Json => parseJson(text))
+    .catch(() => undefined);
+  if (stringAt(config, 'kind') !== 'Config') return undefined;
+  return new Set(objectsAt(config, 'contexts').map((one) => stringAt(one, 'name')));
 }

@@ -2,7 +2,7 @@
 import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClusterClient, kubectlClient, toolEnvironment } from '#authoring/cluster';
+import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#authoring/cluster';
 import { reasonOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -35,6 +35,8 @@ export interface Fleet {
   /** The user says that the function is of this version. Counts only where it cannot be asked. */
   readonly isDeployed: boolean;
   cluster(context: string): ClusterClient;
+  /** True if the kubeconfig surely has no such context. It starts kubectl once for all clusters. */
+  lacksContext(context: string): Promise<boolean>;
   /** Calls a path of the function from this machine. Rejects when it does not answer. */
   call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
   /** The certificate that clusters trust, in PEM; `undefined` for one of a public authority. */
@@ -111,6 +113,8 @@ export async function openFleet(
 ): Promise<Fleet> {
   const store = given ?? (await openProjectStore(project, io, anyKey));
   const trust = once(() => trustOf(project));
+  const toolIo = (): Io => ({ ...io, env: toolEnvironment(io.env, project.store) });
+  const contexts = once(() => contextNames(toolIo()));
   return {
     project,
     store,
@@ -118,7 +122,8 @@ export async function openFleet(
     signer: project.publicKeys.length === 0 ? undefined : await findSigner(project, io, anyKey),
     statusToken: await readStatusToken(project, io),
     isDeployed,
-    cluster: (context) => kubectlClient({ ...io, env: toolEnvironment(io.env, project.store) }, context),
+    cluster: (context) => kubectlClient(toolIo(), context),
+    lacksContext: async (context) => context !== '' && (await contexts())?.has(context) === false,
     call: async (path, options) =>
       sendRequest(`${urlOf(project)}${path}`, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
     certificate: async () => (await trust()).certificate,

@@ -111,6 +111,7 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       statusToken: '',
       isDeployed: false,
       cluster: (context) => cluster(context).client,
+      lacksContext: async () => false,
       call: (path, options) => fetch(`${world.project.url}${path}`, options, '198.51.100.1'),
       certificate: async () => world.certificate,
       hasPresentSignature: async () => true,

@@ -2,12 +2,13 @@
  * A cache of what never changes: bundles, routings, and what follows from them. Most clusters of a fleet share these, so an operation
  * computes each once. It also holds what a plan has made and nothing has stored yet.
  */
+
 import { createHash } from 'node:crypto';
 import type { Labels } from '#engine/kubernetes';
-
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { type CompiledPolicies, viewKey, viewOf } from '#engine/policy';
 import { BundleError, type BundleStore } from '#runtime/bundle';
 import { RELEASE } from '#runtime/serve/release.ts';
+import { without } from '../without.ts';
 import { fetchBundle } from './bundles.ts';
 import {
   changesSeveralEntries,
@@ -86,6 +87,8 @@ export function createArchive(store: BundleStore): Archive {
     changesSeveralEntries(await routing(id), await whole(before), await whole(after)),
   );
   const byInputs = new Map<string, MadeRouting>();
+  // Labels reach the entries only through what they select. So `region: eu` and `region: us` mostly share one prefilter.
+  const entriesByContent = new Map<string, FleetRouting['entries']>();
   return {
     policies,
     routing,
@@ -98,17 +101,23 @@ export function createArchive(store: BundleStore): Archive {
         request,
       ]);
       const inputs = `sha256-${createHash('sha256').update(text).digest('hex')}`;
-      const knownEntries = last?.inputs === inputs ? last.entries : undefined;
+      const selected = [{ ...main, labels: request.labels }, ...others].map((one) => [
+        one.digest,
+        viewKey(one.compiled, one),
+      ]);
+      const content = JSON.stringify([selected, without(request, 'labels')]);
+      const knownEntries = last?.inputs === inputs ? last.entries : entriesByContent.get(content);
       const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
       const one = byInputs.get(inputs) ?? makeRouting(main.compiled, views, { ...request, knownEntries });
       byInputs.set(inputs, one);
+      entriesByContent.set(content, one.routing.entries);
       made.set(one.id, one);
       return { ...one, recipe: { routing: one.id, inputs } };
     },
     async storeRoutings(ids) {
       for (const id of ids) if (made.has(id)) await storeOnce(id);
     },
-    covers: async (id, view) => (await unlessLost(isCovered(id, view))) ?? false,
+    covers: async (id, { digest, labels = {} }) => (await unlessLost(isCovered(id, { digest, labels }))) ?? false,
     changesSeveralEntries: async (...asked) => (await unlessLost(changes(...asked))) ?? false,
   };
 }

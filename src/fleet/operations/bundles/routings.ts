@@ -53,9 +53,10 @@ export function makeRouting(
   const labels = Object.fromEntries(Object.entries(request.labels).sort());
   const names = new Set(request.exceptions);
   const activeExceptions = main.exceptions?.filter(({ name }) => names.has(name)) ?? [];
-  const views = [{ ...viewOf(main, { labels }), activeExceptions }, ...others] as const;
+  const view = viewOf(main, { labels });
+  const views = [activeExceptions.length > 0 ? { ...view, activeExceptions } : view, ...others] as const;
   const { routing: planned, diagnostics } = planRouting(views, request);
-  const facts = joinScopes(request.lacksFacts ? [] : views.map((view) => factsNeeded(planned, view)));
+  const facts = joinScopes(request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one)));
   const routing = { ...planned, labels, facts };
   return { id: idOf(encode(routing)), routing, diagnostics };
 }

@@ -14,11 +14,11 @@ import {
   tokenPlaceholder,
   WAITING,
   WEBHOOKS,
+  webhooksText,
   withHeader,
   yamlOf,
 } from '../gitops/folder.ts';
 import { chartAnnotations } from '../gitops/recover.ts';
-import { manifestText } from '../objects/manifest-text.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import { waitingText } from '../render/stages.ts';
@@ -69,7 +69,7 @@ export function keptWebhooks({ connection }: Wanted, exported: Exported, routing
 }
 
 function newWebhooks({ request, configurations, secrets }: ClusterTarget): string {
-  const text = manifestText(configurations.filter(({ object }) => object.webhooks?.length));
+  const text = webhooksText(configurations.filter(({ object }) => object.webhooks?.length));
   return withHeader(text.replaceAll(secrets.token, () => tokenPlaceholder(request.settings)));
 }
 

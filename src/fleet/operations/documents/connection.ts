@@ -1,9 +1,11 @@
 /** The part of a cluster's document that only the command reads: how the cluster is connected, and what was done there. */
+
 import * as v from 'valibot';
 import { excludedNamespacesOf, type RoutingOptions, type ServiceReference } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { EXACT_VERSIONS, type Labels } from '#engine/kubernetes';
 import { type Read, readBy } from '#engine/schema';
+import { memoFor } from '#engine/values';
 import { CONNECTION_FIELDS, type DeclaredCluster, isAddress, type Project, SERVICE } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 
@@ -66,7 +68,15 @@ export type Connection = Stored & Required<Pick<Stored, 'context' | 'provider' |
 
 /** How a cluster was connected the last time. Throws `InputError`. */
 export function connectionOf(name: string, cluster: Pick<Cluster, 'connection'> | undefined): Connection {
-  const read = readBy(CONNECTION, cluster?.connection ?? {});
+  const stored = cluster?.connection ?? {};
+  return connections(stored, name, () => readConnection(name, stored));
+}
+
+/** A plan asks for a cluster's connection dozens of times. */
+const connections = memoFor<Connection>();
+
+function readConnection(name: string, stored: object): Connection {
+  const read = readBy(CONNECTION, stored);
   if ('faults' in read) throw new InputError(`in the connection of \`${name}\`, ${read.faults[0]?.message}`);
   const { excludedPatterns, ...fields } = read.value;
   return {

@@ -2,13 +2,14 @@
 
 import { join, relative } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import type { WebhookConfiguration } from '#compiler/webhook';
+import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import { isObject, type JsonObject } from '#engine/values';
+import { isObject, type JsonObject, memo, stringifyJson } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Project, SECRETS, tokenVariable } from '#fleet/project';
 import type { Disk } from '../fleet.ts';
 import { manifestText } from '../objects/manifest-text.ts';
+import { sharedByClusters } from './shared-text.ts';
 
 const MARK = '# Made by `postern sync --out`';
 export const FACTS = 'facts.yaml';
@@ -82,9 +83,16 @@ export async function removeExport(disk: Disk, folder: string, isDryRun = false)
   return wasThere;
 }
 
-export function webhooksIn(text: string | undefined): readonly WebhookConfiguration[] {
+const webhooksAsJson = sharedByClusters((yaml) => JSON.stringify(objectsIn(yaml)));
+const webhooksAsYaml = sharedByClusters((json) => manifestText(JSON.parse(json)));
+
+export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
   // INVARIANT: an earlier export wrote them
-  return objectsIn(text) as unknown as readonly WebhookConfiguration[];
+  return JSON.parse(webhooksAsJson(text));
+}
+
+export function webhooksText(configurations: readonly CommentedDocument[]): string {
+  return webhooksAsYaml(JSON.stringify(configurations));
 }
 
 /** The objects of a file; none if it is missing or damaged. */
@@ -94,6 +102,11 @@ export function objectsIn(text = ''): readonly JsonObject[] {
     .filter(isObject);
 }
 
+/** Most objects, such as roles and native policies, are the same in all clusters. A cluster has about twenty. */
+const documents = memo<string>(500);
+
 export function yamlOf(objects: readonly JsonObject[]): string {
-  return manifestText(objects.map((object) => ({ object, comments: [] })));
+  return objects
+    .map((object) => documents(stringifyJson(object), () => manifestText([{ object, comments: [] }])))
+    .join('---\n');
 }

@@ -85,7 +85,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   ]);
   const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
     fleet.progress(`probing ${name}`);
-    const { isRotating, labels = {}, record } = connectionOf(name, cluster);
+    const { isRotating, labels = {}, record, sender } = connectionOf(name, cluster);
     const channel = channels.get(cluster.channel) ?? { problem: `the channel ${cluster.channel} does not exist` };
     if (hasLeft(project, name, cluster))
       return {
@@ -98,7 +98,9 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
         reason: removedText(name),
         removed: true,
       };
-    const client = probes ? fleet.cluster(contextOf(project, name, cluster)) : undefined;
+    const context = contextOf(project, name, cluster);
+    // A sender's report takes the place of kubectl's error, so kubectl need not start for each cluster just to fail.
+    const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
     const running = typeof instance === 'string' ? undefined : instance.get(name);
     const request = { name, cluster, client, functionOutage: outage, functionFailure: running?.failure };
     const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });

@@ -6,6 +6,7 @@ import { excludedNamespacesOf } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { type BundleStore, type Cluster, canonicalJson } from '#runtime/bundle';
 import type { LoadedView, View } from '../bundles/archive.ts';
 import { createArchive, unlessLost } from '../bundles/archive.ts';
@@ -28,6 +29,8 @@ export async function wantedBackstop(
   return backstopAt(now(), name, cluster, { digest, labels, compiled: await archive.policies(digest) });
 }
 
+const backstops = memoFor<WantedBackstop>();
+
 /** The backstop of a cluster, with the exceptions that hold at `now`, in milliseconds since the epoch. */
 export function backstopAt(
   now: number,
@@ -37,12 +40,15 @@ export function backstopAt(
 ): WantedBackstop {
   const connection = connectionOf(name, cluster);
   const view = viewOf(compiled, { cluster: name, labels, now });
-  const backstop = backstopOf(view, cluster.kubernetes, excludedNamespacesOf(routingOptionsOf(connection)));
-  const { objects } = backstop;
-  return {
-    ...backstop,
-    digest: objects.length === 0 ? '' : createHash('sha256').update(canonicalJson(objects)).digest('hex'),
-  };
+  const excluded = excludedNamespacesOf(routingOptionsOf(connection));
+  return backstops(view, JSON.stringify([cluster.kubernetes, excluded]), () => {
+    const backstop = backstopOf(view, cluster.kubernetes, excluded);
+    const { objects } = backstop;
+    return {
+      ...backstop,
+      digest: objects.length === 0 ? '' : createHash('sha256').update(canonicalJson(objects)).digest('hex'),
+    };
+  });
 }
 
 export async function isBackstopDue(fleet: Fleet, name: string, cluster: Cluster, view: View): Promise<boolean> {

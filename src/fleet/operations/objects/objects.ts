@@ -105,8 +105,9 @@ export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, pr
   if (!actual || !contains(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
     return contains(actual, withoutDefaults(wanted));
-  const content = ({ webhooks, spec }: JsonObject): string => canonicalJson(withoutDefaults(webhooks ?? spec) ?? null);
-  return content(wanted) === content(withoutManagedNamespaces(actual, wanted, provider));
+  const content = ({ webhooks, spec }: JsonObject): Json => withoutDefaults(webhooks ?? spec) ?? null;
+  const [one, other] = [content(wanted), content(withoutManagedNamespaces(actual, wanted, provider))];
+  return contains(one, other) && contains(other, one);
 }
 
 /** Whether postern made an object. */
@@ -156,7 +157,7 @@ function contains(actual: Json | undefined, wanted: Json | undefined): boolean {
     );
   if (isObject(wanted))
     return isObject(actual) && Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
-  return canonicalJson(actual ?? null) === canonicalJson(wanted ?? null);
+  return actual === wanted || canonicalJson(actual ?? null) === canonicalJson(wanted ?? null);
 }
 
 /** What the API server fills in where the generator writes nothing. */

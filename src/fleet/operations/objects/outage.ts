@@ -1,7 +1,9 @@
 /** What an outage of the function would do to a cluster with a prefilter. Without one, `failClosed` says it all. */
+
 import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
@@ -15,6 +17,8 @@ export interface ClusterOutage extends Outage {
   readonly isAssumed?: true;
 }
 
+const outages = memoFor<Outage>();
+
 /** For the routing of `served` and its policies. Empty without a prefilter, and when the routing or the bundle is lost. */
 export async function outageIn(
   fleet: Fleet,
@@ -26,7 +30,8 @@ export async function outageIn(
   const compiled = routing?.prefilter && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
   const { policies } = await wantedBackstop(fleet, name, cluster, served);
-  const outage = outageOf(routing, viewOf(compiled, { ...served, cluster: name, now: fleet.now() }), policies);
+  const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
+  const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
   const isOld = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
   return { outage: { ...outage, summary: isOld ? OLD_FILTER : summaryOf(outage) } };
 }

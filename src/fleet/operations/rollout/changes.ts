@@ -2,7 +2,7 @@
 
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, clusterSelectorOf, withoutRootOrigin } from '#engine/policy';
-import { objectAt, stringAt } from '#engine/values';
+import { memoFor, objectAt, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 
 /** A policy, binding, param, exception or attestor that differs. */
@@ -49,10 +49,15 @@ function decidersOf(policies: CompiledPolicies | undefined): ReadonlyMap<string,
   return objects;
 }
 
+const texts = memoFor<ReadonlyMap<string, string>>();
+
 /** The canonical JSON of each object, by its kind and name. */
 export function objectsOf(policies: CompiledPolicies | undefined): ReadonlyMap<string, string> {
+  return policies ? texts(policies, '', () => textsOf(policies)) : new Map();
+}
+
+function textsOf(policies: CompiledPolicies): ReadonlyMap<string, string> {
   const objects = new Map([...decidersOf(policies)].map(([name, object]) => [name, canonicalJson(object)]));
-  if (!policies) return objects;
   for (const param of policies.params) {
     const metadata = objectAt(param, 'metadata') ?? {};
     const place = [stringAt(metadata, 'namespace'), stringAt(metadata, 'name')].filter(Boolean).join('/');

@@ -1,7 +1,9 @@
 /** What a cluster gains and loses between two views, whatever the cause: a policy, a selector, a label or its channel. */
+
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
@@ -34,16 +36,25 @@ export async function gainsOf(
 ): Promise<Gains> {
   if (before && isSameView(before, after))
     return { gains: [], loses: [], updates: [], switches: [], denials: { gained: 0, lost: 0 } };
-  const bound = async ({ digest, labels }: View): Promise<CompiledPolicies> => {
-    const view = viewOf(await archive.policies(digest), { cluster, labels, now: now() });
-    return {
-      ...view,
-      validating: view.validating.filter(({ bindings }) => bindings.length > 0),
-      mutating: view.mutating.filter(({ bindings }) => bindings.length > 0),
-      exceptions: view.activeExceptions ?? [],
-    };
-  };
-  const [old, current] = [before && (await unlessLost(bound(before))), await unlessLost(bound(after))];
+  const seen = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
+    viewOf(await archive.policies(digest), { cluster, labels, now: now() });
+  const [old, current] = [before && (await unlessLost(seen(before))), await unlessLost(seen(after))];
+  return gainsBetween(old && boundIn(old), current && boundIn(current));
+}
+
+const boundViews = memoFor<CompiledPolicies>();
+
+/** The policies that have a binding, and the exceptions that hold. It is one object for each view, so `objectsOf` has it in its cache. */
+function boundIn(view: CompiledPolicies): CompiledPolicies {
+  return boundViews(view, '', () => ({
+    ...view,
+    validating: view.validating.filter(({ bindings }) => bindings.length > 0),
+    mutating: view.mutating.filter(({ bindings }) => bindings.length > 0),
+    exceptions: view.activeExceptions ?? [],
+  }));
+}
+
+function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolicies | undefined): Gains {
   const [had, has] = [actionsOf(old), actionsOf(current)];
   const changes = current ? changesBetween(old, current) : [];
   const others = (sign: Change['sign']): readonly string[] =>

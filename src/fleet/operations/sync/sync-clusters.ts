@@ -1,4 +1,4 @@
-/** The two steps of a sync for its clusters. All are planned before anything is published, and each is delivered after that. */
+/** The two steps of a sync for each cluster: the plan, and its delivery. */
 
 import pMap from 'p-map';
 import { hasCode } from '#authoring/cluster';
@@ -44,16 +44,29 @@ export interface Unplanned extends ClusterResult {
 
 const ROLES_FIX = 'apply the output of `postern sync --roles sync` again, or for a dry run that of `--roles plan`';
 
-/** With `checksRights`, each change is tried as a dry run. A cluster that fails does not stop the others. */
-export function planClusters(
+/** Gives the plan for one cluster. It rejects only for a bug. */
+export type Planning = () => Promise<Plan | Unplanned>;
+
+interface Plannings {
+  /** One for each request. */
+  readonly all: readonly Planning[];
+  /** Those of the clusters in which this account lacks a right. Only `checksRights` finds them. */
+  readonly refused: readonly Planning[];
+}
+
+/**
+ * With `checksRights`, all clusters are planned now, and each change is tried as a dry run. Otherwise a cluster is planned when its turn
+ * comes, so that only a few plans are in memory: each holds its old and its new webhooks.
+ */
+export async function planClusters(
   fleet: Fleet,
   requests: readonly ClusterRequest[],
   channelOf: (request: ClusterRequest) => Channel,
   { isDryRun, checksRights }: Readonly<Record<'isDryRun' | 'checksRights', boolean>>,
-): Promise<readonly (Plan | Unplanned)[]> {
+): Promise<Plannings> {
   const namesByUid = new Map<string, string>();
   const planOne = async (request: ClusterRequest): Promise<Plan> => {
-    fleet.progress(`planning ${request.name}`);
+    fleet.progress(`planning ${request.name}, cluster ${requests.indexOf(request) + 1} of ${requests.length}`);
     const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
     const { observed, connection, changes } = plan;
     if (request.out !== undefined) return plan;
@@ -65,21 +78,27 @@ export function planClusters(
     if (checksRights) await fleet.cluster(connection.context).checkRights(objects);
     return plan;
   };
-  return pMap(
-    requests,
-    (request) =>
-      planOne(request).catch((error: unknown) => ({
-        ...failed(request.name, error),
-        lacksRight: hasCode(error, 'forbidden'),
-      })),
-    IN_PARALLEL,
+  const later = requests.map(
+    (request): Planning =>
+      () =>
+        planOne(request).catch((error: unknown) => ({
+          ...failed(request.name, error),
+          lacksRight: hasCode(error, 'forbidden'),
+        })),
   );
+  if (!checksRights) return { all: later, refused: [] };
+  const plans = await pMap(later, (planning) => planning(), IN_PARALLEL);
+  const made =
+    (plan: Plan | Unplanned): Planning =>
+    async () =>
+      plan;
+  return { all: plans.map(made), refused: plans.filter((one) => 'lacksRight' in one && one.lacksRight).map(made) };
 }
 
-/** `channelOf` gives the channels as they were written. A dry run only describes the plans. */
+/** `channelOf` gives the channels as they were written. A dry run only describes the plans. A cluster that fails does not stop the others. */
 export function deliverClusters(
   fleet: Fleet,
-  plans: readonly (Plan | Unplanned)[],
+  plans: readonly Planning[],
   channelOf: (request: ClusterRequest) => Channel,
   isDryRun: boolean,
 ): Promise<readonly ClusterResult[]> {
@@ -90,7 +109,8 @@ export function deliverClusters(
     return exported ? writePlan(fleet, plan, exported) : applyPlan(fleet, plan);
   };
   let done = 0;
-  const deliverOne = async (plan: Plan | Unplanned): Promise<ClusterResult> => {
+  const deliverOne = async (planning: Planning): Promise<ClusterResult> => {
+    const plan = await planning();
     if ('lacksRight' in plan) return without(plan, 'lacksRight');
     const { name } = plan.request;
     fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);

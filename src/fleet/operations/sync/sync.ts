@@ -108,10 +108,10 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const channelOf = ({ settings }: ClusterRequest): Channel =>
     channels.get(settings.channel ?? project.channel) as Channel;
   const publishes = !isDryRun && moves.some(({ isUnchanged }) => !isUnchanged);
-  const planned = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights: publishes });
+  const checksRights = publishes && out === undefined;
+  const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
   const common = { undeclared, adopt, warnings, transitions };
-  const refused = planned.filter((one) => 'lacksRight' in one && one.lacksRight);
-  if (publishes && refused.length > 0)
+  if (refused.length > 0)
     return {
       moves: [],
       withheld:

@@ -1,0 +1,84 @@
+/** A real project for benchmarks: the shipped policies with `Deny`, and joined clusters that get their manifests from `sync --out`. */
+import { execFile, spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { terminal } from '#apps/cli/terminal.ts';
+import { sendFacts } from '#fleet/operations/facts/send.ts';
+import { openFleet } from '#fleet/operations/fleet.ts';
+import { tokenPlaceholder, webhooksIn } from '#fleet/operations/gitops/folder.ts';
+import { tokenDigest } from '#fleet/operations/tokens.ts';
+import { loadProject } from '#fleet/project';
+import { sendProbe } from '#sender/send-probe.ts';
+import { freePort } from '../cluster/cluster.ts';
+import { fakeCluster } from '../fleet/operations/fake-cluster.ts';
+
+const NEED_A_REGISTRY = ['image-pinning', 'image-provenance', 'image-signatures'];
+const ENVIRONMENTS = ['dev', 'staging', 'prod'];
+const KUBERNETES = '1.34';
+const PRINT_PEAK = 'data:text/javascript,process.on("exit",()=>console.error("peak",process.resourceUsage().maxRSS))';
+
+const tokenOf = (name: string): string => name.padEnd(43, 'x');
+
+/** Runs the command in a folder. `seconds` is its CPU time with that of kubectl and Git. Rejects unless it exits with 0. */
+export async function measured(command: string, cwd: string, ...args: readonly string[]) {
+  const { stdout, stderr } = await promisify(execFile)(
+    'bash',
+    ['-c', '"$@" >&2 && times', 'bash', process.execPath, '--import', PRINT_PEAK, command, ...args],
+    { cwd, env: { ...process.env, KUBECONFIG: '/dev/null' }, maxBuffer: 2 ** 28 },
+  );
+  const seconds = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
+    (sum, [, m, s]) => sum + 60 * Number(m) + Number(s),
+    0,
+  );
+  return { seconds, mebibytes: Number(/^peak (\d+)$/m.exec(stderr)?.[1]) / 1024 };
+}
+
+/** Fills an empty folder. The clusters differ in their credentials, and in one label with three values. */
+export async function writeProject(command: string, folder: string, clusters: number, leftOut: string): Promise<void> {
+  await measured(command, folder, 'init', '.', '--url', `https://127.0.0.1:${await freePort()}`);
+  rmSync(join(folder, 'policies'), { recursive: true });
+  const shipped = readdirSync(join(command, '../../policies'));
+  const names = shipped.filter((name) => ![leftOut, ...NEED_A_REGISTRY].includes(name));
+  await measured(command, folder, 'add', '--deny', ...names);
+  const settings = '\nout: out\nimage: example.com/postern:1\nclusterFolder: fleet\nprefilter: true\n';
+  appendFileSync(join(folder, 'postern.yaml'), settings);
+  mkdirSync(join(folder, 'fleet'));
+  for (let index = 0; index < clusters; index++) {
+    const name = `cluster-${index}`;
+    const key = `ed25519:${generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x}`;
+    const cluster = {
+      kubernetes: KUBERNETES,
+      sender: true,
+      labels: { env: ENVIRONMENTS[index % ENVIRONMENTS.length] },
+      credentials: [{ token: tokenDigest(tokenOf(name)), key }],
+    };
+    writeFileSync(join(folder, 'fleet', `${name}.yaml`), JSON.stringify(cluster));
+  }
+}
+
+/** Starts the project's function, and returns how to stop it. */
+export async function serve(command: string, cwd: string): Promise<() => void> {
+  const server = spawn(process.execPath, [command, 'serve'], { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
+  await Promise.race([once(server.stdout.resume(), 'data'), once(server.stderr.resume(), 'data')]);
+  return () => server.kill();
+}
+
+/** Each cluster, which is one in memory, applies its webhooks. The real sender's code then stores its snapshot and its probe. */
+export async function runSenders(folder: string): Promise<void> {
+  const fleet = await openFleet(await loadProject(folder), terminal());
+  for (const name of Object.keys(fleet.project.clusters)) {
+    const cluster = fakeCluster(name, (url, { body }) => callFunction(fleet, url, body), KUBERNETES);
+    const webhooks = JSON.stringify(webhooksIn(readFileSync(join(folder, 'out', name, 'webhooks.yaml'), 'utf8')));
+    cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder({}), tokenOf(name))));
+    const inCluster = { ...fleet, cluster: () => cluster.client };
+    await sendFacts(inCluster, name);
+    await sendProbe(inCluster, name);
+  }
+}
+
+function callFunction(fleet, url: string, body: string) {
+  return fleet.call(new URL(url).pathname, { body, headers: { 'content-type': 'application/json' } });
+}
