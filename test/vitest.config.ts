@@ -39,7 +39,8 @@ const NODE = {
   testTimeout: 300_000,
   hookTimeout: 300_000,
   setupFiles: ['test/time-each-file.ts'],
-  env: { AWS_EC2_METADATA_DISABLED: 'true' },
+  // With `CI`, a command that is slow on a busy machine would print lines of progress.
+  env: { AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
   // Fewer garbage collections, and none that waits for a core of another worker.
   execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
 };

@@ -27,7 +27,7 @@ export default defineConfig({
     globalSetup: ['test/build-once.ts', 'test/cluster/setup.ts', 'test/short-lived-node.ts'],
     setupFiles: 'test/time-each-file.ts',
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
-    env: GO_SETTINGS,
+    env: { ...GO_SETTINGS, AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
     // Each file has its own API servers, and often waits for them. It also needs its own process: some change the environment.
     maxWorkers: 3,
     sequence: { sequencer: LongestFirst },

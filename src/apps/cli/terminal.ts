@@ -4,16 +4,20 @@ import type { Io } from '#authoring/output';
 
 const CLEAR_LINE = '\r\u001b[K';
 const PROGRESS_MS = 100;
+/** In the log of a CI job, progress is a line after so long a silence. */
+const LOG_PROGRESS_MS = 15_000;
 
-/** The `Io` of this process. Colours and progress are for terminals only. */
+/** The `Io` of this process. Colours are for terminals only. Progress is for terminals, and for CI, which sets the variable `CI`. */
 export function terminal(): Io {
   const { stdin, stdout, stderr, env } = process;
   const coloured = (stream: { readonly isTTY?: boolean }): boolean => stream.isTTY === true && !env['NO_COLOR'];
   let shown = false;
   let shownAt = 0;
+  let writtenAt = performance.now();
   const clear = (): void => {
     if (shown) stderr.write(CLEAR_LINE);
     shown = false;
+    writtenAt = performance.now();
   };
   // The reader of a pipe may close it early: `postern sync | head`. The work still ends, with its own exit code.
   for (const stream of [stdout, stderr])
@@ -31,6 +35,10 @@ export function terminal(): Io {
       stderr.write(text);
     },
     progress(text) {
+      if (!stderr.isTTY && env['CI'] && performance.now() - writtenAt >= LOG_PROGRESS_MS) {
+        writtenAt = performance.now();
+        stderr.write(`still working: ${text}\n`);
+      }
       if (!stderr.isTTY || performance.now() - shownAt < PROGRESS_MS) return;
       shownAt = performance.now();
       shown = true;

@@ -24,6 +24,7 @@ export async function buildBundle(
   const paths = args.paths.length > 0 ? args.paths : project.policies;
   const [exclude, kubernetes] = [args.texts('exclude'), args.text('kubernetes')];
   const files = await readManifests(paths, io, exclude);
+  io.progress(`compiling ${plural(files.length, 'file')}`);
   const { compiled, diagnostics, documents, source } = await compileSources(files, kubernetes);
   for (const name of await ignoredFiles(
     project,
