@@ -104,6 +104,7 @@ async function keepSending<Result>(
   const onChange = (): void => {
     isChanged = true;
   };
+  const firstTurn = fleet.now();
   while (!signal.aborted) {
     isChanged = false;
     const started = fleet.now();
@@ -121,7 +122,9 @@ async function keepSending<Result>(
     }
     // A copy of a cluster stays one until somebody merges a change, so it is in no hurry.
     const isRetried = watched ? watched.isUnsettled : !(result instanceof OtherCluster);
-    const pause = isRetried ? RETRY_MS : everyMs;
+    // All loops keep to the times of their first turn, also after a turn in between. So they can share a read (cached-store.ts).
+    const untilRegular = Math.max(everyMs - (Math.abs(started - firstTurn) % everyMs), LEAST_PAUSE_MS);
+    const pause = isRetried ? RETRY_MS : untilRegular;
     while (!signal.aborted && timeSince(started, fleet.now()) < (isChanged || hasNews() ? LEAST_PAUSE_MS : pause))
       await fleet.sleep(POLL_MS);
   }

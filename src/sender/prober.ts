@@ -1,8 +1,10 @@
 /** One turn of the sender's probes. Each also reports the sender's own status, even when the probe cannot be made. */
+
 import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import type { SenderStatus } from '#runtime/report-schemas';
 import { lostRevisionFinder } from './lost-revisions.ts';
+import { ReportConflict } from './replace-report.ts';
 import { type SentProbe, sendProbe, sendStatus } from './send-probe.ts';
 
 export interface ProberOptions {
@@ -36,7 +38,7 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
   const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
     if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;
     status = { jobs: jobsIn(all), at: fleet.now() };
-    await sendStatus(fleet, name, all, context).catch(({ message }: Error) =>
+    await retryingConflict(() => sendStatus(fleet, name, all, context)).catch(({ message }: Error) =>
       fleet.notify(`postern: cannot report the sender's status: ${message}`),
     );
   };
@@ -44,13 +46,20 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
     const others = otherFailures();
     reportedJobs = jobsIn(others);
     const all = { ...others, ...(watchFailure !== undefined && { probe: watchFailure }) };
-    const sent = await sendProbe(fleet, name, context, all, findLost).catch(async (error: Error) => {
-      await reportStatus({ ...others, probe: error.message });
-      throw error;
-    });
+    const sent = await retryingConflict(() => sendProbe(fleet, name, context, all, findLost)).catch(
+      async (error: Error) => {
+        await reportStatus({ ...others, probe: error.message });
+        throw error;
+      },
+    );
     if (sent) status = { jobs: reportedJobs, at: fleet.now() };
     else await reportStatus(others);
     return sent;
   };
   return { send, hasNews: () => jobsIn(otherFailures()) !== reportedJobs };
+}
+
+/** The first attempt relies on the cached report, which another Pod may have replaced in a rolling update. The second reads the store. */
+function retryingConflict<T>(send: () => Promise<T>): Promise<T> {
+  return send().catch((error: unknown) => (error instanceof ReportConflict ? send() : Promise.reject(error)));
 }

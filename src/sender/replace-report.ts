@@ -2,10 +2,13 @@
 import { InputError } from '#engine/diagnostics';
 import { type BundleStore, gzip, toBytes } from '#runtime/bundle';
 
-/** Replaces what is stored, whoever signed that. Throws `InputError` when somebody else was first, and rejects with `StoreError`. */
+/** Somebody else has written a report since this sender read it. */
+export class ReportConflict extends InputError {}
+
+/** Replaces what is stored, whoever signed that. Throws `ReportConflict`, and rejects with `StoreError`. */
 export async function replaceReport(store: BundleStore, key: string, json: string): Promise<void> {
   const bytes = gzip(toBytes(json));
   const got = await store.get(key, { isUnverified: true });
   const put = await (got.kind === 'object' ? store.putIfMatch(key, bytes, got.etag) : store.putIfAbsent(key, bytes));
-  if (put.kind === 'conflict') throw new InputError(`another sender writes \`${key}\` at the same time`);
+  if (put.kind === 'conflict') throw new ReportConflict(`another sender writes \`${key}\` at the same time`);
 }

@@ -11,6 +11,7 @@ import { type BundleStore, clusterKey, type Signer, StoreError, signedStore } fr
 import { fetchTrusting } from '#runtime/serve/node';
 import { readClusterKeys } from '#runtime/settings/cluster-store.ts';
 import { functionStore } from '#runtime/store/function.ts';
+import { cachedStore } from './cached-store.ts';
 
 export interface SenderTarget {
   readonly name: string;
@@ -98,5 +99,6 @@ async function throughFunction(
     (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
   );
   const signer = fallback ?? newest;
-  return { store: signedStore(storeOf(signer), { trusted: project.publicKeys, signer }), signer, certificate };
+  const store = cachedStore(storeOf(signer), cluster, now);
+  return { store: signedStore(store, { trusted: project.publicKeys, signer }), signer, certificate };
 }

@@ -1,4 +1,5 @@
 /** The monthly bill in US dollars, from counted reads and log bytes. docs/maintainers/architecture.md has the dates of the prices, and the assumptions. */
+import { idleHour } from './idle-sender.ts';
 import { type Usage, usageOf } from './usage.ts';
 
 /** Millions of requests a month in one cluster: one a second. Without a prefilter, each is a review. */
@@ -16,9 +17,21 @@ const PLATFORM_LOG_BYTES = 270;
 type Billed = Usage & { readonly writes: number };
 type Bill = Record<'requests' | 'compute' | 'store' | 'logs', number>;
 
-/** For one request: the sender of a snapshot writes it once a minute, after it has read it and the cluster's document. */
-const SENDER = { writes: 1 / 60, reads: 2 / 60 };
+/** Of a month of 30 days, in millions. */
+const HOURS = 720 / 1e6;
 
+/** Adds the calls of the senders to the reviews. Each counts with the CPU time of a review, and waits for each use of the store. */
+function withSenders(reviews: number, usage: Usage, hours: number, hour): readonly [millions: number, usage: Billed] {
+  const millions = reviews + hours * hour.calls;
+  const ofSenders = { reads: hour.reads, writes: hour.writes, waits: hour.reads + hour.writes };
+  const averages = Object.entries({ ...usage, writes: 0 }).map(([what, each]) => [
+    what,
+    (reviews * each + hours * (ofSenders[what] ?? 0)) / millions,
+  ]);
+  return [millions, Object.fromEntries(averages)];
+}
+
+const totalOf = (bill: Bill): number => Object.values(bill).reduce((sum, part) => sum + part);
 const beyond = (included: number, used: number): number => Math.max(0, used - included);
 
 function workerBill(millions: number, { reads, lists, writes, logLines }: Billed, isTuned: boolean): Bill {
@@ -51,15 +64,16 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
   if (!(Number(compliant) >= 0 && Number(compliant) <= 1 - DENIED))
     throw new Error(`the share of compliant requests must be from 0 to ${1 - DENIED}, not \`${compliant}\``);
   const rows: object[] = [];
+  const senders = [await idleHour(false), await idleHour(true)];
   for (const [platform, billOf] of Object.entries({ worker: workerBill, lambda: lambdaBill })) {
     for (const [clusters, isTuned, hasSnapshots = false, filtered = 0] of [
       [3, true],
       [30, true],
       [300, true],
-      [30, false],
       [3, true, true],
       [30, true, true],
       [300, true, true],
+      [30, false],
       [30, false, true],
       ...[false, true].flatMap((snapshots) =>
         [3, 30, 300].map((count) => [count, true, snapshots, Number(compliant)] as const),
@@ -76,12 +90,9 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         logLevel,
         ...(hasSnapshots && { snapshots: 'heartbeat' }),
       });
-      const { reads, writes } = hasSnapshots ? SENDER : { reads: 0, writes: 0 };
-      const bill = billOf(
-        clusters * MILLIONS * sent,
-        { ...usage, reads: usage.reads + reads / sent, writes: writes / sent },
-        isTuned,
-      );
+      const hour = senders[Number(hasSnapshots)];
+      const bill = billOf(...withSenders(clusters * MILLIONS * sent, usage, clusters * HOURS, hour), isTuned);
+      const idle = billOf(...withSenders(0, usage, clusters * HOURS, hour), isTuned);
       rows.push({
         platform,
         clusters,
@@ -89,7 +100,8 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         hasSnapshots,
         filtered,
         ...bill,
-        total: Object.values(bill).reduce((sum, part) => sum + part),
+        total: totalOf(bill),
+        idle: totalOf(idle),
       });
     }
   }

@@ -378,7 +378,18 @@ describe('the sender audits', () => {
     // Only the loop's own waits take time.
     const sleep = async (milliseconds) => world.tick(milliseconds === 50 ? 1 : 0);
     await watchAudits(world.fleet({ sleep }), 'prod', { everyMs: 60_000, signal: stop.signal, onResult });
-    expect(turns).toEqual(['0 1', '10 error', '12 not due', '30 1', '70 1', '130 not due', '150 0', '210 not due']);
+    expect(turns).toEqual([
+      '0 1',
+      '10 error',
+      '12 not due',
+      '30 1',
+      '60 not due',
+      '70 1',
+      '120 not due',
+      '150 0',
+      '180 not due',
+      '240 not due',
+    ]);
   });
 
   it('until it is stopped, and stores no scan that the stop has cut', async () => {

@@ -1,4 +1,5 @@
 /** A fleet with one cluster, `prod`, whose commands reach no cluster. Files go through Git, and the sender reports through the function. */
+
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +12,17 @@ import { withDefaults } from '#fleet/project';
 import { readSigningKey, signedStore } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';
 import { createAuditor, createProber, sendProbe, snapshotSender } from '#sender';
+import { cachedStore } from '#sender/cached-store.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { build } from './manifests.ts';
 import { createWorld } from './world.ts';
 
 const objectsIn = (text) => parseAllDocuments(text).flatMap((one) => one.toJS() ?? []);
 
-export async function exportedFleet(declared = {}) {
+export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
   const world = await createWorld(declared);
   const folder = await mkdtemp(join(tmpdir(), 'postern-exported-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  atEnd(() => rm(folder, { recursive: true }));
   const { project } = world;
   const out = join(folder, 'out');
   Object.assign(project, { folder, out, store: 's3://bundles', image: 'postern:1' });
@@ -82,7 +84,7 @@ export async function exportedFleet(declared = {}) {
       const { store: address } = JSON.parse(prod.objects.get('ConfigMap postern/postern-facts').data['postern.yaml']);
       const fetch = (url, init) => world.app.fetch(new Request(url, init));
       const options = { url: address, cluster: 'prod', signers: async () => [signer], fetch, now: world.now };
-      const raw = address === project.url ? functionStore(options) : world.bucket;
+      const raw = address === project.url ? cachedStore(functionStore(options), 'prod', world.now) : world.bucket;
       return world.fleet({ signer, store: signedStore(raw, { trusted: project.publicKeys, signer }) });
     },
     async report(field) {

@@ -230,7 +230,7 @@ describe('a sender', () => {
     const [stop, started, times] = [new AbortController(), world.now(), []];
     const onResult = () => times.push((world.now() - started) / 1000) === 4 && stop.abort();
     await watchProbes(await sender(), 'prod', { context: undefined, everyMs: 60_000, signal: stop.signal, onResult });
-    expect(times).toEqual([0, 2, 62, 122]);
+    expect(times).toEqual([0, 2, 60, 120]);
   });
 
   it('reports a watch that keeps failing, until it works again', async () => {

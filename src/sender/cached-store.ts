@@ -1,0 +1,54 @@
+/**
+ * Each call of a sender to its store is a call of the function, which is billed. This saves two kinds of reads.
+ *
+ * A sender reads its snapshot and its report only to replace them, so it keeps what it wrote last. If somebody else has written since, the
+ * conditional write fails, and the next read asks the store. And its three jobs begin their turns together, so they share one read of the
+ * cluster's document.
+ */
+import { timeSince } from '#engine/values';
+import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult, probeKey } from '#runtime/bundle';
+
+/** Half of the least pause between two turns of a job, so that each turn gets a new document. */
+const SHARED_READ_MS = 500;
+
+/** `store` has the documents with their signatures. `now` gives milliseconds. */
+export function cachedStore(store: BundleStore, cluster: string, now: () => number): BundleStore {
+  const ownKeys = [factsKey(cluster), probeKey(cluster)];
+  const written = new Map<string, GetResult>();
+  let shared: { readonly at: number; readonly result: Promise<GetResult> } | undefined;
+
+  const get: BundleStore['get'] = async (key, options) => {
+    if (key === clusterKey(cluster)) {
+      if (!shared || timeSince(shared.at, now()) >= SHARED_READ_MS)
+        shared = { at: now(), result: store.get(key, options) };
+      return shared.result;
+    }
+    const known = written.get(key);
+    if (known) return known;
+    const got = await store.get(key, options);
+    // A sync may have written this snapshot, for a newer document. Whoever replaces it must have read that document.
+    if (key === factsKey(cluster) && got.kind === 'object') shared = undefined;
+    return got;
+  };
+
+  const remember = async (
+    key: string,
+    bytes: Uint8Array<ArrayBuffer>,
+    putting: Promise<PutResult>,
+  ): Promise<PutResult> => {
+    // A write without an answer may have been stored or not.
+    written.delete(key);
+    const put = await putting;
+    // The other writer can be the sender of a rebuilt cluster, which only its report tells.
+    if (put.kind === 'conflict') written.clear();
+    else if (ownKeys.includes(key)) written.set(key, { kind: 'object', bytes, etag: put.etag });
+    return put;
+  };
+
+  return {
+    ...store,
+    get,
+    putIfAbsent: (key, bytes) => remember(key, bytes, store.putIfAbsent(key, bytes)),
+    putIfMatch: (key, bytes, etag) => remember(key, bytes, store.putIfMatch(key, bytes, etag)),
+  };
+}

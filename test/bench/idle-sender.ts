@@ -1,0 +1,71 @@
+/** Counts what the sender of an idle cluster costs. Its loops and the function are the real ones; the clock and the cluster are simulated. */
+import { watchAudits, watchFacts, watchProbes } from '#sender';
+import { exportedFleet } from '../fleet/operations/exported-fleet.ts';
+import { namespace, policy } from '../fleet/operations/manifests.ts';
+
+const EVERY_MS = 60_000;
+const STEP_SECONDS = 1;
+const LOOPS = [watchFacts, watchProbes, watchAudits];
+
+/** In one hour: calls of the function, how many of them are probes, and the function's reads and writes of its store. */
+export async function idleHour(hasSnapshots: boolean) {
+  const cleanUps = [];
+  const fleet = await exportedFleet({}, (cleanUp) => cleanUps.push(cleanUp));
+  const { world } = fleet;
+  await fleet.join();
+  for (const _ of ['sender', 'webhooks']) {
+    await fleet.sync([hasSnapshots ? policy('a', "namespaceObject.metadata.name != 'closed'") : policy('a')]);
+    await fleet.deliver();
+  }
+  const sender = startLoops(await fleet.senderFleet(), world);
+  // A change between two regular turns must not leave the loops out of step.
+  await sender.runFor(25);
+  fleet.prod.put(namespace('new'));
+  await sender.runFor(120);
+
+  const counts = { calls: 0, probes: 0, reads: 0, writes: 0 };
+  const count = (owner, method, what) => {
+    const original = owner[method];
+    owner[method] = (...args) => {
+      counts[what]++;
+      return original.apply(owner, args);
+    };
+  };
+  count(world.app, 'fetch', 'calls');
+  count(fleet.prod.client, 'dryRun', 'probes');
+  count(world.bucket, 'get', 'reads');
+  count(world.bucket, 'putIfMatch', 'writes');
+  await sender.runFor(3_600);
+  const result = { ...counts, errors: await sender.stop(), state: (await fleet.status()).state };
+  await Promise.all(cleanUps.map((cleanUp) => cleanUp()));
+  return result;
+}
+
+/** The clock moves only while all loops sleep. */
+function startLoops(fleet, world) {
+  const [stop, errors, sleepers] = [new AbortController(), [], []];
+  const sleep = () => new Promise((wake) => sleepers.push(wake));
+  const onResult = (result) => result instanceof Error && errors.push(result.message);
+  const options = { context: 'prod', everyMs: EVERY_MS, signal: stop.signal, onResult };
+  const loops = LOOPS.map((loop) => loop({ ...fleet, sleep }, 'prod', options));
+  const wakeAll = () => sleepers.splice(0).map((wake) => wake());
+  const allAsleep = async () => {
+    while (sleepers.length < loops.length) await new Promise(setImmediate);
+  };
+  return {
+    async runFor(seconds) {
+      for (let passed = 0; passed < seconds; passed += STEP_SECONDS) {
+        await allAsleep();
+        world.tick(STEP_SECONDS);
+        wakeAll();
+      }
+      await allAsleep();
+    },
+    async stop() {
+      stop.abort();
+      wakeAll();
+      await Promise.all(loops);
+      return errors;
+    },
+  };
+}
