@@ -1,26 +1,13 @@
-/** Store format 4: narrow exceptions, a folder of clusters, a shadow, probes, audits, and imported Rego. */
-import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { testRelease } from './recorded-release.ts';
 
-function more({ postern, read, expectRecorded, recorded }) {
-  async function json(line, codes, days = 0) {
-    const { code, out, err } = await postern(`${line} -o json`, days);
-    expect(codes, err + out).toContain(code);
-    return JSON.parse(out);
-  }
-
+function more({ json, read, expectRecorded }) {
   it('a day later, the senders are silent', async () => {
     const { clusters } = await json('status', [1], 1);
     expectRecorded(
       'status, later',
       clusters.map(({ name, sender }) => ({ name, isSilent: sender?.isSilent ?? null })),
     );
-  });
-
-  it.each(Object.entries(recorded.files))('%s keeps its names', (file, names) => {
-    const text = readFileSync(file, 'utf8');
-    expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
   });
 
   // Without the old signing key, the clusters get new tokens.

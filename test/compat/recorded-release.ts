@@ -7,7 +7,7 @@ import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -39,12 +39,12 @@ function metricsIn(exposition) {
  * Declares the tests of a release. `afterWrites` says which recorded reviews are allowed after its recorded writes, twenty days later.
  * `prepare` gets the copy of the fixture, and returns how to adapt recorded text to this run. With `keepsUrl`, postern.yaml keeps
  * the recorded URL, and the fixture's clock.mjs sends its calls to the port of this run. `more` declares further tests, which run after
- * the recorded writes.
+ * the recorded writes. `afterInit` runs once the keys of this run exist.
  */
 export async function testRelease(
   release,
   afterWrites,
-  { prepare = async () => (same) => same, keepsUrl = false, more } = {},
+  { prepare = async () => (same) => same, keepsUrl = false, afterInit, more } = {},
 ) {
   const folder = fs.mkdtempSync(join(tmpdir(), 'postern-compat-'));
   const at = (name) => join(folder, name);
@@ -86,15 +86,32 @@ export async function testRelease(
       expect(line.endsWith('prometheus') ? metricsIn(out) : JSON.parse(out)).toEqual(kept(recorded.json[line]));
   }
 
-  async function ask(route, body) {
-    const sent = request(`https://127.0.0.1:${running.port}${route}${body ? '?timeout=30s' : ''}`, {
-      ca: read('.postern/tls.crt'),
-      agent: false,
-      method: body ? 'POST' : 'GET',
-      headers: { 'content-type': 'application/json', authorization: `Bearer ${read('.postern/status-token').trim()}` },
-    });
-    const [got] = await once(sent.end(body && JSON.stringify(body)), 'response');
-    return { status: got.statusCode, body: await text(got) };
+  async function json(line, codes, days = 0) {
+    const { code, out, err } = await postern(`${line} -o json`, days);
+    expect(codes, err + out).toContain(code);
+    return JSON.parse(out);
+  }
+
+  async function send(route, method, headers, body) {
+    const options = { ca: read('.postern/tls.crt'), agent: false, method, headers };
+    const [got] = await once(request(`https://127.0.0.1:${running.port}${route}`, options).end(body), 'response');
+    const bytes = await buffer(got);
+    return { status: got.statusCode, headers: got.headers, bytes, body: bytes.toString() };
+  }
+
+  function ask(route, body) {
+    const headers = {
+      'content-type': 'application/json',
+      authorization: `Bearer ${read('.postern/status-token').trim()}`,
+    };
+    return body ? send(`${route}?timeout=30s`, 'POST', headers, JSON.stringify(body)) : send(route, 'GET', headers);
+  }
+
+  /** Whether a recorded review is allowed now, or the status of its refusal. */
+  async function verdict(name) {
+    const { route, review } = reviews.find((one) => one.name === name);
+    const { status, body } = await ask(route, review);
+    return status === 200 ? JSON.parse(body).response.allowed : status;
   }
 
   async function serve(days) {
@@ -107,7 +124,9 @@ export async function testRelease(
       POSTERN_PUBLIC_KEYS: read('postern.yaml')
         .match(/ed25519:[\w-]{43}/g)
         .join(),
-      POSTERN_CLUSTERS: reviews.some(({ route }) => route.includes('/far/')) ? 'prod,dev,edge,far' : 'prod,dev,edge',
+      POSTERN_CLUSTERS: ['prod', 'dev', 'edge', 'far']
+        .filter((name) => reviews.some(({ route }) => route.includes(`/${name}/`)))
+        .join(),
       POSTERN_TLS_CERT: '.postern/tls.crt',
       POSTERN_TLS_KEY: '.postern/tls.key',
       POSTERN_THREADS: '1',
@@ -133,6 +152,7 @@ export async function testRelease(
     const [key] = /ed25519:[\w-]{43}/.exec(read('new/postern.yaml'));
     const project = read('postern.yaml').replace(/^url: .*/m, `url: ${keepsUrl ? recordedUrl : url}`);
     fs.writeFileSync(at('postern.yaml'), project.replace('publicKeys:\n', `publicKeys:\n- ${key}\n`));
+    await afterInit?.({ at, read });
     await once(free.close(), 'close');
     await serve(0);
   }, 120_000);
@@ -189,15 +209,27 @@ export async function testRelease(
     });
 
     it('its URLs follow a promotion, a rollback and the end of an exception', async () => {
-      for (const write of recorded.writes) await command(...write);
+      for (const write of recorded.writes ?? []) await command(...write);
       await serve(20);
-      for (const [name, allowed] of Object.entries(afterWrites)) {
-        const { route, review } = reviews.find((one) => one.name === name);
-        expect(JSON.parse((await ask(route, review)).body).response.allowed, name).toBe(allowed);
-      }
+      for (const [name, allowed] of Object.entries(afterWrites)) expect(await verdict(name), name).toBe(allowed);
     });
 
-    more?.({ postern, read, expectRecorded: (name, now) => expect(now).toEqual(kept(recorded.json[name])), recorded });
+    it.each(Object.entries(recorded.files ?? {}))('%s keeps its names', (file, names) => {
+      const text = fs.readFileSync(file, 'utf8');
+      expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
+    });
+
+    more?.({
+      postern,
+      read,
+      at,
+      serve,
+      send,
+      verdict,
+      json,
+      expectRecorded: (name, now) => expect(now).toEqual(kept(recorded.json[name])),
+      recorded,
+    });
 
     it('a changed document is refused', async () => {
       fs.writeFileSync(at('store/clusters/prod.json'), read('store/clusters/prod.json').replace('self-managed', 'eks'));

@@ -1,0 +1,98 @@
+/** Store format 5: joined clusters, a rotation, a local copy, an inventory, and the signed requests of their Pods. */
+
+import fs from 'node:fs';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { expect, it } from 'vitest';
+import { readSigningKey, signedStore } from '#runtime/bundle';
+import { memoryStore } from '#runtime/store/memory.ts';
+import { testRelease } from './recorded-release.ts';
+
+/**
+ * The recording has no private keys. A command would publish again for the new signing key, and call the cluster pending for the new
+ * certificate. So the channel gets the signature of this run, and the report its certificate.
+ */
+async function afterInit({ at, read }) {
+  const [bucket, signer] = [memoryStore(), await readSigningKey(read('.postern/signing-key.pem'))];
+  const signAgain = async (key, change) => {
+    const stored = fs.readFileSync(at(`store/${key}`));
+    await signedStore(bucket, { trusted: [], signer }).putIfAbsent(
+      key,
+      change(stored.subarray(stored.indexOf('\n') + 1)),
+    );
+    fs.writeFileSync(at(`store/${key}`), (await bucket.get(key)).bytes);
+  };
+  fs.cpSync(at('store'), at('recorded-store'), { recursive: true });
+  await signAgain('channels/stable.json', (same) => same);
+  await signAgain('probes/prod.json.gz', (bytes) =>
+    gzipSync(String(gunzipSync(bytes)).replace(/(?<="caBundle":")[^"]+/g, btoa(read('.postern/tls.crt')))),
+  );
+}
+
+function more({ postern, json, read, at, serve, send, verdict, expectRecorded, recorded }) {
+  const requests = JSON.parse(read('requests.json'));
+  const replay = ({ path, method, headers, body }) => send(path, method, headers, body && Buffer.from(body, 'base64'));
+  const tokens = () => Promise.all(['violator, with the first token', 'violator'].map(verdict));
+
+  it('its project for GitOps can be upgraded, and a new one has the same files', async () => {
+    const before = read('gitops/postern.yaml');
+    for (const line of ['init fresh --gitops --store s3://postern-bundles', 'init --upgrade gitops'])
+      expect(await postern(line)).toMatchObject({ code: 0 });
+    expect(recorded.initFiles.filter((name) => !fs.existsSync(at(`fresh/${name}`)))).toEqual([]);
+    expect([read('gitops/postern.yaml'), fs.existsSync(at('gitops/postern/postern.mjs'))]).toEqual([before, true]);
+  });
+
+  it('the requests of its senders and of its local copy get their answers', async () => {
+    fs.renameSync(at('store'), at('kept-store'));
+    fs.renameSync(at('recorded-store'), at('store'));
+    await serve(0);
+    for (const one of requests) {
+      const { status, headers, bytes } = await replay(one);
+      const stored = () => fs.readFileSync(at(one.path.replace(/^\/v1\/store\/\w+/, 'store')));
+      expect([status, 'postern-store' in headers], one.path).toEqual([one.status, true]);
+      if (status === 200) expect(bytes.equals(stored()), one.path).toBe(true);
+      if (one.method === 'PUT') expect(stored().toString('base64')).toBe(one.body);
+      if (status !== 304) expect(headers.etag).toMatch(/^"[A-Za-z\d+/=]*"$/);
+    }
+    expect((await replay(requests.find(({ method }) => method === 'PUT'))).status).toBe(412);
+    expectRecorded('report of edge', (await json('report --cluster edge', [0, 3])).policies);
+    fs.rmSync(at('store'), { recursive: true });
+    fs.renameSync(at('kept-store'), at('store'));
+  });
+
+  it('a sync keeps the settings of its Pods, and both tokens of its rotation', async () => {
+    await serve(0);
+    const result = await json('sync --allow-stale', [0]);
+    expectRecorded('sync', result);
+    for (const [cluster, parts] of Object.entries(recorded.manifests)) {
+      const folder = `postern-clusters/${cluster}`;
+      const files = fs.readdirSync(at(folder), { recursive: true }).filter((name) => name.endsWith('.yaml'));
+      const text = files.map((name) => read(`${folder}/${name}`)).join();
+      expect(parts.filter((part) => !text.includes(part))).toEqual([]);
+    }
+    expect(await tokens()).toEqual([false, false]);
+  });
+
+  it('the report of its sender ends the first token and key', async () => {
+    fs.copyFileSync(at('probe-after-rotation.gz'), at('store/probes/prod.json.gz'));
+    await json('sync --allow-stale', [0], recorded.rotatedAfterSeconds / 86_400);
+    await serve(0);
+    const reads = await Promise.all(requests.filter(({ path }) => path.endsWith('/clusters/prod.json')).map(replay));
+    expect([...(await tokens()), reads[0].status, reads[1].status]).toEqual([404, false, 200, 404]);
+  });
+
+  it('its inventory gives the impact of a change', async () => {
+    for (const name of ['exceptions', 'tests']) fs.rmSync(at(`policies/${name}.yaml`));
+    expectRecorded('impact', (await json('sync --dry-run --impact --allow-stale --allow-deletion', [0, 3])).impact);
+  });
+
+  it('it can be rolled back and suspended', async () => {
+    expectRecorded('rollback', await json('rollback stable --to 1', [0]));
+    expectRecorded('suspend', await json('suspend edge', [0]));
+  });
+}
+
+await testRelease(
+  '5ff5bd8',
+  { 'exception: a true condition': false, 'exception: an image by pattern': true },
+  { keepsUrl: true, afterInit, more },
+);
