@@ -114,13 +114,26 @@ function jsonObjectIn(text: string): { readonly end: number; readonly items: rea
     const character = text[at];
     if (character === '"') {
       if (depth === 1) isInItems = text.startsWith('"items"', at);
-      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === '\\') at++;
+      at = closingQuote(text, at);
     } else if (character === '{' || character === '[') {
       if (depth === MAX_DEPTH) return null;
       if (depth++ === 2 && isInItems) items.push(at);
     } else if ((character === '}' || character === ']') && --depth === 0) return { end: at + 1, items };
   }
   return undefined;
+}
+
+/**
+ * The offset of the quote that ends the string which opens at `start`, or the length of the text. A loop over the characters gets six times
+ * slower once V8 has given it several of its kinds of string, such as slices and concatenations; `indexOf` does not.
+ */
+function closingQuote(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text[at - 1 - backslashes] === '\\') backslashes++;
+    if (backslashes % 2 === 0) return at;
+  }
+  return text.length;
 }
 
 function jsonOf(text: string): Json | undefined {

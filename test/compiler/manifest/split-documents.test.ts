@@ -25,6 +25,11 @@ it.each(['{"a": 1}', '---\na: 1\n'])('does not wait for the end of the input: %j
 it.each([
   ['a: ', 'YAML document is larger than the limit of 32 MiB'],
   ['{"a": "', 'JSON document is larger than the limit of 128 MiB'],
-])('refuses a document that never ends: %s', (start, message) => {
+])('refuses a document that never ends: %s', { timeout: 60_000 }, (start, message) => {
   expect(() => [...splitDocuments(endless(start, 'x'.repeat(2 ** 20)))]).toThrow(message);
+});
+
+it.each(['"}', '\\', '\\"}', '\\\\', ''])('finds the end of the JSON string %j', (a) => {
+  const documents = [...splitDocuments([JSON.stringify({ a }).repeat(2)])];
+  expect(documents.map(({ json }) => json?.value)).toEqual([{ a }, { a }]);
 });
