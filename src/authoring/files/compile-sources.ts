@@ -16,7 +16,7 @@ export interface CompiledSources {
   readonly documents: readonly Manifest[];
   /** Their objects: the content of a simulated cluster. */
   readonly objects: readonly JsonObject[];
-  /** Digest of the texts. File names do not count. */
+  /** Digest of the texts. File names and line endings do not count. */
   readonly source: string;
 }
 
@@ -30,7 +30,9 @@ export async function compileSources(
   const result = compilePolicies(loaded.documents, { checkTypes, ...(kubernetes !== undefined && { kubernetes }) });
   const diagnostics = [...loaded.diagnostics, ...result.diagnostics];
   const failed = diagnostics.some(({ severity }) => severity === 'error');
-  const source = await digestOf(toBytes(sources.map(({ text }) => `${text.length}\n${text}`).join('')));
+  // Git on Windows checks files out with CRLF, which YAML reads as LF.
+  const texts = sources.map(({ text }) => text.replaceAll('\r\n', '\n'));
+  const source = await digestOf(toBytes(texts.map((text) => `${text.length}\n${text}`).join('')));
   const { documents } = loaded;
   const objects = documents.map(({ object }) => object);
   return {
