@@ -18,7 +18,7 @@ const save = (page, name, colorScheme) => page.screenshot({ path: join(folder, `
 
 const io = { built: pathToFileURL(join(root, 'dist/')) };
 const server = await servePages(io, 0, await largeFleetApi());
-const audited = await servePages(io, 0, hundredClustersApi(60));
+const audited = await servePages(io, 0, hundredClustersApi(60, false));
 for (const colorScheme of ['light', 'dark']) {
   const playground = await open(colorScheme);
   await playground.goto(server.url);

@@ -11,12 +11,15 @@ export interface Headline {
 }
 
 /** It is `good` only if `postern status` would exit with 0, and a probe has shown that each cluster enforces its revision. */
-export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix): Headline {
+export function headlineOf({ channels, clusters: all, healthy }: FleetMatrix, audits?: Audits): Headline {
   const clusters = all.filter(({ removed }) => !removed);
   const share = ({ length }: readonly MatrixRow[]): string => `${length} of ${plural(clusters.length, 'cluster')}`;
-  const troubled = clusters.filter(needsAttention);
-  if (troubled.length > 0) {
-    const tone = troubled.every(({ state }) => state === 'pending') ? 'warn' : 'bad';
+  const urgent = clusters.filter(needsAttention);
+  if (urgent.length > 0) {
+    const tone = urgent.every(({ state }) => state === 'pending') ? 'warn' : 'bad';
+    // The steps below the headline also name the clusters with a faulty audit, so the count has them too.
+    const unaudited = faultyAudits(audits).map(({ cluster }) => cluster);
+    const troubled = clusters.filter((row) => needsAttention(row) || unaudited.includes(row.name));
     return { tone, text: `${share(troubled)} ${troubled.length === 1 ? 'needs' : 'need'} attention` };
   }
   if (Object.values(channels).some((channel) => 'problem' in channel))
@@ -32,12 +35,15 @@ function needsAttention(row: MatrixRow): boolean {
   return ['failing', 'suspended', 'pending'].includes(shownState(row)) || row.sender?.isSilent === true;
 }
 
+function faultyAudits(audits: Audits | undefined): Audits['clusters'] {
+  return audits?.clusters.filter(({ state }) => state !== 'off' && state !== 'current') ?? [];
+}
+
 /** The most urgent first. Commands are in backticks. */
 export function nextSteps(
   { channels, clusters, reminders }: FleetMatrix,
   audits: Audits | undefined,
 ): readonly string[] {
-  const audited = audits?.clusters.filter(({ state }) => state !== 'off' && state !== 'current') ?? [];
   return [
     ...(Object.keys(channels).length === 0 ? ['no channel yet, or the store is gone; `postern sync` makes one'] : []),
     ...Object.entries(channels).flatMap(([name, one]) => ('problem' in one ? `channel ${name}: ${one.problem}` : [])),
@@ -45,6 +51,6 @@ export function nextSteps(
     ...reasonLines(byUrgency(clusters)),
     ...outageLines(clusters.filter(({ fix }) => fix !== undefined)),
     ...reminders,
-    ...standingNotes({ clusters: audited }),
+    ...standingNotes({ clusters: faultyAudits(audits) }),
   ];
 }

@@ -134,7 +134,7 @@ it.skipIf(!browserPath)(
     const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
     await page.goto(`${server.url}console.html#${server.token}`);
     await page.getByText('audit missing').waitFor();
-    await page.getByRole('heading', { name: '4 of 100 clusters need attention' }).waitFor();
+    await page.getByRole('heading', { name: '6 of 100 clusters need attention' }).waitFor();
     expect(await page.locator('.total').allTextContents()).toEqual([
       '1 failing',
       '1 suspended',
@@ -145,7 +145,7 @@ it.skipIf(!browserPath)(
     const rowOf = (name) => page.getByRole('row').filter({ has: page.getByRole('rowheader', { name, exact: true }) });
     expect(await rowOf('store-2').textContent()).toMatch(/^store-2suspended/);
     expect(await rowOf('store-3').textContent()).toContain('9b1e07d');
-    expect(await rowOf('store-4').textContent()).toContain('sender silent for 9 h');
+    expect(await rowOf('store-4').textContent()).toMatch(/sender silent for 2\d min/);
     expect(await rowOf('store-5').locator('td').last().textContent()).toBe(' audit missing');
 
     await page.getByRole('button', { name: 'Policies' }).click();

@@ -36,8 +36,8 @@ const STATUS = {
     state: 'not verified',
     revision: undefined,
     reason:
-      'its sender has been silent for 9 h; `kubectl -n postern logs deployment/postern-facts` in the cluster says why',
-    sender: { isSilent: true, time: hoursAgo(9) },
+      'its sender has been silent for 20 min; `kubectl -n postern logs deployment/postern-facts` in the cluster says why',
+    sender: { isSilent: true, time: hoursAgo(1 / 3) },
   },
 };
 const AUDITS = {
@@ -63,7 +63,8 @@ function rowOf(name) {
     exceptions: name === 'prod-us-east-3' && at === 7 ? [{ name: 'old-shop', owner: 'shop', expires: '2099' }] : [],
   }));
   const kubernetes = /[05]$/.test(name) && name.startsWith('store') ? '1.33' : '1.35';
-  const failClosed = name.startsWith('prod');
+  // The recommended fail mode, in each cluster that has working webhooks.
+  const failClosed = STATUS[name]?.state !== 'failing';
   return {
     name,
     channel: 'stable',
@@ -72,13 +73,14 @@ function rowOf(name) {
     tokens: 1,
     kubernetes,
     failClosed,
+    ...(failClosed && { outage: { refusesViolators: ['host-namespaces'], refusesAll: [], skips: [], summary: '' } }),
     cells,
     ...(!STATUS[name] && { commit: COMMIT }),
     ...STATUS[name],
   };
 }
 
-function auditOf(cluster) {
+function auditOf(cluster, fault) {
   const findings = WORKLOADS.filter((row) => row[4].test(cluster)).map(([namespace, name, policy, message]) => {
     const result = actionOf(cluster, policy) === 'deny' ? 'denied' : 'warned';
     return { apiVersion: 'apps/v1', kind: 'Deployment', namespace, name, policy, check: '', result, message };
@@ -88,13 +90,13 @@ function auditOf(cluster) {
     ['billing', 'finance'],
   ];
   const audit = { time: new Date().toISOString(), gaps: [], findings, owners, history: { namespaces: [], days: [] } };
-  return selected({ cluster, state: 'current', audit, ...AUDITS[cluster] }, { namespaces: [], owners: [] });
+  return selected({ cluster, state: 'current', audit, ...fault }, { namespaces: [], owners: [] });
 }
 
-/** With a `count`, only the first so many of the clusters. */
-export function hundredClustersApi(count = NAMES.length) {
+/** With a `count`, only the first so many of the clusters. Without `hasAuditFaults`, all audits are current. */
+export function hundredClustersApi(count = NAMES.length, hasAuditFaults = true) {
   const names = NAMES.slice(0, count);
-  const [clusters, audits] = [names.map(rowOf), names.map(auditOf)];
+  const [clusters, audits] = [names.map(rowOf), names.map((name) => auditOf(name, hasAuditFaults && AUDITS[name]))];
   const channels = { stable: { revision: 42, commit: COMMIT, createdAt: hoursAgo(3) } };
   const healthy = clusters.every(({ state }) => state === 'enforcing');
   return {

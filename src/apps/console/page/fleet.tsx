@@ -18,7 +18,7 @@ const PROBING: Headline = { tone: 'none', text: 'Asking each cluster what it enf
 
 export function Fleet({ status, isProbing, audits, onWorkloads }: Props) {
   const { clusters, channels } = status;
-  const { tone, text } = isProbing ? PROBING : headlineOf(status);
+  const { tone, text } = isProbing ? PROBING : headlineOf(status, audits);
   const steps = isProbing ? [] : nextSteps(status, audits);
   return (
     <>
