@@ -97,3 +97,8 @@ test.each([
 ])('%s may import %s: %s', (file, specifier, allowed) => {
   expect(objection(file, specifier) === undefined).toBe(allowed);
 });
+
+test("no module exports a variable that it assigns later, because the command's loader copies exports", () => {
+  const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name));
+  expect(files.filter((name) => /^export (let|var) /m.test(readFileSync(`src/${name}`, 'utf8')))).toEqual([]);
+});

@@ -96,6 +96,12 @@ it('each pass has a row', () => {
   expect([...new Set(ROWS.map(([pass]) => pass))]).toEqual(Object.keys(PASSES));
 });
 
+it('a size test leaves room for the cost that does not grow with the object', () => {
+  // The room is rounded down to 10,000, so the constant part shows only at a limit just above a multiple of that.
+  const tree = treeOf(`${LONG}.exists(i, b && i == 'a') && object.items.exists(i, i == 'b')`);
+  expect(PASSES.guardSizes(tree, { ...CONTEXT, limit: 1_000_100 }).text).toMatch(/ > 9900000\b/);
+});
+
 const badIn = (item) => `${item}.matches('a long pattern, which is well worth writing only once, and not twice')`;
 const [BAD, IS_NEW] = [badIn('i'), '!(i in old)'];
 

@@ -76,6 +76,22 @@ describe('a snapshot', () => {
     await watching;
   });
 
+  it('stops its old watches when a revision needs others', async () => {
+    await world.publish([FROZEN]);
+    await world.connect('prod', SNAPSHOT);
+    const [stop, watch] = [new AbortController(), vi.spyOn(prod.client, 'watch')];
+    let stopped = [];
+    const sleep = async () => {
+      stopped = watch.mock.calls.map(([, , signal]) => signal.aborted);
+      if (stopped.length > 1) return stop.abort();
+      await world.publish([FROZEN, reading('ConfigMap')]);
+      await world.connect('prod', SNAPSHOT);
+      world.tick(60);
+    };
+    await watchFacts(world.fleet({ sleep }), 'prod', { everyMs: 60_000, signal: stop.signal, onResult() {} });
+    expect(stopped).toEqual([true, false, false]);
+  });
+
   it('stays as it is while the cluster does not answer, and lacks only what is forbidden', async () => {
     await world.publish([FROZEN, reading('ConfigMap')]);
     await world.connect('prod', { ...SNAPSHOT, failClosed: true });

@@ -236,6 +236,15 @@ describe.each([
     expect(await contents()).toEqual(newest);
   });
 
+  // Its time was compared with nothing, so it must not reach the store: the etag could be right again by then.
+  it('is not written with an etag that it does not have now', async () => {
+    await bucket.putIfAbsent(key, await bodyFor(key));
+    const headers = await replacing(key);
+    await bucket.putIfMatch(key, toBytes('newer'), (await bucket.get(key)).etag);
+    bucket.putIfMatch = async () => ({ kind: 'stored', etag: 'a' });
+    expect(await statusOf(key, { body: await bodyFor(key), headers })).toBe(412);
+  });
+
   it.each([
     ['damaged', () => toBytes('nonsense')],
     ['from the future', () => bodyFor(key, START + 3_600_000)],

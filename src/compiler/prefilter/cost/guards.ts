@@ -46,12 +46,23 @@ interface Candidate {
 /** Gives `rest` with the guard as a factor; `undefined` if the guard is not worth it. */
 export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
 
-/** What a guard must be able to save in a large object: as a share of the whole cost, and in multiples of its own cost. */
-const GAIN_SHARES = { inLoop: 0.015, outside: 0.05 };
+// No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a change, run
+// test/compiler/prefilter/sizes.test.ts, which demands that the large compliant objects of docs/reference/limits.md pass in an outage.
+
+/** The share of a large object's whole cost that a guard must be able to save. */
+const GAIN_SHARES = {
+  /** About 1 in 60: the part of one policy, if all shipped policies cost the same. */
+  inLoop: 0.015,
+  /** About three times that, because a test outside of loops is mostly true, and then saves nothing. */
+  outside: 0.05,
+};
+/** The size test evaluates a guard once more, so a guard breaks even at 1. The other 0.2 is a margin for the estimate. */
 const GAIN_PER_COST = 1.2;
-/** In characters. A longer guard than the first must save more in proportion. */
+/** In characters: about two tests like `has(x0.image) && x0.image.reference != ''`. A longer guard must save more in proportion. */
 const USUAL_LENGTH = 80;
+/** In characters: five usual guards. Each is written a second time in the size test, and a condition has room for only 99,000. */
 const MOST_LENGTH = 400;
+/** A test in front of nine tenths of the cost, like "this namespace is not exempt", is true for nearly all requests. */
 const NEARLY_ALL = 0.9;
 
 export interface GuardOptions {
@@ -105,7 +116,10 @@ function linearCost(cost: Polynomial): number {
   );
 }
 
-/** Of the least gain of a guard. Smaller terms stay outside of it, where they add up with their like and take no text. */
+/**
+ * A term of the cost is small if it is below this share of what a guard must save. Small terms are counted without the guard, where they
+ * add up with equal terms and take no text. With a tenth, it takes ten of them to lose as much as one guard gains.
+ */
 const SMALL_TERM = 0.1;
 
 function guarded(test: Node, rest: Polynomial, least: number): Polynomial {
