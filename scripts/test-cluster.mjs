@@ -1,16 +1,11 @@
 /**
  * `npm run test:cluster`: the tests with a real API server. Without Go each file counts as one skipped test. The counts come last.
  * `--kubernetes 1.32` runs the comparisons with the API server of that version. `--build-only` builds the Go programs, and runs no test.
- * Without arguments it skips the files of `WEEKLY`, unless `POSTERN_TEST_ALL` is set.
  */
 import { spawnSync } from 'node:child_process';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importSource, root } from './bundle-module.mjs';
-
-/** Upgrades from earlier releases, and the ways to connect a cluster other than `join`. With them, `.ci/run` takes more than an hour. */
-const WEEKLY = ['production-upgrade', 'upgrade', 'fleet', 'lambda', 'no-access'];
-const skipped = process.argv.length > 2 || process.env.POSTERN_TEST_ALL ? [] : WEEKLY;
 
 const args = process.argv.slice(2).flatMap((arg) => (arg.startsWith('--kubernetes=') ? arg.split('=') : arg));
 const flag = args.indexOf('--kubernetes');
@@ -34,7 +29,6 @@ const { status } = spawnSync(
     '--reporter=default',
     '--reporter=json',
     `--outputFile.json=${report}`,
-    ...skipped.map((name) => `--exclude=test/cluster/${name}.cluster.ts`),
     ...args,
   ],
   { cwd: root, stdio: 'inherit' },
@@ -49,8 +43,7 @@ const counts = await readFile(report, 'utf8').then(JSON.parse, () => ({
   numFailedTests: 0,
   numPendingTests: 0,
 }));
-if (skipped.length > 0) console.log(`skipped without POSTERN_TEST_ALL=1, each counted once: ${skipped.join(', ')}`);
 // A file that could not be run counts as one failure.
 const failed = counts.numFailedTests || (status === 0 ? 0 : 1);
-console.log(`${counts.numPassedTests} passed, ${failed} failed, ${counts.numPendingTests + skipped.length} skipped`);
+console.log(`${counts.numPassedTests} passed, ${failed} failed, ${counts.numPendingTests} skipped`);
 process.exitCode = status ?? 1;

@@ -27,20 +27,31 @@ it.each([
   ['*demo) exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
   ['*cluster) echo crashed; exit 1;;', '5 passed, 1 failed, 2 skipped', 1],
   ['"test --") echo 1 passed, 3 failed, 0 skipped; exit 1;;', '6 passed, 3 failed, 2 skipped', 1],
+  ['*cluster*) exit 1;;', '5 passed, 0 failed, 2 skipped', 0, 'checks'],
+  ['*--shard=1/3) echo 7 passed, 0 failed, 0 skipped;;', '7 passed, 0 failed, 0 skipped', 0, '1/3'],
+  ['', '0 passed, 0 failed, 0 skipped', 1, 'mistyped'],
   ['*) ;;', '0 passed, 0 failed, 0 skipped', 1],
-])('.ci/run with an npm that does `%s` ends with %s', (behaviour, ...expected) => {
+])('.ci/run with an npm that does `%s` ends with %s', (behaviour, line, status, part) => {
   const npm = `#!/bin/sh\ncase "$*" in ${behaviour} *test*) echo 5 passed, 0 failed, 2 skipped;; esac`;
   const HOME = folderWith({ npm, go: '', chromium: '', promtool: '', 'docker-registry': '', 'cfn-lint': '' });
-  expect(endOf('.ci/run', [], { HOME, PATH: `${HOME}:${process.env.PATH}` })).toEqual(expected);
+  expect(
+    endOf('.ci/run', [], {
+      HOME,
+      PATH: `${HOME}:${process.env.PATH}`,
+      POSTERN_TEST_PART: part,
+      POSTERN_TEST_TIMES: join(HOME, 'times'),
+    }),
+  ).toEqual([line, status]);
 });
 
 it.each([
   ['fail when Go fails', { go: '#!/bin/sh\nexit 1' }, /^0 passed, 1 failed/, 1],
   ['count as skipped without Go', {}, /^0 passed, 0 failed, [1-9]\d* skipped$/, 0],
-])('the cluster tests %s', { timeout: 120_000 }, (_, programs, line, status) => {
+  ['fail without Go in CI', {}, /^0 passed, 1 failed/, 1, '1'],
+])('the cluster tests %s', { timeout: 120_000 }, (_, programs, line, status, noSkip) => {
   const folder = folderWith(programs);
   symlinkSync(process.execPath, join(folder, 'node'));
-  const env = { PATH: folder, POSTERN_CLUSTER_PROGRAMS: folder };
+  const env = { PATH: folder, POSTERN_CLUSTER_PROGRAMS: folder, POSTERN_TEST_NO_SKIP: noSkip };
   expect(endOf(process.execPath, ['scripts/test-cluster.mjs'], env)).toEqual([expect.stringMatching(line), status]);
 });
 

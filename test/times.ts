@@ -27,3 +27,11 @@ export function startTimer(): (kind: string, name: string) => void {
     appendFileSync(TIMES_FILE, `${[kind, name, ...seconds].join('\t')}\n`);
   };
 }
+
+/** Records the time of a build or an installation. */
+export async function timedBuild<T>(name: string, build: () => Promise<T>): Promise<T> {
+  const record = startTimer();
+  const result = await build();
+  record('build', name);
+  return result;
+}

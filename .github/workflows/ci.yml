@@ -21,8 +21,13 @@ jobs:
     runs-on: ubuntu-24.04
     # Without a cache, the run first builds kube-apiserver and etcd.
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [checks, 1/3, 2/3, 3/3]
     env:
-      # A tag and the weekly run also get the tests that do not fit into an hour.
+      POSTERN_TEST_PART: ${{ matrix.part }}
+      # A tag and the weekly run get more seeds, and more of the published policies.
       POSTERN_TEST_ALL: ${{ (github.ref_type == 'tag' || github.event_name == 'schedule') && '1' || '' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -38,6 +43,11 @@ jobs:
         with:
           go-version-file: test/cluster/go.mod
           cache-dependency-path: test/cluster/**/*.sum
+      - name: Install micromamba with the runner's conda, and allow the user namespaces of bubblewrap
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
+          sudo ln --symbolic "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - if: github.ref_type == 'tag'
         run: npm ci && npm run release:check -- "$GITHUB_REF_NAME"
       - run: .ci/run

@@ -1,9 +1,11 @@
 /** docs/guides/images.md with the real cosign, Debian's docker-registry and an API server. */
-import { spawn, spawnSync } from 'node:child_process';
+
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { onPath } from '../missing.ts';
 import { openCosign } from '../runtime/images/cosign.ts';
 import { attestorOf, podOf } from '../runtime/images/documents.ts';
 import { sha256 } from '../runtime/images/registry.ts';
@@ -12,7 +14,7 @@ import { freePort } from './cluster.ts';
 import { openProject } from './project.ts';
 import { startVersion } from './releases.ts';
 
-const cosign = spawnSync('docker-registry', ['--version']).error ? undefined : await openCosign();
+const cosign = onPath('docker-registry') && (await openCosign());
 afterAll(() => cosign?.close());
 
 async function startRegistry() {

@@ -14,7 +14,7 @@ const NOTED = { images: 'it denies an update to a bad image' };
 const PATIENT = { timeout: 300_000, interval: 3_000 };
 
 it.runIf(process.env['POSTERN_COMPARE_KYVERNO'])(
-  `${NAMES.length} policies store what Kyverno stores`,
+  `${NAMES.length} policies store what Kyverno stores (only by \`npm run compare:kyverno\`, which builds Kyverno)`,
   { timeout: 1_800_000 },
   async () => {
     const cluster = await startWithControllers();

@@ -1,19 +1,22 @@
 /**
  * The programs of a real cluster, built from their Go modules: kube-apiserver, kubectl, etcd, the
- * controller that checks the types of policies, and an S3 server. The first build
- * takes about 15 minutes on two cores; later ones take seconds.
+ * controller that checks the types of policies, and an S3 server. Only the first build takes long.
  */
+
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { missing } from '../missing.ts';
+import { startTimer } from '../times.ts';
 
 const run = promisify(execFile);
 /** Tests and scripts run in the root of the project. */
 const folder = resolve('test/cluster');
 
+/** conda-forge's MinIO would need no build, but it ignores `If-Match` for a key that is missing. */
 const S3_SERVER = 'github.com/versity/versitygw/cmd/versitygw@v1.8.0';
 
 /** For each build, so that all share their compiled packages. Without debug information, the compiler has less to do. */
@@ -66,16 +69,17 @@ export async function clusterPrograms(
       '-buildvcs=false',
       ...BUILD_FLAGS,
     ];
+    const record = startTimer();
     try {
       if (path && existsSync(join(folder, path, 'go.mod')))
         await go([...build, '-ldflags', '-s -w', '-o', program], {}, join(folder, path));
       else if (path) await go([...build, '-ldflags', MODULES[name] ? '-s -w' : flags, '-o', program, path]);
       else await go(['install', ...BUILD_FLAGS, '-ldflags', '-s -w', S3_SERVER], { GOBIN: target, GOFLAGS: '' });
+      if (!isThere) record('build', name);
     } catch (error) {
       if (!lacksGo(error)) throw error;
       if (isThere) continue;
-      say(`skipped, ${name} cannot be built: Go is not installed`);
-      return undefined;
+      return missing(`Go, which builds ${name}`);
     }
   }
   return target;
@@ -111,8 +115,7 @@ export async function moduleProgram(
     return source;
   } catch (error) {
     if (!lacksGo(error)) throw error;
-    say(`skipped, ${program} cannot be built: Go is not installed`);
-    return undefined;
+    return missing(`Go, which builds ${program}`);
   }
 }
 

@@ -26,8 +26,7 @@ export async function openShell(clusters, ...programs) {
   for (const job of ['', 'plan', 'sync'])
     await writeFile(KUBECONFIG + job, JSON.stringify(kubeconfigOf(Object.entries(clusters), job)), { mode: 0o600 });
   const PATH = [home, inject('programs'), ...programs, process.env['PATH']].join(':');
-  // With further certificate authorities, each start of Node takes twice as long. Nothing here needs one.
-  const env = { ...process.env, HOME: home, KUBECONFIG, PATH, NODE_EXTRA_CA_CERTS: undefined };
+  const env = { ...process.env, HOME: home, KUBECONFIG, PATH };
   const shell = {
     cwd: home,
     /** Runs a line, expects its exit code, and returns all that it printed. */

@@ -43,11 +43,7 @@ it.for([
   ['a clone', COPY, clone],
   ['a tarball', PACK, tarball],
   ['a Git URL', `${COPY} && ${COMMIT} && mkdir ../empty && cd ../empty`, gitUrl],
-])('installs from %s, and works after that is deleted', SLOW, async ([, prepare, install], { skip }) => {
-  skip(
-    install === gitUrl && !process.env['POSTERN_TEST_ALL'],
-    'a second build from the sources needs POSTERN_TEST_ALL=1',
-  );
+])('installs from %s, and works after that is deleted', SLOW, async ([, prepare, install]) => {
   const { folder, shell } = await newMachine();
   await shell(`mkdir source && cd source && ${prepare} && ${install}`);
   expect(await shell('ls lib/node_modules/postern/dist')).toMatch(/(?=.*THIRD_PARTY_NOTICES.txt).*sbom.cdx.json/s);

@@ -1,4 +1,5 @@
 /** Standing violations in `postern report` and in the console, over a store with audits. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { createAuditor } from '#sender';
 import { deployment, noLatest } from '../../authoring/check/stored.ts';
 import { namespace, object, policy } from '../../fleet/operations/manifests.ts';
 import { createWorld } from '../../fleet/operations/world.ts';
+import { onPath } from '../../missing.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { testIo } from './fake-io.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
@@ -186,7 +188,7 @@ it('writes Prometheus text, in which a cluster without a trusted audit is not cu
   expect(code).toBe(0);
 });
 
-it.skipIf(spawnSync('promtool', ['--version']).error)('promtool accepts that text', async () => {
+it.skipIf(!onPath('promtool'))('promtool accepts that text', async () => {
   const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], {
     input: (await report('-o', 'prometheus')).out,
   });

@@ -1,6 +1,8 @@
 /** The browser of this machine, for tests of the pages. */
+
 import { existsSync } from 'node:fs';
 import { type Browser, chromium } from 'playwright-core';
+import { missing } from '../../missing.ts';
 
 const PLACES = [
   process.env['CHROMIUM'] ?? '',
@@ -11,7 +13,9 @@ const PLACES = [
 ];
 
 /** Absent on a machine without one. */
-export const browserPath = PLACES.find((path) => path !== '' && existsSync(path));
+export const browserPath =
+  PLACES.find((path) => path !== '' && existsSync(path)) ??
+  missing('Chromium: install it, or set CHROMIUM to its path');
 
 export function launchBrowser(): Promise<Browser> {
   // As root, Chromium has no sandbox. Here it only reads our own pages.

@@ -168,17 +168,18 @@ describe.each(['live', 'snapshot'])('the files of an export, with %s facts,', (f
     });
   });
 
-  it.runIf(facts === 'snapshot')('do not make the sender fail', async () => {
-    await exported([reading('two')], { forgets: true });
-    const { list } = prod.client;
-    const without = (name) => {
-      prod.client.list = (query) =>
-        query.name === name ? Promise.reject(new ClusterError('forbidden', 'forbidden')) : list(query);
-      return sendFacts(world.fleet(), 'prod');
-    };
-    expect(await without('one')).toMatchObject({ failures: [], scope: { params: [{ name: 'two' }] } });
-    expect(await without('two')).toMatchObject({ failures: ['forbidden'] });
-  });
+  if (facts === 'snapshot')
+    it('do not make the sender fail', async () => {
+      await exported([reading('two')], { forgets: true });
+      const { list } = prod.client;
+      const without = (name) => {
+        prod.client.list = (query) =>
+          query.name === name ? Promise.reject(new ClusterError('forbidden', 'forbidden')) : list(query);
+        return sendFacts(world.fleet(), 'prod');
+      };
+      expect(await without('one')).toMatchObject({ failures: [], scope: { params: [{ name: 'two' }] } });
+      expect(await without('two')).toMatchObject({ failures: ['forbidden'] });
+    });
 });
 
 describe('the roles for a sync', () => {

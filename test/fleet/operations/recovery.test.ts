@@ -214,16 +214,17 @@ describe.each([
     expect([await inNamespace('postern'), await inNamespace('default')]).toEqual(['admitted', 'refused']);
   });
 
-  it.runIf(out)('files of an older postern get their token from the cluster, or the sync refuses', async () => {
-    loseBucket();
-    files
-      .set('out/prod/Chart.yaml', '# Made by `postern sync --out`. Do not edit.\nname: postern-cluster')
-      .delete(SECRETS_FILE);
-    prod.isDown = true;
-    expect((await run()).clusters[0].failure).toContain('has lost its token');
-    prod.isDown = false;
-    await run();
-    await sendFacts(fleet(), 'prod');
-    await expectEnforcing();
-  });
+  if (out)
+    it('files of an older postern get their token from the cluster, or the sync refuses', async () => {
+      loseBucket();
+      files
+        .set('out/prod/Chart.yaml', '# Made by `postern sync --out`. Do not edit.\nname: postern-cluster')
+        .delete(SECRETS_FILE);
+      prod.isDown = true;
+      expect((await run()).clusters[0].failure).toContain('has lost its token');
+      prod.isDown = false;
+      await run();
+      await sendFacts(fleet(), 'prod');
+      await expectEnforcing();
+    });
 });

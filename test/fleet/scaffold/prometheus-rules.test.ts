@@ -1,10 +1,11 @@
 /** Needs `promtool` on the PATH (Debian's package `prometheus` has it; that of conda-forge does not). */
-import { spawnSync } from 'node:child_process';
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
+import { onPath } from '../../missing.ts';
 import { runIn } from './packaged.ts';
 
 const OURS = 'name="validation.policy.admission.k8s.io"';
@@ -59,7 +60,7 @@ const BY_OWNER = {
   ],
 };
 
-it.skipIf(spawnSync('promtool', ['--version']).error)('alerts fire for outages, and for nothing else', async () => {
+it.skipIf(!onPath('promtool'))('alerts fire for outages, and for nothing else', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'postern-rules-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const rules = resolve('deploy/prometheus-rules.yaml');

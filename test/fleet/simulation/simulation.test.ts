@@ -68,6 +68,10 @@ it.runIf(process.env['POSTERN_TEST_STEPS']).each([
   ['retired routings', { functionStore: (store) => hiding('retired/', store) }, /no revision decides/],
   ['labels in revisions', { functionStore: ignoring('labels') }, /exits 0, but|no revision decides/],
   ['the published commit', { fleet: () => ({ checkout: async () => undefined }) }, /old checkout/],
-])('a long run finds a fault without %s', { timeout: 1_800_000 }, async (_, broken, fault) => {
-  await expect(simulate({ steps: 100_000, seed, broken })).rejects.toThrow(fault);
-});
+])(
+  'a long run, which needs POSTERN_TEST_STEPS, finds a fault without %s',
+  { timeout: 1_800_000 },
+  async (_, broken, fault) => {
+    await expect(simulate({ steps: 100_000, seed, broken })).rejects.toThrow(fault);
+  },
+);
