@@ -22,7 +22,9 @@ async function afterInit({ at, read }) {
     fs.writeFileSync(at(`store/${key}`), (await bucket.get(key)).bytes);
   };
   fs.cpSync(at('store'), at('recorded-store'), { recursive: true });
-  fs.writeFileSync(at('program.mjs'), read('program.mjs').replace('[publicKey]', `[publicKey, '${signer.publicKey}']`));
+  const reviews = JSON.parse(read('reviews.json'));
+  reviews.publicKey += `,${signer.publicKey}`;
+  fs.writeFileSync(at('reviews.json'), JSON.stringify(reviews));
   await signAgain('channels/stable.json', (same) => same);
   await signAgain('probes/prod.json.gz', (bytes) =>
     gzipSync(String(gunzipSync(bytes)).replace(/(?<="caBundle":")[^"]+/g, btoa(read('.postern/tls.crt')))),
