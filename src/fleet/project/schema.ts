@@ -6,6 +6,7 @@ import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
 import { PROVIDERS } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
+import { AFFINITY } from './affinity.ts';
 import { CLUSTER_CREDENTIAL } from './credentials.ts';
 
 /** `<namespace>/<name>[:<port>]`. */
@@ -118,20 +119,14 @@ const VARIABLE = v.pipe(
       v.strictObject({
         secretKeyRef: v.exactOptional(KEY_SELECTOR),
         configMapKeyRef: v.exactOptional(KEY_SELECTOR),
-        fieldRef: v.exactOptional(STRINGS),
-        resourceFieldRef: v.exactOptional(STRINGS),
+        fieldRef: v.exactOptional(v.strictObject({ fieldPath: v.string() })),
+        resourceFieldRef: v.exactOptional(
+          v.strictObject({ resource: v.string(), divisor: v.exactOptional(v.string()) }),
+        ),
       }),
     ),
   }),
   v.check(({ value, valueFrom }) => !(value && valueFrom), 'a variable with `value` or `valueFrom`, not with both'),
-);
-
-/** k8s: each of the three kinds of affinity has these fields. The API server checks what is in them. */
-const AFFINITY_RULES = v.exactOptional(
-  v.strictObject({
-    requiredDuringSchedulingIgnoredDuringExecution: v.exactOptional(v.unknown()),
-    preferredDuringSchedulingIgnoredDuringExecution: v.exactOptional(v.array(v.unknown())),
-  }),
 );
 
 /** Each field without a description has the form that it has in a Pod. */
@@ -140,9 +135,7 @@ const POD = v.strictObject({
   labels: v.exactOptional(LABELS),
   tolerations: v.exactOptional(v.array(TOLERATION)),
   nodeSelector: v.exactOptional(LABELS),
-  affinity: v.exactOptional(
-    v.strictObject({ nodeAffinity: AFFINITY_RULES, podAffinity: AFFINITY_RULES, podAntiAffinity: AFFINITY_RULES }),
-  ),
+  affinity: v.exactOptional(AFFINITY),
   priorityClassName: v.exactOptional(v.pipe(v.string(), v.regex(/^[a-z\d.-]*$/, 'the name of a PriorityClass, or ""'))),
   env: v.exactOptional(v.array(VARIABLE)),
   replicas: v.exactOptional(

@@ -107,7 +107,43 @@ const by =
     return meaning(read.value);
   };
 
+const REQUIREMENTS = [{ key: 'pool', operator: 'In', values: ['system'] }];
+const NODE_TERM = { matchExpressions: REQUIREMENTS, matchFields: [] };
+const POD_TERM = {
+  topologyKey: 'rack',
+  labelSelector: { matchLabels: {}, matchExpressions: REQUIREMENTS },
+  namespaceSelector: { matchLabels: {}, matchExpressions: [] },
+  namespaces: [],
+  matchLabelKeys: [],
+  mismatchLabelKeys: [],
+};
+const affinityRules = (required, preferred) => ({
+  requiredDuringSchedulingIgnoredDuringExecution: required,
+  preferredDuringSchedulingIgnoredDuringExecution: preferred,
+});
+const KEY_SELECTOR = { name: 'proxy', key: 'url', optional: true };
 const POD = {
+  nodeSelector: {},
+  affinity: {
+    nodeAffinity: affinityRules({ nodeSelectorTerms: [NODE_TERM] }, []),
+    podAffinity: affinityRules([], []),
+    podAntiAffinity: affinityRules([], [{ weight: 50, podAffinityTerm: POD_TERM }]),
+  },
+  priorityClassName: 'high',
+  env: [
+    { name: 'NO_PROXY', value: 'internal' },
+    {
+      name: 'HTTPS_PROXY',
+      valueFrom: {
+        secretKeyRef: KEY_SELECTOR,
+        configMapKeyRef: KEY_SELECTOR,
+        fieldRef: { fieldPath: 'spec.nodeName' },
+        resourceFieldRef: { resource: 'limits.cpu', divisor: '1m' },
+      },
+    },
+  ],
+  replicas: 3,
+  caConfigMap: 'proxy',
   annotations: { note: 'text' },
   labels: { team: 'platform' },
   tolerations: [{ key: 'system', operator: 'Equal', value: 'true', effect: 'NoExecute', tolerationSeconds: 60 }],
@@ -238,9 +274,9 @@ const DOCUMENTS = {
         },
       },
     },
-    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value))|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
+    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
     names:
-      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid/,
+      /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid|priorityClassName|caConfigMap/,
     patterns: /excludedNamespaces|auditExcludes.*namespace/,
   },
   'tests.yaml': {

@@ -61,8 +61,7 @@ export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
   const { tolerations, imagePullSecrets, caConfigMap, priorityClassName = PRIORITY_CLASS } = pod;
   const { labels, annotations, spec, container } = caConfigMap === undefined ? own : withAuthorities(own, caConfigMap);
   const allAnnotations = { ...pod.annotations, ...annotations };
-  // INVARIANT: the setting was read from YAML or JSON
-  const affinity = { ...spec.affinity, ...(pod.affinity as JsonObject | undefined) };
+  const affinity = { ...spec.affinity, ...pod.affinity };
   const resources = {
     requests: { ...container.resources.requests, ...pod.resources?.requests },
     limits: { ...container.resources.limits, ...pod.resources?.limits },
