@@ -59,6 +59,27 @@ describe('the Node server', () => {
     agent.destroy();
   }, 60_000);
 
+  it('keeps idle connections open while a client uses them one after the other', async () => {
+    const server = await listen(answering(), { host: '127.0.0.1', port: 0 });
+    const sockets = [1, 2, 3].map(() => connect(server.port, '127.0.0.1'));
+    const ask = (socket) => {
+      socket.write('GET / HTTP/1.1\r\nHost: postern\r\n\r\n');
+      return Promise.race([once(socket, 'data'), once(socket, 'close')]).then(String);
+    };
+    await Promise.all(sockets.map(ask));
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const stopped = server.stop();
+    for (const socket of sockets) {
+      vi.advanceTimersByTime(800);
+      expect((await Promise.all([ask(socket), once(socket, 'close')]))[0]).toContain('200 OK');
+      // The server has seen the end of that connection before it answers a new one.
+      await get(server.url);
+    }
+    vi.advanceTimersByTime(1_000);
+    await stopped;
+  });
+
   it('cuts off requests that take longer than the grace period', async () => {
     const app = answering(new Promise(() => undefined));
     const server = await listen(app, { host: '127.0.0.1', port: 0 });

@@ -145,8 +145,10 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
           closeHandshakes();
           for (const [socket, responses] of connections) if (responses.size === 0) socket.destroy();
         };
-        if (connections.size === 0) close();
-        else setTimeout(close, Math.min(LINGER_MS, graceMs));
+        if (connections.size === 0) return close();
+        // An API server uses its idle connections one after the other. While it does, closing the next one could cut off a review.
+        const lingering = setTimeout(close, Math.min(LINGER_MS, graceMs));
+        for (const socket of connections.keys()) socket.once('close', () => server.listening && lingering.refresh());
       }),
   };
 }
