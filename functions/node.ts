@@ -3,6 +3,7 @@ import { createApp } from '#runtime/serve';
 import { createLog, createPool, listen, renewTls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
+import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { readSecretFiles } from '#runtime/settings/secret-files.ts';
 import { readServerSettings, readThreads } from '#runtime/settings/server.ts';
 import reserve from './reserve.mjs';
@@ -14,7 +15,8 @@ async function start(): Promise<void> {
   const settings = readSettings(process.env, createLog());
   const { store, host, port, readTls, unsealingKey } = readServerSettings(process.env);
   const tls = readTls();
-  const trustedStore = await openTrustedStore(store, process.env, reserve);
+  const mounted = await readReserveFile(process.env, console.error);
+  const trustedStore = await openTrustedStore(store, process.env, mounted ?? reserve);
   const thread = new URL('./thread.mjs', import.meta.url);
   const pool = createPool({
     thread,

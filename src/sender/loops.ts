@@ -57,9 +57,13 @@ export function watchProbes(
   let last = '';
   const watchedAfter = (sent: SentProbe | undefined): Watched => {
     if (!sent) return { context: '', queries: [] };
-    const { probed, objects } = sent.proof;
+    const { probed, objects, preflight } = sent.proof;
     // The text of a failure can differ each time.
-    const seen = JSON.stringify([probed.kind === 'answered' ? probed.report.routing : probed.kind, objects]);
+    const seen = JSON.stringify([
+      probed.kind === 'answered' ? probed.report.routing : probed.kind,
+      objects,
+      preflight?.address,
+    ]);
     const isUnsettled = seen !== last;
     last = seen;
     return { context: sent.context, queries: WEBHOOK_RESOURCES.map((resource) => ({ resource })), isUnsettled };

@@ -1,5 +1,6 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
 
+import type { ClusterClient } from '#authoring/cluster';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import { iso } from '#fleet/operations/documents/channels.ts';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';
@@ -50,6 +51,7 @@ export async function sendProbe(
       ...(kubernetes && { kubernetes }),
       provider,
       probed,
+      ...(await preflightOf(client, installed)),
       objects,
     },
     installed,
@@ -84,6 +86,17 @@ export async function sendStatus(
   if (last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS) throw uid;
   const sender = statusOf(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
   await storeReport(fleet, name, cluster, {}, { ...last, sender });
+}
+
+/** A copy that answers from its reserve does not pass: it cannot reach the function. */
+async function preflightOf(
+  client: ClusterClient,
+  { preflightAddress: address }: Installed,
+): Promise<Pick<Proof, 'preflight'>> {
+  if (address === undefined) return {};
+  const probed = await probeCluster(client, 'preflight');
+  const failure = probed.kind === 'answered' ? probed.report.store : probed.reason;
+  return { preflight: { address, ...(failure !== undefined && { failure }) } };
 }
 
 /** A sender that works reports each minute. */

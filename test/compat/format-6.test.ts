@@ -4,6 +4,8 @@ import { expect, it } from 'vitest';
 import { fleetStatus } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { signedStore } from '#runtime/bundle';
+import { senderReportIn } from '#runtime/report-schemas';
+import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { fileStore } from '#runtime/store/fs.ts';
 import { NO_ACCESS } from '../fleet/operations/fake-cluster.ts';
 import { object } from '../fleet/operations/manifests.ts';
@@ -25,4 +27,13 @@ it('a frozen store denies by a withdrawn snapshot and admits nothing by it, and 
   expect((await fleetStatus(fleet, true)).clusters).toMatchObject([
     { state: 'failing', reason: 'its sender cannot renew its facts: Unauthorized', copy: { uid: 'drill' } },
   ]);
+});
+
+it('the frozen reserve of a local copy opens, and so does a report with a preflight probe', async () => {
+  const { objects } = await readReserveFile({ POSTERN_RESERVE: `${FIXTURE}/reserve.json` }, expect.fail);
+  expect(objects['clusters/prod.json']).toBe(readFileSync(`${FIXTURE}/store/clusters/prod.json`, 'base64'));
+  expect(senderReportIn(JSON.parse(readFileSync(`${FIXTURE}/report-of-a-move.json`, 'utf8'))).proof).toMatchObject({
+    preflight: { address: 'postern/postern:443', failure: 'no endpoints available' },
+    probed: { report: { reserve: 1 } },
+  });
 });

@@ -67,6 +67,8 @@ const ANSWER = v.object({
   digest: v.string(),
   facts: v.exactOptional(v.string()),
   store: v.exactOptional(v.string()),
+  /** Format 6. */
+  reserve: v.exactOptional(v.number()),
 });
 
 const PROOF = v.object({
@@ -81,6 +83,8 @@ const PROOF = v.object({
     v.object({ kind: v.literal('answered'), report: ANSWER }),
     v.object({ kind: v.picklist(['failed', 'uncalled', 'unknown']), reason: v.string() }),
   ]),
+  /** Format 6: the probe through the configuration `postern-preflight`, while that exists. */
+  preflight: v.exactOptional(v.object({ address: v.string(), failure: v.exactOptional(v.string()) })),
   /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
   objects: v.array(OBJECT),
 });

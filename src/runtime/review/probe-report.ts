@@ -11,6 +11,8 @@ export interface ProbeReport {
   readonly facts?: string;
   /** Why its last check of the store failed. */
   readonly store?: string;
+  /** The revision that it took from its reserve, if it has lately started without its store. */
+  readonly reserve?: number;
 }
 
 /** The API server drops a warning that has control characters, and cuts them all when they have more than 4,096 characters. */
@@ -28,7 +30,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   const fields = [...text.matchAll(/postern probe: (\w+)=(.*)$/gm)].map(
     ([, field = '', value]) => [field, value] as const,
   );
-  const { cluster, routing, revision, digest, facts, store } = Object.fromEntries(fields);
+  const { cluster, routing, revision, digest, facts, store, reserve } = Object.fromEntries(fields);
   if (!cluster || !routing || !revision || !digest) return undefined;
   return {
     cluster,
@@ -37,6 +39,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     digest,
     ...(facts ? { facts } : {}),
     ...(store ? { store } : {}),
+    ...(reserve ? { reserve: Number(reserve) } : {}),
   };
 }
 

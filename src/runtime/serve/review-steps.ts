@@ -169,6 +169,14 @@ function notServed(state: ClusterState): Rejection {
   return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
 }
 
+/** So long after its store has last failed, an instance still tells probes that it began with its reserve. */
+const RESERVE_NOTE_MS = 24 * 3_600_000;
+
+function reserveNote({ reserveRevision, failure, checkedAt = 0 }: ClusterState): { readonly reserve?: number } {
+  const isRecent = failure !== undefined && checkedAt - failure.at < RESERVE_NOTE_MS;
+  return reserveRevision !== undefined && isRecent ? { reserve: reserveRevision } : {};
+}
+
 function taskOf(
   asked: Asked,
   state: ClusterState,
@@ -193,5 +201,8 @@ function taskOf(
   };
   if (!isProbe(asked)) return task;
   const store = isFailing(state) ? { store: state.failure.message } : {};
-  return { ...task, probe: { report: { cluster, routing: routing ?? '', revision, digest, ...store }, scope } };
+  return {
+    ...task,
+    probe: { report: { cluster, routing: routing ?? '', revision, digest, ...store, ...reserveNote(state) }, scope },
+  };
 }

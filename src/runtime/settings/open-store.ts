@@ -17,10 +17,10 @@ export async function openStore(address: string, variables: object = process.env
  * A function's URL makes the server the local copy of one cluster.
  */
 export async function openTrustedStore(address: string, variables: object, reserve?: Reserve): Promise<BundleStore> {
-  if (isFunctionUrl(address)) return trustedStore(await openClusterStore(address, variables), variables);
-  const opened = await openStore(address, variables);
+  const isCopy = isFunctionUrl(address);
+  const opened = await (isCopy ? openClusterStore : openStore)(address, variables);
   const store = reserve ? withReserve(opened, reserve) : opened;
-  const isFolder = parseStoreAddress(address) === undefined;
+  const isFolder = !isCopy && parseStoreAddress(address) === undefined;
   if (!isFolder || readPublicKeys(variables).length > 0) return trustedStore(store, variables);
   if (await hasSignedDocuments(opened))
     throw new Error(

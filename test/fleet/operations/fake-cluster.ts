@@ -52,9 +52,13 @@ export function fakeCluster(name, fetch, kubernetes = '1.36') {
         if (!match.message.endsWith('failed expression: false'))
           return { ...result, allowed: false, message: `failed calling webhook "${webhook.name}": ${match.message}` };
         const body = JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request });
-        const reply = cluster.isCutOff
-          ? { status: 0, text: 'no route to host' }
-          : await fetch(webhook.clientConfig.url, { body }).catch(({ message }) => ({ text: message }));
+        const { url, service } = webhook.clientConfig;
+        const reply =
+          cluster.isCutOff && !service
+            ? { status: 0, text: 'no route to host' }
+            : await (service ? cluster.callService(service, body) : fetch(url, { body })).catch(({ message }) => ({
+                text: message,
+              }));
         if (reply.status !== 200 && webhook.failurePolicy === 'Ignore') continue;
         if (reply.status !== 200)
           return { ...result, allowed: false, message: `failed calling webhook "${webhook.name}": ${reply.text}` };
@@ -152,6 +156,7 @@ export function fakeCluster(name, fetch, kubernetes = '1.36') {
     isDown: false,
     isCutOff: false,
     isPrivate: false,
+    callService: (_service, _body) => Promise.reject(new Error('no endpoints available')),
     beforeWrite: (_what) => undefined,
   };
   put(namespace('default'), { ...namespace('kube-system'), metadata: { name: 'kube-system', uid: name } });

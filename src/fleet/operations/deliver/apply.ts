@@ -6,14 +6,13 @@
 import type { ObjectReference } from '#authoring/cluster';
 import { referenceOf } from '#authoring/cluster';
 import { isParamWatch } from '#compiler/native';
-import { NO_AKS_EXEMPTIONS } from '#compiler/webhook';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
 import { isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { asObject, installedIn, PREFLIGHT, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { asObject, installedIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { whenUnbound } from '../objects/suspend.ts';
 import type { ProbeFailure } from '../observe/probe.ts';
@@ -21,8 +20,9 @@ import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import type { Plan } from '../plan/plan.ts';
-import { probeEntry } from '../render/configurations.ts';
+import { preflightConfiguration } from '../render/configurations.ts';
 import { snapshotProblem } from '../state/facts-condition.ts';
+import { withFreshReserve } from './copy-reserve.ts';
 import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, pruneNative } from './native-order.ts';
@@ -38,7 +38,8 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivered>
   const actions = changeLines(planned.request, planned.changes);
   const prepared = await prepare(fleet, planned, actions.length > 0);
   // The fallback to snapshots can bring other webhooks.
-  const { plan } = prepared;
+  const plan = prepared.failure ? prepared.plan : await withFreshReserve(fleet, prepared.plan);
+  if (plan !== prepared.plan) await applyRights(fleet, plan);
   const { connection, served, backstop, changes } = plan;
   const explain = (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
     explainFailure(fleet, name, cluster, failure, { token: plan.secrets.callerToken, routing: served.routing });
@@ -124,16 +125,8 @@ function nativeReferences({ backstop }: Plan): readonly ObjectReference[] {
 /** Proves that the API server reaches the function with the new address, token and routing, before any real request depends on them. */
 const preflight: Verify = async (fleet, { connection, address, served }) => {
   const client = fleet.cluster(connection.context);
-  const webhooks = [probeEntry('preflight', address, connection.timeoutSeconds)];
   // Through `changesFor`, so that a foreign configuration of this name is not replaced.
-  const { apply, foreign } = await changesFor(client, [
-    asObject({
-      apiVersion: 'admissionregistration.k8s.io/v1',
-      kind: 'ValidatingWebhookConfiguration',
-      metadata: { name: PREFLIGHT, labels: NO_AKS_EXEMPTIONS },
-      webhooks,
-    }),
-  ]);
+  const { apply, foreign } = await changesFor(client, [asObject(preflightConfiguration(address, connection))]);
   refuseForeign(foreign);
   await client.apply(apply);
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);

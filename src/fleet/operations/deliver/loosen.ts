@@ -54,10 +54,9 @@ export interface OutageDelivery {
  * other facts, and refuse no more kinds of request. So an exception, a revert or a fix arrives in an outage too.
  */
 export function outageDelivery(plan: Plan): OutageDelivery {
-  const { request, before, present } = plan;
+  const { before, present } = plan;
   // A local copy keeps deciding in an outage, but cannot learn of new webhooks.
-  if (!before || !present.installed || !present.routing || request.settings.localCopy)
-    return { isPossible: false, advice: '' };
+  if (!before || !present.installed || !present.routing || plan.callsCopy) return { isPossible: false, advice: '' };
   // Otherwise any merge would take back the last resort while the function is still down.
   if (isSuspended(present.installed))
     return { isPossible: false, advice: '. It stays suspended until a sync reaches the function' };

@@ -19,6 +19,7 @@ import { renderAgain } from '../plan/plan.ts';
 import type { Preconditions } from '../render/input.ts';
 import { tokenDigest } from '../tokens.ts';
 import { without } from '../without.ts';
+import { withFreshReserve } from './copy-reserve.ts';
 import { DELIVERED_IN_OUTAGE, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import type { Delivered } from './prepare.ts';
 import { prepareFunction, probeFromHere } from './prepare.ts';
@@ -27,11 +28,12 @@ import { record, saveCluster } from './record.ts';
 /** `exported` is what the plan found in the folder. Throws `InputError`. */
 export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivered> {
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
-  if (!failure || (failure.isFacts && plan.lacksFacts)) return writeAll(fleet, plan, cluster);
+  if (!failure || (failure.isFacts && plan.lacksFacts))
+    return writeAll(fleet, await withFreshReserve(fleet, plan), cluster);
   if (failure.isFacts) {
     const written = await writeAll(
       fleet,
-      renderAgain(plan, { given: { ...plan.input.given, facts: stale(plan) } }),
+      await withFreshReserve(fleet, renderAgain(plan, { given: { ...plan.input.given, facts: stale(plan) } })),
       cluster,
     );
     // Webhooks that were never written wait for their facts. Others had them, so something has broken.

@@ -14,6 +14,8 @@ export interface Health {
   readonly state: 'enforcing' | Unmet['state'];
   /** The revision that answered the probe. */
   readonly revision?: number;
+  /** The revision of the reserve, if the instance that answered has lately started without its store. */
+  readonly reserve?: number | undefined;
   /** Why it is not enforcing, and the fix. */
   readonly reason?: string;
   /** The conditions that do not hold. `state` and `reason` are those of the first. Absent for a cluster that is enforcing. */
@@ -54,7 +56,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
     ...seen,
     ...(outage && { outage }),
     ...summaryOf(unmet),
-    ...(probed?.kind === 'answered' && { revision: probed.report.revision }),
+    ...(probed?.kind === 'answered' && { revision: probed.report.revision, reserve: probed.report.reserve }),
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),
     ...(needsSync && { fix: await fixFor(fleet, name, cluster, channel.restored !== undefined) }),
   };

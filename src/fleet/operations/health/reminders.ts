@@ -14,6 +14,11 @@ export function reminders(
 ): readonly string[] {
   return [
     ...warnings,
+    ...clusters.flatMap(({ name, reserve }) =>
+      reserve === undefined
+        ? []
+        : [`${name}: its server started in an outage, with revision ${reserve} from its reserve`],
+    ),
     ...clusters.flatMap(({ name, copy, unmet }) =>
       copy && !unmet?.some(({ type }) => type === 'identity') ? [copyReminder(name, copy.uid)] : [],
     ),

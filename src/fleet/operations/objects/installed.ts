@@ -2,7 +2,14 @@
 
 import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#authoring/cluster';
 import { isParamWatch } from '#compiler/native';
-import { lateName, NO_AKS_EXEMPTIONS, PROBE_WEBHOOK, type Webhook, type WebhookConfiguration } from '#compiler/webhook';
+import {
+  lateName,
+  NO_AKS_EXEMPTIONS,
+  PROBE_WEBHOOK,
+  type ServiceReference,
+  type Webhook,
+  type WebhookConfiguration,
+} from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import { parseCaller } from '#engine/webhook';
 import { isDigest } from '#runtime/bundle';
@@ -37,6 +44,8 @@ export interface Installed {
   readonly routings: readonly (string | undefined)[];
   /** Another name under which the configuration `postern` calls. */
   readonly otherName: string | undefined;
+  /** The address that the configuration `postern-preflight` calls, while that exists. */
+  readonly preflightAddress?: string | undefined;
 }
 
 export interface Endpoint {
@@ -90,6 +99,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
     routings: [...new Set(own.map(({ routing }) => routing))],
     otherName: calls.find(({ cluster, configuration }) => cluster !== name && configuration.metadata.name === 'postern')
       ?.cluster,
+    preflightAddress: endpointOf(all.filter(({ metadata }) => metadata.name === PREFLIGHT))?.address,
   };
 }
 
@@ -144,7 +154,12 @@ export function endpointOf(configurations: readonly WebhookConfiguration[]): End
   if (!clientConfig) return undefined;
   const { url = '', service, caBundle } = clientConfig;
   return {
-    address: service ? `${service.namespace}/${service.name}:${service.port ?? 443}` : url.replace(REVIEW_PATH, ''),
+    address: service ? serviceAddress(service) : url.replace(REVIEW_PATH, ''),
     certificate: caBundle && Buffer.from(caBundle, 'base64').toString('utf8'),
   };
+}
+
+/** As `Endpoint` has it. */
+export function serviceAddress({ namespace, name, port = 443 }: ServiceReference): string {
+  return `${namespace}/${name}:${port}`;
 }

@@ -2,7 +2,7 @@
 import type { Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import type { FactsScope } from '#runtime/facts';
-import type { CopyNotice, SenderStatus } from '#runtime/report-schemas';
+import type { CopyNotice, Proof, SenderStatus } from '#runtime/report-schemas';
 import type { Installed } from '../objects/installed.ts';
 import type { Probed } from './probe.ts';
 
@@ -22,6 +22,8 @@ export interface Observation {
   readonly natives?: readonly JsonObject[] | undefined;
   /** The result of a probe through its API server. Of the kind `unknown` when nobody has made one lately. */
   readonly probed?: Probed | undefined;
+  /** Its sender's probe of the address to which its webhooks are about to move. */
+  readonly preflight?: Proof['preflight'];
   /** Present when the fields above come from its sender, or should. `time` is that of its last probe, RFC 3339. */
   readonly reported?: { readonly isSilent: boolean; readonly time?: string };
   /** What its sender last said of itself. A sender of store format 4 says nothing. */

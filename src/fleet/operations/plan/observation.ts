@@ -17,8 +17,9 @@ import type { Observation } from '../observe/observation.ts';
 import { probeCluster } from '../observe/probe.ts';
 import { isStale } from '../observe/snapshot.ts';
 import type { ClusterRequest, Preconditions, RenderInput } from '../render/input.ts';
+import { copyInCluster, copyInFiles } from './present-copy.ts';
 
-export type Known = Pick<RenderInput, 'observed' | 'given'>;
+export type Known = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
 
 /**
  * A command with access provides the facts, probes, and applies the objects, all in one run. It refuses another cluster than before,
@@ -41,6 +42,7 @@ export async function observeWithAccess(
   const { stored } = before && isJoined(settings) ? await observeInStore(fleet, name, before) : {};
   return {
     observed: { ...stored, ...observed },
+    presentCopy: await copyInCluster(client, connection.record),
     given: {
       isProved: true,
       facts: 'any',
@@ -59,7 +61,8 @@ export async function observeWithoutAccess(
 ): Promise<Known> {
   const inFiles = installedAmong(exported.webhooks, name);
   const given = { mayLag: true, lastRendered: { installed: inFiles, routing: await routingOf(fleet, inFiles) } };
-  if (!before) return { observed: {}, given: { ...given, isProved: false, facts: undefined } };
+  const presentCopy = copyInFiles(exported);
+  if (!before) return { observed: {}, presentCopy, given: { ...given, isProved: false, facts: undefined } };
   const { stored, bySender } = await observeInStore(fleet, name, before);
   const { record, isRotating } = connectionOf(name, before);
   const isSeen = bySender?.installed !== undefined;
@@ -74,6 +77,7 @@ export async function observeWithoutAccess(
   };
   return {
     observed: { ...stored, ...bySender, ...unseen },
+    presentCopy,
     given: { ...given, isProved: Boolean(needsProof && isPassed), facts: providedFacts(fleet, name, before, stored) },
   };
 }

@@ -156,7 +156,7 @@ async function inputOf(
   request: ClusterRequest,
   documents: Pick<Published, 'before' | 'last'>,
   channel: Channel,
-  { observed, given }: Known,
+  { observed, given, presentCopy }: Known,
   isDryRun: boolean,
 ): Promise<RenderInput> {
   return {
@@ -164,6 +164,7 @@ async function inputOf(
     project: fleet.project,
     observed,
     given,
+    presentCopy,
     published: await readPublished(fleet, request, documents, channel, observed.installed?.routings),
     secrets: await secretsFor(fleet, request, documents.last, observed, isDryRun),
     certificate: await fleet.certificate(),

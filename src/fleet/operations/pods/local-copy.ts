@@ -9,6 +9,7 @@ import type { Project } from '#fleet/project';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { tokenDigest } from '../tokens.ts';
+import { type CopyReserve, RESERVE_FILE, RESERVE_STAMP } from './copy-reserve.ts';
 import type { OwnPod, PodSettings } from './pod-template.ts';
 import { nodeAction, podTemplate, secretVolume } from './pod-template.ts';
 import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
@@ -33,12 +34,13 @@ export interface LocalCopy {
   readonly certificate?: string | undefined;
   /** The cluster's minor version. */
   readonly kubernetes: string;
+  readonly reserve?: CopyReserve | undefined;
   readonly pod?: PodSettings | undefined;
 }
 
 /** Throws `InputError` for a project without `url`. */
 export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
-  const { project, name: cluster, certificate, kubernetes, pod } = copy;
+  const { project, name: cluster, certificate, kubernetes, reserve, pod } = copy;
   const labels = { 'app.kubernetes.io/name': COPY_NAME };
   const metadata = { name: COPY_NAME, namespace: OWN_NAMESPACE, labels };
   const selector = { matchLabels: labels };
@@ -57,13 +59,17 @@ export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
   const container = containerOf(project, cluster, certificate !== undefined);
   // The server reads the function's certificate only at its start.
   const annotations = certificate === undefined ? {} : { 'postern/certificate': tokenDigest(certificate) };
+  const data = {
+    ...(certificate && { [CERTIFICATE_FILE]: certificate }),
+    ...(reserve?.text && { [RESERVE_FILE]: reserve.text }),
+  };
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata, automountServiceAccountToken: false },
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      metadata,
-      ...(certificate && { data: { [CERTIFICATE_FILE]: certificate } }),
+      metadata: { ...metadata, ...(reserve && { annotations: { [RESERVE_STAMP]: reserve.stamp } }) },
+      ...(Object.keys(data).length > 0 && { data }),
     },
     {
       apiVersion: 'v1',
@@ -124,6 +130,7 @@ function containerOf(project: Project, cluster: string, hasCertificate: boolean)
     POSTERN_CLUSTERS: cluster,
     POSTERN_CLUSTER_KEY: `/keys/${SENDER_KEY_FILE}`,
     POSTERN_PUBLIC_KEYS: project.publicKeys.join(','),
+    POSTERN_RESERVE: `/project/${RESERVE_FILE}`,
     POSTERN_VIOLATIONS: 'true',
     POSTERN_TLS_CERT: '/tls/tls.crt',
     POSTERN_TLS_KEY: '/tls/tls.key',

@@ -152,7 +152,12 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
     ],
     ...(envFrom && { envFrom }),
     readinessProbe: { ...nodeAction(IS_READY, READY_FILE), timeoutSeconds: PROBE_TIMEOUT_SECONDS },
-    livenessProbe: { ...nodeAction(IS_ALIVE, HEARTBEAT_FILE), timeoutSeconds: PROBE_TIMEOUT_SECONDS },
+    // A process that hangs does not react to SIGTERM, so a long grace period would only delay its restart.
+    livenessProbe: {
+      ...nodeAction(IS_ALIVE, HEARTBEAT_FILE),
+      timeoutSeconds: PROBE_TIMEOUT_SECONDS,
+      terminationGracePeriodSeconds: 2,
+    },
     resources: { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: '512Mi' } },
     volumeMounts: [
       { name: 'project', mountPath: '/project', readOnly: true },

@@ -3,17 +3,19 @@
 import {
   type CommentedDocument,
   configurationsOf,
+  NO_AKS_EXEMPTIONS,
   type ProbeKind,
   probeWebhook,
   type Routing,
   type Webhook,
   type WebhookAddress,
+  type WebhookConfiguration,
 } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
 import { viewOf } from '#engine/policy';
 import { type Connection, serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
-import { reviewPath } from '../objects/installed.ts';
+import { PREFLIGHT, reviewPath } from '../objects/installed.ts';
 import type { ClusterRequest, Published, RenderInput } from './input.ts';
 
 interface Caller extends Pick<RenderInput, 'project' | 'certificate'>, Pick<ClusterRequest, 'name' | 'settings'> {
@@ -68,6 +70,16 @@ export function clusterConfigurations(
       comments: [...comments, comment],
     };
   });
+}
+
+/** Gets only probes. It tests an address, a token and a routing before any real request depends on them. */
+export function preflightConfiguration(address: WebhookAddress, { timeoutSeconds }: Connection): WebhookConfiguration {
+  return {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: PREFLIGHT, labels: NO_AKS_EXEMPTIONS },
+    webhooks: [probeEntry('preflight', address, timeoutSeconds)],
+  };
 }
 
 /** A probe waits as long as real requests do, so that it proves that their timeout is enough. */

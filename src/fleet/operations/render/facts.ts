@@ -14,6 +14,7 @@ import { priorityObjects } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, liveRights } from '../facts/rights.ts';
 import { FACTS_MAX_AGE_SECONDS, providedScope } from '../facts/send.ts';
 import { marked } from '../objects/objects.ts';
+import type { CopyReserve } from '../pods/copy-reserve.ts';
 import { COPY_NAME, localCopyManifests } from '../pods/local-copy.ts';
 import { priorityQuota } from '../pods/pod-template.ts';
 import { senderAccount, senderKey, senderManifests } from '../pods/sender.ts';
@@ -39,6 +40,8 @@ export interface Installation {
   readonly hasPriority: boolean;
   /** The cluster's minor version. */
   readonly kubernetes: string;
+  readonly hasCopy: boolean;
+  readonly reserve?: CopyReserve | undefined;
   /** As in `Preconditions`. */
   readonly lacksPodRights?: boolean | undefined;
 }
@@ -95,7 +98,7 @@ export function installedObjects(installation: Installation, scope: FactsScope):
   ];
   const workloads = [
     ...(hasSenderManifests(installation) ? sender() : []),
-    ...(settings.localCopy ? localCopyManifests({ ...installation, pod }) : []),
+    ...(installation.hasCopy ? localCopyManifests({ ...installation, pod }) : []),
   ];
   return [
     ...(source === 'live' ? [...liveRights(scope), ...priority(FACTS_ACCOUNT.name)] : []),

@@ -9,6 +9,7 @@ import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { Observation } from '../observe/observation.ts';
+import type { CopyReserve } from '../pods/copy-reserve.ts';
 
 export interface RenderInput {
   readonly request: ClusterRequest;
@@ -17,6 +18,10 @@ export interface RenderInput {
   readonly certificate: string | undefined;
   readonly published: Published;
   readonly observed: Observation;
+  /** Present when the cluster has a local copy, or for an export when its files do. */
+  readonly presentCopy?: CopyReserve | undefined;
+  /** What a delivery has made in place of that reserve. */
+  readonly freshReserve?: CopyReserve;
   readonly given: Preconditions;
   readonly secrets: Secrets;
   /** Milliseconds since the epoch. */

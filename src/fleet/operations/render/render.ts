@@ -15,7 +15,7 @@ import { backstopAt } from '../objects/backstop.ts';
 import { isLate } from '../objects/installed.ts';
 import { indexObjects, joinReferences } from '../objects/objects.ts';
 import { tokenDigest } from '../tokens.ts';
-import { addressOf, orderedConfigurations } from './configurations.ts';
+import { addressOf, orderedConfigurations, preflightConfiguration } from './configurations.ts';
 import { nextConnection } from './connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import { credentialsOf } from './credentials.ts';
@@ -23,6 +23,7 @@ import type { Installation } from './facts.ts';
 import { factsField, factsSource, hasSenderManifests, installedObjects, installedSecrets } from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
 import type { RenderInput } from './input.ts';
+import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import type { Routed } from './routings.ts';
 import { coveredPrevious, routingsOf } from './routings.ts';
 import type { Stage } from './stages.ts';
@@ -44,7 +45,13 @@ export function render(input: RenderInput): Wanted {
   const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
   const document = documentOf(input, { ...design, connection }, credentials, kubernetes);
-  const address = addressOf({ ...input, ...request, token: input.secrets.token }, connection, made.id);
+  const copy = copyStageOf(input);
+  const reserve = copy.hasCopy ? reserveOf(input, document, stage.keepsWebhooks) : undefined;
+  const declaredAddress = addressOf({ ...input, ...request, token: input.secrets.token }, connection, made.id);
+  const address = copy.heldEndpoint ? heldAddress(input, copy.heldEndpoint, made.id) : declaredAddress;
+  const preflight = copy.heldEndpoint
+    ? [{ object: preflightConfiguration(declaredAddress, connection), comments: [] }]
+    : [];
   const { digest, labels } = published.wanted;
   const wanted = {
     ...stage,
@@ -54,12 +61,14 @@ export function render(input: RenderInput): Wanted {
     hasLostRoutings: hasLostRoutings(input, credentials),
     served: { routing: made.id, revision: published.channel.revision, digest, labels },
     address,
-    facts: factsOf(input, design, stage),
-    configurations: orderedConfigurations(published, made.routing, address, connection),
+    callsCopy: copy.callsCopy,
+    reserve,
+    facts: factsOf(input, { ...design, installation: { ...design.installation, reserve } }, stage),
+    configurations: [...orderedConfigurations(published, made.routing, address, connection), ...preflight],
     backstop: backstopAt(now, name, document, published.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
   };
-  return { ...wanted, diagnostics: warningsOf(input, wanted, made) };
+  return { ...wanted, diagnostics: [...warningsOf(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
 }
 
 interface Design extends Routed {
@@ -92,6 +101,7 @@ function designOf(
     audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
     hasPriority: servesPriority(kubernetes) && !given.lacksFlowControl,
     kubernetes,
+    hasCopy: copyStageOf(input).hasCopy,
     lacksPodRights: given.lacksPodRights,
   };
   if (connection.record.hasSender || !dependsOnSender(input, installation, routed))

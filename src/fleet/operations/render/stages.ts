@@ -14,6 +14,7 @@ import { NO_SENDER_FIX } from '../hints.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import type { Preconditions, RenderInput } from './input.ts';
+import { copyStageOf } from './local-copy.ts';
 
 export interface Stage {
   /** Each completes "it waits for …". Empty when this sync finishes the change. */
@@ -42,6 +43,7 @@ export function stageOf(
     lacksFacts && factsText(input, connection, credentials),
     lacksProof && connection.sender && `its sender's report, because ${NEEDS_PROOF}`,
     credentials.waitsFor,
+    copyStageOf(input).waitsFor,
   ];
   return {
     waitsFor: waitsFor.filter((text) => typeof text === 'string'),

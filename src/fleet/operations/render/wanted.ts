@@ -8,6 +8,7 @@ import type { View } from '../bundles/archive.ts';
 import type { Connection } from '../documents/connection.ts';
 import type { WantedBackstop } from '../objects/backstop.ts';
 import type { FactsSource } from './facts.ts';
+import type { WantedReserve } from './local-copy.ts';
 import type { Stage } from './stages.ts';
 
 export interface Wanted extends Stage {
@@ -22,6 +23,10 @@ export interface Wanted extends Stage {
   /** What the cluster enforces once it has the webhooks. */
   readonly served: { readonly routing: string; readonly revision: number } & Required<View>;
   readonly address: WebhookAddress;
+  /** Whether that is the address of a local copy. */
+  readonly callsCopy: boolean;
+  /** That of its local copy. */
+  readonly reserve: WantedReserve | undefined;
   /** The objects come in this order: those for facts, the webhooks, the native policies. */
   readonly facts: WantedFacts;
   readonly configurations: readonly CommentedDocument[];

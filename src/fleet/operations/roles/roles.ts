@@ -123,6 +123,7 @@ function installationGrants(
         made,
         audited,
         hasPriority: true,
+        hasCopy: settings.localCopy === true,
         kubernetes: DEFAULT_VERSION,
       };
       return [...installedObjects(installation, scope), ...installedSecrets(installation)];

@@ -2,7 +2,7 @@
 
 import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import type { ClusterState, ObservedCluster } from './cluster-state.ts';
 import { type ConditionType, failing, type Problem, type Unmet, unverified } from './condition.ts';
 import { factsProblem } from './facts-condition.ts';
@@ -57,8 +57,13 @@ function storeProblem(state: ClusterState): Problem | undefined {
     return failing(
       `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`,
     );
-  const { store } = answerOf(state) ?? {};
-  return store === undefined ? undefined : failing(`the function cannot read the store: ${store}`);
+  const { store, revision } = answerOf(state) ?? {};
+  if (store === undefined) return undefined;
+  return failing(
+    declaredIn(state.project, state.name)?.localCopy
+      ? `its local copy cannot follow the function, and decides by revision ${revision}: ${store}`
+      : `the function cannot read the store: ${store}`,
+  );
 }
 
 function probeProblem({ name, cluster, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {

@@ -3,7 +3,7 @@
 import { type ClusterClient, hasCode, referenceOf } from '#authoring/cluster';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
@@ -40,6 +40,8 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
   const { name, cluster, channel, functionOutage, functionFailure } = request;
   const observed = await observeCluster(fleet, request);
   const lacksFiles = observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
+  // This machine need not reach a function behind a Service. It does reach the one behind a local copy.
+  const isBehindService = connectionOf(name, cluster).service && !declaredIn(fleet.project, name)?.localCopy;
   const state = {
     project: fleet.project,
     name,
@@ -48,8 +50,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     observed,
     now: fleet.now(),
     fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster),
-    // This machine need not reach a function behind a Service.
-    functionProblem: functionFailure ?? (connectionOf(name, cluster).service ? undefined : functionOutage),
+    functionProblem: functionFailure ?? (isBehindService ? undefined : functionOutage),
     wanted: wantedView(channel, name, firstLabels(name, cluster)),
     outage: await installedOutage(fleet, request, observed.installed),
     lacksFiles,

@@ -61,10 +61,12 @@ export async function readCluster(
   let state = before ?? {};
   let checkedAt = now();
   let failure = state.failure;
+  let isFromReserve = false;
   const store: Pick<BundleStore, 'get'> = {
     get: async (key, options) => {
       const got = await reading.store.get(key, { ...options, acceptsReserve: !mainServing(state) });
       if (got.kind === 'object' && got.reserve) {
+        isFromReserve = true;
         checkedAt = got.reserve.time;
         failure = { at: now(), message: `${got.reserve.failure}; the reserve is in use`, count: 1 };
       }
@@ -125,6 +127,7 @@ export async function readCluster(
     // New facts count too, even if a bundle cannot be loaded.
     state = { ...state, channel: current, serving, ...(facts ? { facts } : {}) };
     if (fatal) throw fatal;
+    if (isFromReserve) state = { ...state, reserveRevision: (mainServing(state) ?? channel.value).revision };
     if (errors[0] instanceof ShadowError) failure = { at: now(), message: errors[0].message, count: 1 };
     const { facts: _, confirmedAt: __, factsReadAt: ___, ...rest } = state;
     return { ...rest, ...(facts ? { facts } : {}), checkedAt, ...(failure ? { failure } : {}) };

@@ -20,6 +20,8 @@ export interface ClusterState {
   readonly confirmedAt?: number;
   /** When the last read or listing of the snapshot alone began. */
   readonly factsReadAt?: number;
+  /** Present when it began with the reserve: the revision that this had. */
+  readonly reserveRevision?: number;
   /** The last failure. It stays beside the last success. */
   readonly failure?: { readonly at: number; readonly message: string; readonly count: number };
 }

@@ -1,0 +1,29 @@
+/** Finds a cluster's local copy by its ConfigMap. */
+import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#authoring/cluster';
+import { type ClusterRecord, OWN_NAMESPACE } from '../documents/connection.ts';
+import { type Exported, FACTS, objectsIn } from '../gitops/folder.ts';
+import { type CopyReserve, reserveIn } from '../pods/copy-reserve.ts';
+import { COPY_NAME } from '../pods/local-copy.ts';
+
+const CONFIG_MAP: ObjectReference = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: COPY_NAME };
+
+const isConfigMap = (one: ObjectReference): boolean => referenceText(one) === referenceText(CONFIG_MAP);
+
+/** It asks only a cluster that has got a copy, because the roles for another may lack the right. Throws `InputError`. */
+export async function copyInCluster(
+  client: ClusterReader,
+  { rights = [] }: ClusterRecord,
+): Promise<CopyReserve | undefined> {
+  const [found] = rights.some(isConfigMap) ? await client.get([CONFIG_MAP]) : [];
+  return found && reserveIn(found);
+}
+
+/** Parsing YAML is slow for a large fleet, so it parses only the documents that can be the one. */
+export function copyInFiles({ files }: Exported): CopyReserve | undefined {
+  const found = (files[FACTS] ?? '')
+    .split(/^---$/m)
+    .filter((text) => text.includes(CONFIG_MAP.kind))
+    .flatMap((text) => objectsIn(text))
+    .find((one) => isConfigMap(referenceOf(one)));
+  return found && reserveIn(found);
+}

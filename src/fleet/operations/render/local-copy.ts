@@ -1,0 +1,143 @@
+/**
+ * How a cluster changes to a local copy and back without a gap, and whether the copy's reserve is current. The webhooks move only after
+ * the API server has reached their new address, and the copy stays until no webhook calls it.
+ */
+import { oneLine } from '#authoring/output';
+import type { WebhookAddress } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
+import { type Cluster, canonicalJson, isDigest } from '#runtime/bundle';
+import { serviceReference } from '../documents/connection.ts';
+import { urlOf } from '../fleet.ts';
+import { type Endpoint, endpointOf, type Installed, reviewPath, serviceAddress } from '../objects/installed.ts';
+import { isSuspended } from '../objects/suspend.ts';
+import { type CopyReserve, MAX_RESERVE_BYTES, stampOf } from '../pods/copy-reserve.ts';
+import { LOCAL_SERVICE } from '../pods/local-copy.ts';
+import type { RenderInput } from './input.ts';
+
+const COPY_ADDRESS = serviceAddress(serviceReference(LOCAL_SERVICE));
+/** The first store format whose senders probe the configuration `postern-preflight`. */
+const PREFLIGHT_FORMAT = 6;
+
+export interface CopyStage {
+  /** Whether the cluster's objects have a copy. */
+  readonly hasCopy: boolean;
+  /** Whether its webhooks call that. */
+  readonly callsCopy: boolean;
+  /** Where its webhooks stay until the declared address has answered a probe. */
+  readonly heldEndpoint?: Endpoint;
+  /** It completes "it waits for …". */
+  readonly waitsFor?: string;
+}
+
+export function copyStageOf(input: RenderInput): CopyStage {
+  const { request, project, observed, given, presentCopy } = input;
+  const { localCopy = false, service, sender = false } = request.settings;
+  if (!localCopy && !presentCopy) return { hasCopy: false, callsCopy: false };
+  const declared = localCopy ? LOCAL_SERVICE : service;
+  const wanted = declared === undefined ? urlOf(project) : serviceAddress(serviceReference(declared));
+  // A server of the user's own can take over the Service. And without an image, no manifest can keep the copy.
+  if (!localCopy && (wanted === COPY_ADDRESS || project.image === undefined))
+    return { hasCopy: false, callsCopy: false };
+
+  // A command with access has no files. It probes the new address itself, before it applies the webhooks.
+  const inFiles = given.lastRendered?.installed;
+  const heldEndpoint =
+    inFiles && !isSuspended(inFiles) && callsCopy(inFiles) !== localCopy && endpointOf(inFiles.configurations);
+  const waitsFor = heldEndpoint && missingProof(input, wanted);
+  if (heldEndpoint && waitsFor) return { hasCopy: true, callsCopy: !localCopy, heldEndpoint, waitsFor };
+  if (localCopy) return { hasCopy: true, callsCopy: true };
+
+  // Nothing is known while a sender is silent. Without a sender, the files must stand for the cluster.
+  const mayBeCalled = callsCopy(inFiles) || (observed.installed ? callsCopy(observed.installed) : sender);
+  if (!mayBeCalled) return { hasCopy: false, callsCopy: false };
+  return {
+    hasCopy: true,
+    callsCopy: false,
+    waitsFor: 'its webhooks to leave the local copy, before a sync removes that',
+  };
+}
+
+function callsCopy(installed: Installed | undefined): boolean {
+  return installed?.configurations.some((one) => endpointOf([one])?.address === COPY_ADDRESS) === true;
+}
+
+/** What must happen before the webhooks of an export may call `address`. */
+function missingProof(
+  { request: { settings }, observed, presentCopy }: RenderInput,
+  address: string,
+): string | undefined {
+  if (!settings.sender)
+    return presentCopy
+      ? undefined
+      : 'its local copy. No sender tells when that is ready, so the next sync moves the webhooks';
+  const { preflight } = observed;
+  // Without `presentCopy`, the report is about a copy that was removed since.
+  if (presentCopy && preflight?.address === address && preflight.failure === undefined) return undefined;
+  if ((observed.sender?.format ?? 0) < PREFLIGHT_FORMAT)
+    return settings.localCopy
+      ? 'a sender with an `image` of this version to report that the local copy answers'
+      : undefined;
+  const target = settings.localCopy ? 'the local copy' : address;
+  return `its sender to report that ${target} answers, before the webhooks move there`;
+}
+
+/** The address of webhooks that stay at an endpoint, with the newest token and routing. */
+export function heldAddress(
+  { request, secrets }: RenderInput,
+  { address, certificate }: Endpoint,
+  routing: string,
+): WebhookAddress {
+  const path = reviewPath(request.name, secrets.token);
+  return {
+    ...(address.includes('://') ? { url: `${address}${path}` } : { service: { ...serviceReference(address), path } }),
+    ...(certificate !== undefined && { caBundle: certificate }),
+    routing,
+  };
+}
+
+export interface WantedReserve extends CopyReserve {
+  /** Present while it is out of date: the `source` for `stampOf`. A new one holds the signed document, so only a delivery can make it. */
+  readonly dueFor?: string;
+}
+
+/** A reserve belongs to the webhooks, so it stays with `keepsWebhooks`. */
+export function reserveOf(
+  { project, published, secrets, presentCopy, freshReserve }: RenderInput,
+  document: Cluster,
+  keepsWebhooks: boolean,
+): WantedReserve {
+  const { text = '', stamp = '' } = freshReserve ?? presentCopy ?? {};
+  // The record changes without any effect on a verdict, and so do the older routings.
+  const { connection: _, routings = [], tokens, ...deciding } = document;
+  // A plan without the signing key does not know the token of the command's own probes.
+  const ownTokens = tokens.filter((one) => !secrets.tokens.includes(one));
+  const source = canonicalJson([
+    project.publicKeys,
+    deciding,
+    ownTokens,
+    routings.at(-1)?.routing ?? '',
+    published.wanted.digest,
+  ]);
+  return keepsWebhooks || stamp === stampOf(source, text) ? { text, stamp } : { text, stamp: 'due', dueFor: source };
+}
+
+export function copyWarnings(
+  { observed: { preflight } }: RenderInput,
+  { heldEndpoint }: CopyStage,
+  reserve: WantedReserve | undefined,
+): readonly Diagnostic[] {
+  const isTooLarge = reserve?.text === '' && isDigest(reserve.stamp);
+  const warnings = [
+    isTooLarge && {
+      code: 'no-reserve',
+      message: `its reserve would have more than ${MAX_RESERVE_BYTES / 1024} KiB, so its local copy cannot start while the function is down`,
+      help: 'give the cluster a channel with fewer policies or clusters',
+    },
+    heldEndpoint &&
+      preflight?.failure !== undefined && {
+        code: 'preflight',
+        message: oneLine(`the last probe of ${preflight.address} failed: ${preflight.failure}`),
+      },
+  ];
+  return warnings.flatMap((one) => (one ? [{ severity: 'warning', ...one }] : []));
+}
