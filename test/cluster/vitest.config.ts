@@ -7,7 +7,8 @@ import { GO_SETTINGS } from './go-settings.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** These take several minutes. If one started late, the run would end with one busy worker. */
-const LONGEST = /\/(production|production-upgrade|docs|sync|prefilter|no-access|audit|lambda|outage)\.cluster\.ts$/;
+const LONGEST =
+  /\/(production|production-upgrade|kubelet|docs|sync|prefilter|no-access|audit|lambda|outage)\.cluster\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files) {

@@ -266,6 +266,12 @@ const ELSEWHERE = [
   ['cluster/pod-client.cluster.ts', 'a right is withdrawn'],
   ['cluster/pod-client.cluster.ts', 'a definition is removed and installed again'],
   ['cluster/pod-client.cluster.ts', 'the token of the service account is rotated'],
+  ['cluster/kubelet.cluster.ts', 'a workload with priority 1000 needs the node'],
+  ['cluster/kubelet.cluster.ts', 'the local copies restart while the function is down'],
+  ['cluster/kubelet.cluster.ts', 'a cluster changes to a local copy'],
+  ['cluster/kubelet.cluster.ts', 'a node reboots'],
+  ['cluster/kubelet.cluster.ts', 'a cluster reaches out only through a proxy'],
+  ['cluster/kubelet.cluster.ts', 'a sender that hangs is restarted'],
 ];
 
 it.each(ELSEWHERE)('%s has the mishap: %s', (file, mishap) => {
