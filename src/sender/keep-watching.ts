@@ -3,9 +3,9 @@ import type { ClusterClient, Query } from '#authoring/cluster';
 import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 
-/** Between the beginnings of two watches. One that lasts so long has worked. */
+/** The least time from the start of one watch to the start of the next. A watch that lasts this long counts as working. */
 const REOPEN_MS = 2_000;
-/** The same while they fail. Each attempt reports a change, so this is also how often the sender then polls. */
+/** The time between attempts while watches fail. Each attempt reports a change, so the sender then polls at this interval. */
 const FAILING_MS = 10_000;
 const POLL_MS = 50;
 /** A single failure is normal: the API server restarts, or a version expires. */

@@ -35,7 +35,7 @@ interface AuditOptions extends WatchOptions<Audit | undefined> {
   readonly onFailure?: (failure: string | undefined) => void;
 }
 
-/** Before a send that failed is tried again. */
+/** The pause before the retry of a send that failed. */
 const RETRY_MS = 2_000;
 const POLL_MS = 50;
 
@@ -47,7 +47,7 @@ export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sen
   }));
 }
 
-/** The same for probes. The API server needs a moment to use new webhooks, so it probes until two results in a row are equal. */
+/** Probes until the signal. The API server needs a moment to use new webhooks, so a probe is repeated until two results are equal. */
 export function watchProbes(
   fleet: Fleet,
   name: string,
@@ -71,9 +71,9 @@ export function watchProbes(
   return keepSending(fleet, options, send, watchedAfter, hasNews);
 }
 
-/** The same for audits. It watches nothing in the cluster: each turn asks the store for a new revision. */
+/** Audits until the signal. It watches nothing in the cluster: each turn asks the store for a new revision. */
 export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): Promise<void> {
-  /** Of the last audit that was tried. It lasts through the turns in which none is due. */
+  /** Why the last audit failed. It is still reported in the turns in which no audit is due. */
   let failure: string | undefined;
   const onOutcome = (outcome: string | undefined): void => {
     failure = outcome;

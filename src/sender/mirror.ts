@@ -25,9 +25,9 @@ import { FactError, tooLarge } from '#runtime/facts';
 export interface MirrorTimes {
   /** The API server ends each watch after this time, which confirms the copy. A watch that stalls is noticed half as long after that. */
   readonly watchSeconds: number;
-  /** After a failure. */
+  /** The pause before the next listing, after a listing or a watch has failed. */
   readonly retryMs: number;
-  /** After a listing that was too large, since each try reads up to the limit. */
+  /** The pause after a listing that was too large. It is longer, because each attempt reads up to the limit. */
   readonly tooLargeRetryMs: number;
 }
 

@@ -9,7 +9,7 @@ import { factsKey, StoreError, snapshotSigners } from '#runtime/bundle';
 import { withSenderNote } from '#runtime/facts';
 import { OtherCluster, requireOwnCluster } from './identity.ts';
 
-/** Between the beginnings of two sends. R2 takes one write a second to one key. */
+/** The least time from the start of one send to the start of the next. R2 takes one write a second to one key. */
 export const LEAST_PAUSE_MS = 1_000;
 /** Sends must fail for so long before the snapshot is withdrawn. That is two retries, so that one lost connection withdraws nothing. */
 const WITHDRAW_AFTER_MS = 4_000;

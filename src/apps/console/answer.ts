@@ -7,13 +7,13 @@ export interface Played {
 }
 
 /** A range of a document, in UTF-16 offsets. */
-export interface Place {
+export interface DocumentRange {
   readonly document: DocumentName;
   readonly from: number;
   readonly to: number;
 }
 
-export interface Problem extends Place {
+export interface Problem extends DocumentRange {
   readonly severity: 'error' | 'warning';
   /** From 1. */
   readonly line: number;
@@ -62,7 +62,7 @@ export interface PolicyView {
   /** Its messages, or why it does not apply. */
   readonly reasons: readonly string[];
   /** Where the policy is written. */
-  readonly place?: Place;
+  readonly place?: DocumentRange;
   readonly evaluations: readonly EvaluationView[];
 }
 
@@ -78,7 +78,7 @@ export interface ExpressionView {
   readonly id: number;
   /** `validations[0]`, or the name of a variable or condition. */
   readonly label: string;
-  readonly place?: Place;
+  readonly place?: DocumentRange;
   readonly value: string;
   /** `good` and `bad` for what decides: validations, and errors anywhere. */
   readonly tone: 'good' | 'bad' | 'plain';
@@ -91,7 +91,7 @@ export interface ExpressionView {
 export interface PartView {
   readonly text: string;
   /** Absent for a turn. */
-  readonly place?: Place;
+  readonly place?: DocumentRange;
   /** Absent when the engine did not need this part. */
   readonly value?: string;
   /** With the costs of its own parts. */

@@ -1,10 +1,10 @@
 /** Places in the documents of the playground. */
 import { type Diagnostic, lineOf, type Span } from '#engine/diagnostics';
-import type { Place, Problem } from './answer.ts';
+import type { DocumentRange, Problem } from './answer.ts';
 import type { DocumentName } from './situation.ts';
 
 /** The place of a span in the document that contains its text. */
-export function placeOf(span: Span, document: DocumentName): Place & { readonly line: number } {
+export function placeOf(span: Span, document: DocumentName): DocumentRange & { readonly line: number } {
   let { source, start, end } = span;
   while (source.parent) {
     const { source: parent, offset } = source.parent;
@@ -18,6 +18,6 @@ export function problemOf({ severity, message, help, span }: Diagnostic, documen
   return { ...place, severity, message, ...(help === undefined ? {} : { help }) };
 }
 
-export function startOf(document: DocumentName): Place & { readonly line: number } {
+export function startOf(document: DocumentName): DocumentRange & { readonly line: number } {
   return { document, from: 0, to: 0, line: 1 };
 }

@@ -5,7 +5,7 @@ import { type DocumentText, DocumentTooLarge, type ReadValue, readValues, splitD
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, objectAt, stringAt } from '#engine/values';
-import { type ObjectToJudge, type Place, type Skipped, skipped } from './results.ts';
+import { type FileLine, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 
 export interface TextInput {
   readonly file: string;
@@ -50,7 +50,7 @@ function faulty(
   { message, line, column }: Extract<ReadValue, { kind: 'fault' }>,
   { text }: DocumentText,
   { origin }: TextInput,
-  place: Place,
+  place: FileLine,
 ): Skipped {
   const fault = `line ${line}, column ${column}: ${message}`;
   if (origin === 'discovered' && !mentionsObject(text.replaceAll('\0', '')))
@@ -60,7 +60,7 @@ function faulty(
   return skipped('invalid', `cannot be read: ${fault}; fix it, or leave it out with --exclude`, place);
 }
 
-function classified(value: Json, place: Place): ObjectToJudge | Skipped {
+function classified(value: Json, place: FileLine): ObjectToJudge | Skipped {
   if (!isObject(value)) {
     return isList(value) && value.some((item: Json) => stringAt(item, 'kind') !== '' && objectAt(item, 'metadata'))
       ? skipped('invalid', 'kubectl does not read an array of objects; make them the `items` of a `List`', place)

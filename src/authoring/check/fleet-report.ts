@@ -16,7 +16,7 @@ export interface Checked {
   readonly count: number;
 }
 
-/** Those of `check` whose report is not an object of one cluster. */
+/** The output formats of `check` that can hold several clusters. */
 export const FLEET_FORMATS: readonly string[] = ['text', 'json', 'junit', 'sarif', 'github'];
 
 const COUNTED = ['denied', 'undecided', 'warned', 'audited', 'unchecked'] as const;

@@ -3,7 +3,7 @@
 import { sep } from 'node:path';
 import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
 import { openReports, type PolicyClasses } from './open-reports.ts';
-import { isFailure, isSkipped, type Place, type Result, type Skipped, textOf } from './results.ts';
+import { type FileLine, isFailure, isSkipped, type Result, type Skipped, textOf } from './results.ts';
 import { skippedText } from './text-report.ts';
 
 export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'openreports' | 'wgpolicy';
@@ -68,7 +68,7 @@ interface Message {
   readonly rule: string;
   readonly level: 'error' | 'warning' | 'note';
   readonly text: string;
-  readonly place: Place | undefined;
+  readonly place: FileLine | undefined;
 }
 
 function messagesOf(one: Result): readonly Message[] {

@@ -6,7 +6,7 @@ import type { Decision, NamedObject } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { Values } from './draft-values.ts';
 
-export interface Place {
+export interface FileLine {
   readonly file: string;
   readonly line: number;
 }
@@ -17,7 +17,7 @@ export interface ObjectToJudge {
   readonly oldObject?: JsonObject;
   readonly isDeleted?: true;
   /** Where it is written; absent for objects of a cluster. */
-  readonly place?: Place;
+  readonly place?: FileLine;
   /** For objects of a cluster: the resource that listed it. */
   readonly resource?: string;
   /** The namespace of `--namespace`, Flux or Argo CD. With `isRequired`, an object that names another one is refused. */
@@ -71,7 +71,7 @@ export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'i
 export interface Skipped {
   readonly result: 'skipped';
   readonly name: string;
-  readonly place?: Place | undefined;
+  readonly place?: FileLine | undefined;
   readonly reason: string;
   /** `harmless`: no policy could match it; `unchecked`: one could; `invalid`: kubectl would refuse it. */
   readonly severity: 'harmless' | 'unchecked' | 'invalid';
@@ -82,7 +82,7 @@ export type Result = Judged | Skipped;
 export function skipped(
   severity: Skipped['severity'],
   reason: string,
-  place: Place | undefined,
+  place: FileLine | undefined,
   name = place?.file ?? '',
 ): Skipped {
   return { result: 'skipped', name, place, reason, severity };

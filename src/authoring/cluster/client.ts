@@ -51,7 +51,7 @@ export interface PageRequest {
   readonly namespace?: string | undefined;
   /** The most objects in the page. */
   readonly limit: number;
-  /** That of the page before. */
+  /** The `continue` token of the page before. Absent for the first page. */
   readonly token?: string | undefined;
 }
 

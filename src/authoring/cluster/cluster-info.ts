@@ -53,7 +53,7 @@ export async function clusterInfo(io: Io, context: string): Promise<ClusterInfo>
   };
 }
 
-/** The same from the API server's `/version` alone. */
+/** What the API server's `/version` alone says about a cluster. */
 export function infoOfVersion(info: JsonObject): ClusterInfo {
   const [version, kubernetes] = [stringAt(info, 'gitVersion'), minorVersionOf(info)];
   return { server: '', version, ...(kubernetes && { kubernetes }), provider: providerOf('', version) };

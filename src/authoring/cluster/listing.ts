@@ -99,7 +99,7 @@ export function rawReader(io: Io, context: string): ReadText {
   return (path) => kubectl(io, context, ['get', '--raw', path]);
 }
 
-/** For a resource with a version. */
+/** The API's path for one page of a listing. `served` must have a version. */
 export function pagePath({ served, namespace, limit, token }: PageRequest): string {
   const { resource, group, version = '', namespaced } = served;
   const place = namespaced && namespace ? { namespace } : {};

@@ -15,7 +15,7 @@ const TIMEOUT_MS = 60_000;
 export interface ApiRequest {
   /** With a body it is a POST. */
   readonly body?: string;
-  /** For the whole answer. */
+  /** The time until the whole answer must have arrived, not only its headers. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }

@@ -11,7 +11,7 @@ const MOST_SHARE = 1.5;
 
 interface WatchEvent {
   readonly type: (typeof TYPES)[number];
-  /** That of a bookmark has only its `resourceVersion`. */
+  /** In a bookmark, the object has only its `resourceVersion`. */
   readonly object: JsonObject;
 }
 

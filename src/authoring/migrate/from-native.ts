@@ -85,7 +85,7 @@ function paramsOf(
   return found;
 }
 
-/** Those of kubectl and Helm describe the copy in the cluster. */
+/** Annotations of kubectl, Helm and Argo CD describe the copy in the cluster, so an import drops them. */
 const TOOL_ANNOTATION = /^(?:kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
 
 function asWritten(object: JsonObject): JsonObject {

@@ -67,7 +67,7 @@ export interface NativePolicy {
   readonly attestors: readonly JsonObject[];
   /** The params that its bindings name, if they were copied. */
   readonly params?: readonly JsonObject[];
-  /** For the YAML of `policy`. */
+  /** The comments to write into the YAML of `policy`. */
   readonly comments?: readonly Comment[];
 }
 

@@ -93,7 +93,7 @@ function remark(source: Input, text: string): readonly Entry[] {
   return [{ source, policies: [], notes: [text] }];
 }
 
-/** Its exemptions go into each policy. */
+/** Gatekeeper's Config gets only remarks in the report, because its exemptions go into each policy. */
 function configRemarks(config: Input, inventory: Inventory): readonly Entry[] {
   if (config.manifest.name !== 'config')
     return remark(config, 'it has no effect: Gatekeeper only reads the Config named `config`');

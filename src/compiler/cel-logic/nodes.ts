@@ -6,7 +6,7 @@
 export interface Tree<T> {
   /** The operands of an operator, in their order. `&&` and `||` take any number. */
   readonly args: readonly T[];
-  /** Of a literal. */
+  /** The value, if this is a literal. */
   readonly value?: unknown;
 }
 

@@ -8,7 +8,7 @@ import { callDoc, listDoc, mapDoc } from './syntax.ts';
 /** Texts that are in clusters already must not change, so each writer of CEL keeps its spelling. */
 export interface LiteralStyle {
   readonly string: (text: string) => string;
-  /** Of a double without a fraction. */
+  /** Writes a double that has no fraction, such as `1.0`. */
   readonly wholeDouble: (number: number) => string;
   /** k8s: the items of a literal must have one static type. Where this says that they may not, each is wrapped in `dyn`. */
   readonly isUniform: (items: readonly Value[]) => boolean;

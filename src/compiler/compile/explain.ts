@@ -8,9 +8,9 @@ import { helpForInvisible, INVISIBLE_CHARACTER, nameOfInvisible } from '#engine/
 import { nearest } from '#engine/kubernetes';
 import type { ExpressionIssue } from './compile-expression.ts';
 import { declaredFields, VARIABLES } from './declared-types.ts';
-import { type Place, placeOf } from './place.ts';
+import { type ExpressionRange, placeOf } from './place.ts';
 
-export interface Explanation extends Place {
+export interface Explanation extends ExpressionRange {
   readonly code: ExpressionIssue['code'];
   /** Lower case, no full stop, user text in backticks. */
   readonly message: string;
@@ -19,7 +19,7 @@ export interface Explanation extends Place {
   readonly fix?: Fix | undefined;
 }
 
-export interface Fix extends Place {
+export interface Fix extends ExpressionRange {
   readonly text: string;
 }
 
@@ -59,7 +59,7 @@ export function explain(issue: ExpressionIssue, context: ExplanationContext): Ex
 }
 
 /** A row can replace the place that follows from the issue's offset. */
-type Row = Pick<Explanation, 'message' | 'help' | 'fix'> & Partial<Place>;
+type Row = Pick<Explanation, 'message' | 'help' | 'fix'> & Partial<ExpressionRange>;
 
 type Rows = {
   readonly [Code in ExpressionIssue['code']]: (

@@ -62,7 +62,7 @@ export function conditionsOf(tests: readonly Test[], { also, lookUp, ...sizes }:
 /** For what stands around the families: the tests of the resource and the case, and the names of templates. They need a few hundred. */
 const FRAME_COST = 20_000;
 
-/** Of the limit, for the rules with wildcards, where a request can be in another family too. They mostly read only the metadata. */
+/** The share of the cost limit for rules with wildcards, whose requests can be in another family too. They mostly read only metadata. */
 const WILDCARD_SHARE = 0.3;
 
 /** The test for requests of which a fact is known; none if it cannot hold for them. */
@@ -77,7 +77,7 @@ const resourceOf = ({ of }: Test): string => of.resource ?? '';
 
 /** In characters. Up to this length a condition compiles within milliseconds, so it is not split. */
 const SHORT = 8_000;
-/** Besides that for the Pod templates. Each set costs every request a test, and repeats the tests with wildcards. */
+/** The most sets of resources, besides that with Pod templates. Each costs every request a test, and repeats the tests with wildcards. */
 const MOST_SETS = 4;
 
 /** The resources with Pod templates, and sets of the others in which a family stays together where it can. */

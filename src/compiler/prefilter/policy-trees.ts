@@ -14,7 +14,7 @@ import {
   mapArgs,
   method,
   type Node,
-  type Place,
+  type PolicyLocation,
   unknown,
 } from './tree/node.ts';
 import { readTree } from './tree/read.ts';
@@ -45,7 +45,7 @@ export function policyTrees(
     return name.startsWith('variables') ? variables.get(name)?.kind !== 'const' : REQUEST_NAMES.includes(name);
   };
 
-  const read = (expression: CompiledExpression, ...path: Place['path']): { tree: Node; type?: CelType } => {
+  const read = (expression: CompiledExpression, ...path: PolicyLocation['path']): { tree: Node; type?: CelType } => {
     const env = environment('validation', { params: policy.paramKind !== undefined, variables: declared, kubernetes });
     const fold = (tree: Node): Node => {
       if (tree.kind === 'const') return tree;

@@ -8,7 +8,7 @@ export function isExcluded(excluded: readonly string[], namespace: string): bool
   return excluded.some((one) => matchesName(one, namespace));
 }
 
-/** For a `namespaceSelector`. */
+/** The requirements of a `namespaceSelector` that leave out the excluded namespaces which are given by name. */
 export function outsideOfNames(excluded: readonly string[]): readonly LabelSelectorRequirement[] {
   const values = excluded.filter((name) => !isPattern(name));
   return values.length === 0 ? [] : [{ key: NAMESPACE_NAME, operator: 'NotIn', values }];

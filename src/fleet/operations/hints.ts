@@ -11,7 +11,7 @@ import type { Fleet } from './fleet.ts';
 
 type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
 
-/** For a cluster that does not answer. */
+/** What to tell the user when a cluster does not answer. */
 export const NO_ACCESS_FIX =
   'Check its `context` in postern.yaml, or set `sender: true` if this machine is not meant to reach it';
 
@@ -26,7 +26,7 @@ export function rebuiltFix(name: string, uid: string): string {
   return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;
 }
 
-/** For a cluster in which postern runs no sender. */
+/** What to tell the user when a cluster needs a sender, and postern deploys none there. */
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 
 /** Where the manifests of these clusters go, from the working folder; `undefined` when `sync` applies them itself. */

@@ -3,7 +3,7 @@ import { groupsOf, order } from '#engine/values';
 import type { Audit, AuditFinding, AuditState, ClusterAudit, Gap } from '#fleet/operations';
 import { type ImpactRow, impactRows } from './impact.ts';
 
-/** From the annotations of a policy. Each is empty without its annotation. */
+/** What the annotations of a policy say. Each field is empty without its annotation. */
 export interface PolicyInfo {
   readonly severity: string;
   readonly category: string;
@@ -61,7 +61,7 @@ export interface Standing {
   readonly shadow?: { readonly workloads: readonly ImpactRow[]; readonly unknown: readonly string[] };
 }
 
-/** The same finding in several clusters. */
+/** One row for a finding, with all clusters that have it. */
 export interface StandingRow extends AuditFinding {
   readonly owner: string;
   readonly clusters: readonly string[];

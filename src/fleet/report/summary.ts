@@ -41,7 +41,7 @@ export interface Summary {
   readonly unmatched: readonly string[];
   /** Exceptions that hold in one of the clusters, and that no request used. */
   readonly unusedExceptions: readonly string[];
-  /** Of the other exceptions, those that name checks for which no request used them. */
+  /** The exceptions that were used, but not for all checks that they name. */
   readonly unusedChecks: readonly { readonly exception: string; readonly checks: readonly string[] }[];
 }
 

@@ -23,7 +23,7 @@ export const RETIRED_HEADER = 'postern-retired';
 export const MAX_RETIRED_KEYS = 8;
 /** The largest document that the routes carry. Lambda takes 6 MB for a request and for an answer, in base64. */
 export const MAX_ROUTED_DOCUMENT_BYTES = 4 * 1024 * 1024;
-/** The same with its line of signatures. */
+/** The largest body of a store route, in bytes: a document with its line of signatures. */
 export const MAX_ROUTED_BYTES = MAX_ROUTED_DOCUMENT_BYTES + MAX_SIGNATURES_BYTES;
 
 /** Each of these that a request has must be signed. */

@@ -44,9 +44,9 @@ export interface BundleStore {
   list(prefix: string): Promise<readonly string[]>;
   /** The same keys with their etags, where a listing has them. It shows every write that ended before it began. */
   readonly listEtags?: (prefix: string) => Promise<ReadonlyMap<string, string | undefined>>;
-  /** Of a store that checks signatures: the store beneath it, whose documents are as they are stored. */
+  /** Only a store that checks signatures has this: the store beneath it, which returns documents with their signatures. */
   readonly unverified?: BundleStore;
-  /** Of a store that has only what one cluster may read: the name of that cluster. */
+  /** The name of a cluster, if this store has only what that cluster may read. */
   readonly cluster?: string;
 }
 

@@ -62,7 +62,7 @@ function listsInScope({ scope, objects }: Sections, need: ObjectNeed): Lists {
   return list ? [list] : [];
 }
 
-/** The same list each time, so that its indexes last. */
+/** Each look-up of namespaces gets the same array, because the indexes of a list are cached by its identity. */
 const namespaceLists = new WeakMap<object, readonly JsonObject[]>();
 
 /** In files and tests, the objects stand among the params. Those in another version of their API count as they are written. */

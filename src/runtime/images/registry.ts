@@ -73,7 +73,7 @@ export function openRegistry(session: Session, place: Repository): Registry {
   const fallbackTag = async (digest: string): Promise<readonly JsonObject[]> =>
     objectsAt((await tagged(digest.replace(':', '-')))?.manifest, 'manifests');
 
-  /** From the referrers API. Without `descriptors`, they must be taken from the fallback tag. */
+  /** Asks the referrers API. If the result has no `descriptors`, the caller must read the fallback tag. */
   const listed = async (digest: string): Promise<Partial<Referrers>> => {
     let url = urlOf(`referrers/${digest}`);
     const pages: (readonly JsonObject[])[] = [];

@@ -163,7 +163,7 @@ export function s3Store(options: S3Options): BundleStore {
   };
 }
 
-/** Before a write is repeated that met another one. A small write to S3 takes about this long. */
+/** The pause before the retry of a write that met a concurrent one. A small write to S3 takes about this long. */
 const CONFLICT_PAUSE_MS = 100;
 
 /** What errors mean to people: the name of each, or its message where the SDK gives it no name. */

@@ -14,7 +14,7 @@ export interface Impact {
   readonly clusters: readonly Omit<ClusterImpact, 'changes'>[];
 }
 
-/** Of a row in Markdown. Each cluster can have another message. */
+/** The most messages in one row of Markdown. Each cluster can have another message for the same workload. */
 const MOST_REASONS = 3;
 const MOST_GAPS = 10;
 const MAX_GAP_BYTES = 500;

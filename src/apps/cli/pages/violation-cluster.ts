@@ -30,7 +30,7 @@ export async function violationCluster(
   };
 }
 
-/** Its labels choose the bindings. */
+/** The manifest of a namespace. An explanation needs it, because its labels choose the bindings. */
 async function namespaceText(name: string, context: string, io: Io): Promise<string> {
   const found = await subjectsOfLine({ resource: 'namespaces', namespace: '', name }, context, io).catch(
     (error: unknown) => {

@@ -21,7 +21,7 @@ export interface Report {
   readonly now: number;
   /** The first and the last day, in UTC: `2027-01-08`. */
   readonly days: { readonly from: string; readonly to: string };
-  /** Of requests. It is empty unless `hasRequests`. */
+  /** The summary of the recorded requests. It is empty unless `hasRequests`. */
   readonly summary: Summary;
   readonly hasRequests: boolean;
   /** The policies that API servers run too, whose denials the report cannot see. */
@@ -38,7 +38,7 @@ interface ReportFormat {
   print(report: Report, io: Io): void;
   /** It has the severities of policies also for the violations of requests. */
   readonly needsInfos?: true;
-  /** Its notes are a part of it. Other formats have them on standard error. */
+  /** The output has the notes in it. For other formats, they go to standard error. */
   readonly includesNotes?: true;
   /** It exits with 0 also when an audit is missing: the metrics say so themselves, and a job must go on to publish them. */
   readonly neverFails?: true;

@@ -2,7 +2,7 @@
 import { type Io, plural, table, wrap } from '#authoring/output';
 import type { Count, Summary } from '#fleet/report';
 
-/** So many rows of a table, and objects of a policy, are shown. */
+/** The most rows that a table shows, and the most objects for one policy. */
 const MOST_ROWS = 15;
 const MOST_OBJECTS = 5;
 

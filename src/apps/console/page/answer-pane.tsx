@@ -4,11 +4,11 @@ import type {
   Answer,
   Decided,
   DiffLine,
+  DocumentRange,
   Effect,
   EvaluationView,
   ExpressionView,
   PartView,
-  Place,
   PolicyView,
 } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
@@ -19,7 +19,7 @@ interface AnswerProps {
   readonly isOutdated: boolean;
   readonly milliseconds: number;
   readonly readParts: PartReader;
-  readonly onShow: (place: Place) => void;
+  readonly onShow: (place: DocumentRange) => void;
   /** Sends another request. */
   readonly onTry: (request: NonNullable<Decided['pod']>) => void;
 }

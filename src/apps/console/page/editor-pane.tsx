@@ -1,6 +1,6 @@
 /** An editor with the problems of its text below it. */
 import { useEffect, useRef } from 'preact/hooks';
-import type { ExpressionView, Place, Problem } from '../answer.ts';
+import type { DocumentRange, ExpressionView, Problem } from '../answer.ts';
 import type { PartReader } from '../editor/annotations.ts';
 import { createEditor, type Editor } from '../editor/editor.ts';
 
@@ -14,7 +14,7 @@ export interface EditorPaneProps {
   readonly values?: readonly ExpressionView[];
   readonly readParts?: PartReader;
   /** A new object selects its range. */
-  readonly selected?: Place | undefined;
+  readonly selected?: DocumentRange | undefined;
 }
 
 const NO_VALUES: readonly ExpressionView[] = [];

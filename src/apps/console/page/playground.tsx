@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { KNOWN_VERSIONS } from '#engine/kubernetes';
-import type { Answer, Decided, ExpressionView, Place, Played } from '../answer.ts';
+import type { Answer, Decided, DocumentRange, ExpressionView, Played } from '../answer.ts';
 import { decodeFragment, encodeFragment } from '../link.ts';
 import type { DocumentName, Situation } from '../situation.ts';
 import { AnswerPane, titleOf } from './answer-pane.tsx';
@@ -30,7 +30,7 @@ function Playground({ first }: { readonly first: Situation }) {
   const [view, setView] = useState<View>('cluster');
   const [version, setVersion] = useState<'object' | 'oldObject'>('object');
   const shown = situation.operation === 'UPDATE' ? version : 'object';
-  const [selected, setSelected] = useState<Place>();
+  const [selected, setSelected] = useState<DocumentRange>();
   const [requests, setRequests] = useState<readonly ExampleRequest[]>([]);
   const engine = useMemo(
     () =>
@@ -60,7 +60,7 @@ function Playground({ first }: { readonly first: Situation }) {
     const { name: _, ...request } = given[0] ?? { name };
     replace({ cluster, ...request });
   };
-  const show = (place: Place): void => {
+  const show = (place: DocumentRange): void => {
     setView(place.document === 'cluster' ? 'cluster' : 'request');
     setSelected({ ...place });
   };

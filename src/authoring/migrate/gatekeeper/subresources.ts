@@ -3,7 +3,7 @@
 import type { KindSelector } from '../kinds.ts';
 
 interface Subresource {
-  /** Of the object that is sent. */
+  /** The API group of the object that is sent, which can differ from that of the resource. */
   readonly group: string;
   readonly kind: string;
   readonly subresource: string;

@@ -7,7 +7,7 @@ import { isList } from '#engine/values';
 import { arg, constant, isOperator } from './expr.ts';
 import type { Expr } from './types.ts';
 
-/** Of one expression (k8s.io/apiserver, `PerCallLimit`). */
+/** The API server's cost limit for one expression (k8s.io/apiserver, `PerCallLimit`). */
 const COST_LIMIT = 1_000_000;
 
 /** The lengths that are assumed, by the name of the field. */

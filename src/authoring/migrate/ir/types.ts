@@ -103,7 +103,7 @@ export interface Expr {
   readonly name: string;
   readonly args: readonly Expr[];
   readonly type: Type;
-  /** Of a literal. */
+  /** The value, if this is a literal. */
   readonly value?: Json;
   /** The identity of a loop variable; its name is only a proposal. */
   readonly id?: symbol;

@@ -3,7 +3,7 @@
 import { readYaml } from '#compiler/manifest';
 import { isObject, type JsonObject } from '#engine/values';
 import type { Input } from '../input.ts';
-import type { Place } from './syntax/ast.ts';
+import type { RegoLine } from './syntax/ast.ts';
 import { parseModule } from './syntax/parse.ts';
 
 interface Line {
@@ -59,9 +59,9 @@ function commentsByRule(source: Input): ReadonlyMap<number, readonly string[]> {
 }
 
 /** Gives the comments of the rules that begin at some places, one a line. Each module is read once. */
-export function commentReader(): (places: readonly Place[]) => string {
+export function commentReader(): (places: readonly RegoLine[]) => string {
   const modules = new Map<Input, ReturnType<typeof commentsByRule>>();
-  const commentsAt = ({ source, line }: Place): readonly string[] => {
+  const commentsAt = ({ source, line }: RegoLine): readonly string[] => {
     const module = modules.get(source) ?? commentsByRule(source);
     modules.set(source, module);
     return (module.get(line) ?? []).filter((text) => !NOT_FOR_PEOPLE.test(text));

@@ -25,7 +25,7 @@ import { withoutNeedlessTests } from './needless-tests.ts';
 import { withOwnNamespace } from './own-namespace.ts';
 import { type Parameter, parametersValue, type Translation, withVariables } from './parameters.ts';
 import { inputOf } from './review.ts';
-import { at, type Place } from './syntax/ast.ts';
+import { at, type RegoLine } from './syntax/ast.ts';
 import { type Program, programOf } from './syntax/program.ts';
 import { fromJson, type Value } from './values/value.ts';
 import { checksOf, messagesOf } from './violations.ts';
@@ -76,7 +76,7 @@ interface Translated extends Translation {
 }
 
 interface Body {
-  readonly place: Place;
+  readonly place: RegoLine;
   /** The rules that this body is the first to use. */
   readonly rules: readonly UsedRule[];
 }

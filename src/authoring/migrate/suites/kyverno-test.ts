@@ -95,7 +95,7 @@ function nameOf(object: Input): string {
   return object.at('metadata', 'name').string();
 }
 
-/** Of the PolicyExceptions for a policy, as one string. */
+/** The names of the PolicyExceptions for a policy, as one string. */
 function namesFor({ source: { manifest } }: Entry, exceptions: readonly Input[]): string {
   const names = [manifest.name, `${manifest.namespace}/${manifest.name}`];
   const own = exceptions.filter((one) => exceptedPolicies(one).some((name) => names.includes(name)));

@@ -19,7 +19,7 @@ import { withoutPlugins } from './without-plugins.ts';
 /** Resolves to the case as it is written; to nothing if it cannot be run. A case that fails for no known reason is kept. */
 export type TrialRun = (one: ImportedCase, note: Note) => Promise<ImportedCase | undefined>;
 
-/** For the cases of `entry`. */
+/** Makes the trial run for the test cases of `entry`. */
 export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: readonly Manifest[]): TrialRun {
   const policies = testedPolicies(entry, entries);
   const objects = policies.flatMap((one) => [

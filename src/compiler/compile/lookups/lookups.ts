@@ -14,7 +14,7 @@ type Path = readonly string[];
 type WrittenPath = Parameters<PolicyDocument['span']>[0];
 type Target = Omit<CompiledLookup, 'fields'>;
 
-/** For a policy that calls `resource.*`. All look-ups of one resource have the same fields. */
+/** Compiles the calls of `resource.*` in a policy. All look-ups of one resource get the same fields. */
 export function compileLookups(
   policy: PolicyDocument,
   customResources: readonly CompiledCustomResource[],

@@ -50,7 +50,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return { cost: total([own.cost, ...parts.map(({ cost }) => cost)]), value: own.value, isDyn: own.isDyn };
   };
 
-  /** From the last operand to the first. All operands before one decide together whether it is evaluated. */
+  /** The cost of `&&` or `||`. It goes backwards, because all operands before one decide together whether that is evaluated. */
   const costOfChain = (tree: Node, context: Context): Operand => {
     const { args } = tree;
     const isAnd = junctionOf(tree) === AND;

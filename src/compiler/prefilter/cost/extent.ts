@@ -5,7 +5,7 @@ import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
 import { memo, memoFor, once } from '#engine/values';
 import { STRING } from '../shapes.ts';
 import { freshVariable } from '../tree/node.ts';
-import { fieldOf, itemOf, onlyAs, type Place, rootPlace, valueUnder } from './place.ts';
+import { fieldOf, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } from './place.ts';
 import { most, type Polynomial, plus, polynomialOf, sizeOf, summed, times, ZERO } from './polynomial.ts';
 
 export interface Extent {
@@ -16,7 +16,7 @@ export interface Extent {
   at(key?: Extent): Extent;
   readonly constant?: Value;
   /** It is the value at this place, unless that is absent. */
-  readonly place?: Place | undefined;
+  readonly place?: RequestPart | undefined;
 }
 
 export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
@@ -103,18 +103,18 @@ const SMALL = 253;
 const extents = memoFor<Extent>();
 
 /** A part of the request. */
-export function extentAt(place: Place): Extent {
+export function extentAt(place: RequestPart): Extent {
   return extents(place, '', () => newExtent(place));
 }
 
-function newExtent(place: Place): Extent {
+function newExtent(place: RequestPart): Extent {
   const { shape } = place;
   if (shape.constant !== undefined) return extentOfValue(shape.constant);
   const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));
   if (!isMap && !isList && !isString) return { ...EMPTY, place };
-  const overItems = (of: Place): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
+  const overItems = (of: RequestPart): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
   const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
-  const under = (key: Place): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
+  const under = (key: RequestPart): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
   return {
     size: shape.isSmall ? plus(SMALL) : sizeOf(place),
     place,
@@ -128,11 +128,11 @@ function newExtent(place: Place): Extent {
   };
 }
 
-function isItemOf({ key }: Place, list: Place): boolean {
+function isItemOf({ key }: RequestPart, list: RequestPart): boolean {
   return key.replace(/\d+$/, '0') === itemOf(list).key;
 }
 
-function sumOver(place: Place, bound: (item: Extent) => Polynomial): Polynomial {
+function sumOver(place: RequestPart, bound: (item: Extent) => Polynomial): Polynomial {
   const item = itemOf(place, visiting.filter((key) => key === place.key).length);
   visiting.push(place.key);
   try {

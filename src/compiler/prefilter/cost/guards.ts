@@ -13,7 +13,7 @@ import { unlessFalse } from '../translate/total.ts';
 import { AND, mapTerms, operands } from '../tree/logic.ts';
 import { arg, ident, isOpen, type Node, readsAny, replaced, select, TRUE } from '../tree/node.ts';
 import { type Extent, extentOfValue } from './extent.ts';
-import { ITEM, type Place } from './place.ts';
+import { ITEM, type RequestPart } from './place.ts';
 import {
   degreeOf,
   type Factor,
@@ -149,7 +149,7 @@ function gainOf(test: Node, rest: Polynomial, names: Scope['names']): number {
   );
 }
 
-function placeOf(path: Node, names: Scope['names']): Place | undefined {
+function placeOf(path: Node, names: Scope['names']): RequestPart | undefined {
   const extentOf = (part: Node): Extent | undefined =>
     part.kind === 'select' ? extentOf(arg(part))?.at(extentOfValue(part.name)) : names.get(part.name);
   return extentOf(path)?.place;

@@ -6,7 +6,7 @@ import type { Node } from '../tree/node.ts';
 export const LIST_COST = 10;
 export const MAP_COST = 30;
 
-/** Of one binding: its list, the call of `dyn`, and the one turn of its loop. */
+/** The cost of naming one value: its list, the call of `dyn`, and the one turn of its loop. */
 const BINDING_COST = LIST_COST + 10;
 
 /** A literal is built once, unless it has a call of `dyn`: then each evaluation builds its lists and maps. Reading a name costs 1. */

@@ -10,7 +10,7 @@ import { computed } from '../translate/values.ts';
 import { and, not } from '../tree/logic.ts';
 import { call, constant, dyn, ident, isCall, type Node, select, TRUE } from '../tree/node.ts';
 
-export interface Place {
+export interface RequestPart {
   /** The name of the root, and then the steps to here: `pod`, `.spec`, `*`, `#`, `.env`. */
   readonly path: readonly string[];
   /** Equal for the same value. Unlike the path, it tells the variables of two loops over one list apart. */
@@ -27,18 +27,18 @@ export const VALUE = '@';
 const CONTAINERS = '*';
 
 /** By its parent, or for a root by its shape. An estimate asks for the same place at each of its uses. */
-const places = memoFor<Place>();
+const places = memoFor<RequestPart>();
 
-export function rootPlace(name: string, shape: Shape): Place {
+export function rootPlace(name: string, shape: Shape): RequestPart {
   return places(shape, name, () => ({ path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape }));
 }
 
-export function fieldOf(parent: Place, name: string): Place {
+export function fieldOf(parent: RequestPart, name: string): RequestPart {
   return places(parent, `.${name}`, () => newField(parent, name));
 }
 
 /** Policies treat a Pod's containers of all kinds alike, so one place stands for each of the three lists, and one loop measures them. */
-function newField(parent: Place, name: string): Place {
+function newField(parent: RequestPart, name: string): RequestPart {
   const { path, key, node, isPresent, shape } = parent;
   if (CONTAINER_LISTS.includes(name) && TEMPLATE_NAMES.some(([, root]) => key === `${root}/.spec`))
     return allContainers(parent);
@@ -51,7 +51,7 @@ function newField(parent: Place, name: string): Place {
   };
 }
 
-function allContainers({ path, key, shape }: Place): Place {
+function allContainers({ path, key, shape }: RequestPart): RequestPart {
   return {
     path: [...path, CONTAINERS],
     key: `${key}/${CONTAINERS}`,
@@ -62,7 +62,7 @@ function allContainers({ path, key, shape }: Place): Place {
 }
 
 /** The same place, but absent unless it has this type. */
-export function onlyAs(place: Place, type: 'list' | 'map'): Place {
+export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
   const { key, node, isPresent, shape } = place;
   if (shape.types.join() === type) return place;
   return {
@@ -77,7 +77,7 @@ export function onlyAs(place: Place, type: 'list' | 'map'): Place {
  * The variable of a loop over a place. `depth` counts the loops over the same place around it. Equal loops get equal variables, so that
  * their costs add up to one loop. The name has the form of `freshVariable`.
  */
-export function itemOf(parent: Place, depth = 0): Place {
+export function itemOf(parent: RequestPart, depth = 0): RequestPart {
   return places(parent, `${ITEM}${depth}`, () => {
     const { path, key, shape } = parent;
     const own = `${key}/${ITEM}${depth}`;
@@ -86,7 +86,7 @@ export function itemOf(parent: Place, depth = 0): Place {
 }
 
 /** The value under the key that a loop over the map visits. */
-export function valueUnder(map: Place, item: Place): Place {
+export function valueUnder(map: RequestPart, item: RequestPart): RequestPart {
   return {
     path: [...map.path, VALUE],
     key: `${item.key}${VALUE}`,
@@ -96,24 +96,24 @@ export function valueUnder(map: Place, item: Place): Place {
   };
 }
 
-export function placeAfter(place: Place, step: string): Place {
+export function placeAfter(place: RequestPart, step: string): RequestPart {
   if (step === ITEM) return itemOf(place);
   if (step === VALUE) return valueUnder(place, itemOf(place));
   return step === CONTAINERS ? allContainers(place) : fieldOf(place, step.slice(1));
 }
 
 /** The condition that the place has a value of one of these types. */
-export function holds({ node, isPresent, shape }: Place, ...types: readonly string[]): Node {
+export function holds({ node, isPresent, shape }: RequestPart, ...types: readonly string[]): Node {
   return and(isPresent, hasType(node, shape, ...types));
 }
 
 /** The list or map at a place, and an empty list if there is none. */
-export function rangeAt(place: Place): Node {
+export function rangeAt(place: RequestPart): Node {
   return orElse(holds(place, 'list', 'map'), place.node, constant([]));
 }
 
 /** The size of the value at a place, and 0 if it has none. */
-export function sizeAt(place: Place): Node {
+export function sizeAt(place: RequestPart): Node {
   return call('size', orElse(holds(place, 'list', 'map', 'string'), place.node, constant('')));
 }
 

@@ -3,7 +3,7 @@
  * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. measure.ts writes a polynomial as CEL.
  */
 import { type Node, TooComplex } from '../tree/node.ts';
-import { ITEM, type Place } from './place.ts';
+import { ITEM, type RequestPart } from './place.ts';
 
 /** A number that depends on the request. */
 export type Factor = Size | Guard | Sum;
@@ -18,7 +18,7 @@ interface Identity {
 /** The size of a value. `isCount`: a loop visits that many items, so the value is a list or a map. */
 interface Size extends Identity {
   readonly kind: 'size';
-  readonly place: Place;
+  readonly place: RequestPart;
   readonly isCount: boolean;
 }
 
@@ -31,8 +31,8 @@ export interface Guard extends Identity {
 /** The sum of a product over the items of a list, or the keys of a map. */
 export interface Sum extends Identity {
   readonly kind: 'sum';
-  readonly place: Place;
-  readonly item: Place;
+  readonly place: RequestPart;
+  readonly item: RequestPart;
   readonly factors: readonly Factor[];
 }
 
@@ -64,7 +64,7 @@ export function polynomialOf(terms: readonly Term[]): Polynomial {
 
 const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
 
-export function sizeOf(place: Place, isCount = !place.shape.types.includes('string')): Polynomial {
+export function sizeOf(place: RequestPart, isCount = !place.shape.types.includes('string')): Polynomial {
   return only({ kind: 'size', key: `${isCount ? 'n' : 's'}(${place.key})`, reads: place.node.reads, place, isCount });
 }
 
@@ -108,7 +108,7 @@ export function times(left: Operand, right: Operand): Polynomial {
 }
 
 /** The sum of a polynomial over the items of a place. What does not depend on the item is paid for each of them. */
-export function summed(place: Place, item: Place, ofItem: Polynomial): Polynomial {
+export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial): Polynomial {
   const variable = item.node.name;
   const terms = [...ofItem.values()].flatMap(({ weight, factors: all }) => {
     const factors = all.filter(({ reads }) => reads.includes(variable));
@@ -143,7 +143,7 @@ export function degreeOf(factors: readonly Factor[], onlyCounts = false): number
 }
 
 /** A size for each place. `isCount` tells a number of items from a number of characters. */
-export type Sizes = (place: Place, isCount: boolean) => number;
+export type Sizes = (place: RequestPart, isCount: boolean) => number;
 
 /** Its value where every guard holds, and all values at a path have the same size. */
 export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {

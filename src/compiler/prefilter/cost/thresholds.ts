@@ -8,7 +8,7 @@ import { NOTHING, type Roots } from '../shapes.ts';
 import { and, exists, or } from '../tree/logic.ts';
 import { call, constant, type Node } from '../tree/node.ts';
 import { costBound } from './estimate.ts';
-import { holds, ITEM, itemOf, type Place, placeAfter, rootPlace, VALUE } from './place.ts';
+import { holds, ITEM, itemOf, placeAfter, type RequestPart, rootPlace, VALUE } from './place.ts';
 import { type Factor, type Polynomial, type Sizes, valueAt } from './polynomial.ts';
 
 interface Threshold {
@@ -20,7 +20,7 @@ interface Threshold {
 const FIRST = { outer: 2, inner: 8, string: 64 };
 const DOUBLINGS = 5;
 
-/** Of the limit, for asking. A large object pays that in vain. */
+/** The share of the cost limit that the cheap question may take. It is small, because a large object must be measured afterwards anyway. */
 const ASKING_SHARE = 0.01;
 
 export interface CheapQuestion {
@@ -69,8 +69,8 @@ function question(all: readonly Threshold[], roots: Roots): Node {
   return shorten(or(...byRoot));
 }
 
-/** For the thresholds at a place and inside of it. INVARIANT: the size of a list is tested before a loop walks it. */
-function exceeds(place: Place, thresholds: readonly Threshold[]): Node {
+/** Whether a size at a place or inside of it is above its threshold. INVARIANT: the size of a list is tested before a loop walks it. */
+function exceeds(place: RequestPart, thresholds: readonly Threshold[]): Node {
   const depth = place.path.length;
   const steps = groupsOf(thresholds, ({ path }) => path[depth] ?? '');
   const inside = (isWanted: (step: string) => boolean): Node[] =>

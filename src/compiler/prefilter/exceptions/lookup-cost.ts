@@ -5,7 +5,7 @@ import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/poli
 /** A request beyond these has no exceptions in the closed webhook. k8s: a name has at most 253 characters. */
 export const NAME_LENGTH = 253;
 export const MOST_OWNERS = 100;
-/** Of an owner's kind and name together. */
+/** The most characters that the cost bound allows for an owner's kind and name together. */
 export const OWNER_LENGTH = 512;
 
 /** For finding the owners of a request that has that many, and reading the table. And for each kind that the exceptions name. */

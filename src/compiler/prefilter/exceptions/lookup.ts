@@ -47,7 +47,7 @@ const REQUEST = ident('request');
 const TABLE = ident('table');
 /** The part of the table for the request's namespace. */
 const OWN = ident('own');
-/** Of `withRequestNames`: the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an unknown controller. */
+/** `withRequestNames` binds these to the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an unknown controller. */
 const [IDS, TRUSTED] = [ident('ids'), ident('trusted')];
 
 const NONE = constant(0);

@@ -28,7 +28,7 @@ export interface SizeContext {
   readonly isTerse?: boolean | undefined;
 }
 
-/** Of the limit, for what does not grow with the object. It is ten times what 400 small policies need. */
+/** The share of the cost limit for what does not grow with the object. It is ten times what 400 small policies need. */
 const FIXED_SHARE = 0.25;
 
 /**
@@ -67,7 +67,7 @@ function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
   return isConstant(costBound(total, growing)) ? joinChoices(total) : TRUE;
 }
 
-/** In stages. Each has one level of loops less than the one after it. */
+/** The most stages of a size test. Each has one level of loops less than the next, so this also bounds how deep a filter's loops nest. */
 const MOST_STAGES = 8;
 const SPENT = ident('spent');
 

@@ -44,11 +44,11 @@ export interface Parts {
   readonly variables?: readonly string[] | undefined;
   /** The overload that the checker chose in the policy. */
   readonly overload?: string | undefined;
-  readonly place?: Place | undefined;
+  readonly place?: PolicyLocation | undefined;
 }
 
 /** A field of a policy, and a UTF-16 offset in its expression. */
-export interface Place {
+export interface PolicyLocation {
   readonly path: readonly (string | number)[];
   readonly offset?: number | undefined;
 }
@@ -104,7 +104,7 @@ export const select = (of: Node, ...names: readonly string[]): Node =>
   names.reduce((parent, name) => node({ kind: 'select', name, args: [parent] }), of);
 export const source = (text: string): Node => node({ kind: 'source', name: text, args: [] });
 /** `reason` completes "it is not filtered, because …". */
-export const unknown = (reason: string, place?: Place): Node =>
+export const unknown = (reason: string, place?: PolicyLocation): Node =>
   node({ kind: 'unknown', name: reason, args: [], place });
 
 export const TRUE: Node = constant(true);

@@ -1,6 +1,17 @@
 /** From the source of an expression to its tree, with the names and overloads that the checker resolved. */
 import { type CelType, check, type Env, type Expr, parse, partsOf, unparse } from '#engine/cel';
-import { call, constant, freshVariable, list, loop, type Node, node, type Parts, type Place, unknown } from './node.ts';
+import {
+  call,
+  constant,
+  freshVariable,
+  list,
+  loop,
+  type Node,
+  node,
+  type Parts,
+  type PolicyLocation,
+  unknown,
+} from './node.ts';
 import { hasLiteral } from './text.ts';
 
 /**
@@ -10,7 +21,7 @@ import { hasLiteral } from './text.ts';
 export function readTree(
   source: string,
   env: Env,
-  path: Place['path'],
+  path: PolicyLocation['path'],
 ): { readonly tree: Node; readonly type: CelType } | undefined {
   const parsing = parse(source, env.dialect);
   if ('issues' in parsing) return undefined;

@@ -10,13 +10,13 @@ import { PLAIN_SLOT, SLOTS } from './environment.ts';
 export type Slots = readonly (Value | undefined)[];
 
 /** Where a list or map is: the name that it is below, and the keys from there. */
-export interface Place {
+export interface DataPath {
   readonly name: string;
   readonly path: readonly string[];
 }
 
 /** The typed lists and maps of each evaluation, searched when they are first asked for. */
-const known = new WeakMap<Slots, ReadonlyMap<unknown, Place>>();
+const known = new WeakMap<Slots, ReadonlyMap<unknown, DataPath>>();
 
 /** Whether a list or map is part of such data. `slots` are the values of the names. */
 export function isTyped(value: Value, slots: Slots, work: Work): boolean {
@@ -24,14 +24,14 @@ export function isTyped(value: Value, slots: Slots, work: Work): boolean {
 }
 
 /** The place of a list or map; `undefined` when it has no Go type. */
-export function placeOf(value: Value, slots: Slots, work: Work): Place | undefined {
+export function placeOf(value: Value, slots: Slots, work: Work): DataPath | undefined {
   const found = known.get(slots) ?? placesIn(slots, work);
   known.set(slots, found);
   return found.get(value);
 }
 
-function placesIn(slots: Slots, work: Work): ReadonlyMap<unknown, Place> {
-  const places = new Map<unknown, Place>();
+function placesIn(slots: Slots, work: Work): ReadonlyMap<unknown, DataPath> {
+  const places = new Map<unknown, DataPath>();
   const add = (value: unknown, name: string, kind: Value | undefined, path: readonly string[]): void => {
     if (typeof value !== 'object' || value === null || (name === 'request' && path[0] === 'options')) return;
     if ((!Array.isArray(value) && !isObject(value)) || holdsAnyJson(path, kind)) return;

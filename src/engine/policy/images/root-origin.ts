@@ -9,7 +9,7 @@ import type { CompiledAttestor } from '../compiled/format.ts';
 export const DEFAULT_ROOT = 'sigstore';
 
 export interface RootOrigin {
-  /** That of its TrustedRoot. */
+  /** The name of the TrustedRoot object. */
   readonly name: string;
   /** The day on which it was fetched, like 2026-12-02; empty if that is not recorded. */
   readonly fetched: string;

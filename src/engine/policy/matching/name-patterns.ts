@@ -19,7 +19,7 @@ export function matchesName(pattern: string, name: string): boolean {
   return position <= name.length - suffix.length;
 }
 
-/** The same as a regular expression without anchors, which means the same in JavaScript and in RE2. */
+/** A pattern as a regular expression without anchors, which means the same in JavaScript and in RE2. */
 export function regexOfName(pattern: string): string {
   return regexWith('[\\s\\S]*', pattern);
 }

@@ -1,6 +1,6 @@
 /** The Go types of lists and maps that a mutation copies from the data of a request. Error texts name them. */
 import { type NativeSchema, type NativeType, nativeStruct, type ObjectKind } from '#engine/kubernetes';
-import type { Place } from '../evaluation/typed-data.ts';
+import type { DataPath } from '../evaluation/typed-data.ts';
 
 /** A Go type by its name. */
 export interface GoType {
@@ -9,7 +9,7 @@ export interface GoType {
 }
 
 /** The type at a place. `kind` is that of the objects. */
-export function goTypeAt({ name, path }: Place, value: unknown, schema: NativeSchema, kind: ObjectKind): GoType {
+export function goTypeAt({ name, path }: DataPath, value: unknown, schema: NativeSchema, kind: ObjectKind): GoType {
   const known = STRUCTS[[name, ...path].join('.')];
   if (known !== undefined) return { kind: 'struct', go: known };
   const isObject = name === 'object' || name === 'oldObject';

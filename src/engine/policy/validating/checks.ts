@@ -15,7 +15,7 @@ export function writtenCheck(source: string): string | undefined {
   return (FIRST_LINE.exec(text) ?? FIRST_LINE.exec(text.slice(text.lastIndexOf('//'))))?.[1];
 }
 
-/** So many words of a message stand in a derived name. */
+/** How many words of its message go into the derived name of a check. */
 const NAME_WORDS = 4;
 
 const names = new WeakMap<CompiledValidation, string>();

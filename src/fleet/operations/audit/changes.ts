@@ -33,7 +33,7 @@ export interface Unjudged {
 export interface Difference {
   /** The names of the policies whose content, bindings, params or exceptions differ. */
   readonly policies: ReadonlySet<string>;
-  /** Their rules, in both sets. No other object can get another verdict. */
+  /** The rules of the changed policies, before and after. An object that matches none of them keeps its verdict. */
   readonly rules: readonly NamedRule[];
   /** The names of all mutating policies. Where one is undecided, no validating policy has run. */
   readonly mutating: ReadonlySet<string>;

@@ -28,7 +28,7 @@ export interface Scan {
   /** The objects that were read, and those of them that were judged. */
   readonly objects: number;
   readonly judged: number;
-  /** Of `present`. */
+  /** The findings under the `present` policies. */
   readonly findings: readonly AuditFinding[];
   /** Empty without `next`. */
   readonly changes: readonly Change[];

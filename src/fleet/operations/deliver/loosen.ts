@@ -31,7 +31,7 @@ export async function loosen(fleet: Fleet, plan: Plan, { deniedBy }: ProbeCause)
   return [...(opened.length > 0 ? ['fail: closed to open'] : []), ...actionsOf({ apply, prune, foreign: [] })];
 }
 
-/** Those of the copies to prune that the function does not have to take over. */
+/** The native copies in `prune` that can go during an outage, because the function does not have to take their policy over. */
 export function unneededNative({ published }: Plan, prune: readonly ObjectReference[]): readonly ObjectReference[] {
   if (published.channel.restored) return prune;
   const { validating } = viewOf(published.wanted.compiled, published.wanted);

@@ -19,7 +19,7 @@ export interface Present {
   readonly document: Cluster | undefined;
   /** Absent when nobody has seen its webhooks. */
   readonly installed?: Installed | undefined;
-  /** That of its webhooks. After a sync that failed, the document is ahead of it. */
+  /** The routing of the installed webhooks. After a sync that failed, the document names a newer one. */
   readonly routing?: FleetRouting | undefined;
   /** Absent when the objects were not read. */
   readonly objects?: ExistingObjects | undefined;

@@ -11,7 +11,7 @@ export function inFirstFormat({ scope: _, created: __, ...sections }: JsonObject
   return { ...sections, facts: 1 };
 }
 
-/** Its document does not say which facts it needs. These routings do. */
+/** The routings that a cluster of store format 1 is assumed to have. They say which facts it needs, which its document does not. */
 export async function assumedRoutings(
   { store, archive }: Fleet,
   name: string,

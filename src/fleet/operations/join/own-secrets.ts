@@ -25,10 +25,30 @@ export interface OwnSecrets {
   /** PEM. */
   readonly key: string;
   readonly previousKey: string | undefined;
-  /** For the cluster's file, the newest last. */
+  /** The public halves for the cluster's file, the newest last. */
   readonly credentials: readonly ClusterCredential[];
   /** `--rotate` changed nothing, because the webhooks do not have the token of the last rotation yet. */
   readonly isStillRotating: boolean;
+}
+
+/**
+ * - `incomplete`: the cluster lacks its token or its key. It is new, or a first `join` was killed.
+ * - `not in Git`: it has both, and Git has no credentials for it. They are derived ones, or its file was not written yet.
+ * - `ahead of Git`: its token or its key differs from the newest in Git. A rotation was killed before it wrote the file.
+ * - `rotating`: Git has its newest pair, but its webhooks still have an older token.
+ * - `settled`: Git, its Secrets and its webhooks agree.
+ */
+type SecretsState = 'incomplete' | 'not in Git' | 'ahead of Git' | 'rotating' | 'settled';
+
+function stateOf(
+  inCluster: ClusterCredential | undefined,
+  inGit: ClusterCredential | undefined,
+  usesOlderToken: boolean,
+): SecretsState {
+  if (!inCluster) return 'incomplete';
+  if (!inGit) return 'not in Git';
+  if (inCluster.token !== inGit.token || inCluster.key !== inGit.key) return 'ahead of Git';
+  return usesOlderToken ? 'rotating' : 'settled';
 }
 
 /**
@@ -57,12 +77,20 @@ export async function ownSecrets(
   const generation = Math.max(1, ...tokens.keys());
   const token = tokens.get(generation);
   const present = await pairOf(token, key, generation);
-  const isDeclared = present !== undefined && present.token === newest?.token && present.key === newest.key;
-  // Another rotation would drop the pair that the cluster still uses.
-  const isStillRotating = rotates && isDeclared && found.inUse.some((one) => one !== token);
-  // A half that differs from the declared one is that of a rotation which was killed.
-  const replaces = (half: 'token' | 'key'): boolean =>
-    rotates && !isStillRotating && present !== undefined && present[half] === (newest ?? present)[half];
+  const state = stateOf(
+    present,
+    newest,
+    found.inUse.some((one) => one !== token),
+  );
+  const isDeclared = state === 'settled' || state === 'rotating';
+  // Another rotation would drop the pair that the webhooks still use.
+  const isStillRotating = rotates && state === 'rotating';
+  const replaces = (half: 'token' | 'key'): boolean => {
+    if (!rotates) return false;
+    // If a run was killed after it had replaced the key, this one must replace only the token.
+    if (state === 'ahead of Git') return present?.[half] === newest?.[half];
+    return state === 'settled' || state === 'not in Git';
+  };
 
   const nextGeneration = replaces('token') ? generation + 1 : generation;
   const nextToken = tokens.get(nextGeneration) ?? newToken();
@@ -75,7 +103,7 @@ export async function ownSecrets(
     ),
     key: nextKey,
     previousKey: replaces('key') ? key : previousKey,
-    credentials: [...(isDeclared && pair.token === newest.token ? declared.slice(0, -1) : older.slice(-1)), pair],
+    credentials: [...(isDeclared && pair.token === newest?.token ? declared.slice(0, -1) : older.slice(-1)), pair],
     isStillRotating,
   };
 }

@@ -38,7 +38,7 @@ export interface Installed {
   /** Those that call postern in the name of this cluster. */
   readonly configurations: readonly WebhookConfiguration[];
   readonly tokens: readonly string[];
-  /** Of these tokens. A sender's report has only these, in place of the tokens. */
+  /** The digests of `tokens`. A sender's report has only digests, in place of the tokens. */
   readonly tokenDigests: readonly string[];
   /** `undefined` stands for URLs that name no routing. */
   readonly routings: readonly (string | undefined)[];

@@ -19,7 +19,7 @@ export interface ClusterOutage extends Outage {
 
 const outages = memoFor<Outage>();
 
-/** For the routing of `served` and its policies. Empty without a prefilter, and when the routing or the bundle is lost. */
+/** What an outage does under the routing of `served`. Empty without a prefilter, and when the routing or the bundle is lost. */
 export async function outageIn(
   fleet: Fleet,
   name: string,

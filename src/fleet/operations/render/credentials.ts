@@ -12,7 +12,7 @@ export interface AcceptedCredentials {
   readonly isRotating: boolean;
   /** The public key that the sender should sign with. */
   readonly senderKey: string;
-  /** Its private half, if postern delivers that. */
+  /** The sender's private key, if postern derives and delivers it. */
   readonly derivedKey?: Secrets['derivedKey'];
   /** Present when the function is the sender's store. */
   readonly keys?: readonly string[] | undefined;

@@ -30,7 +30,7 @@ export interface Installation {
   readonly settings: DeclaredCluster;
   readonly source: FactsSource;
   readonly credentials: Pick<AcceptedCredentials, 'senderKey' | 'derivedKey' | 'keys'>;
-  /** That of the function, in PEM. */
+  /** The function's certificate, in PEM. */
   readonly certificate?: string | undefined;
   /** What postern has made in the cluster so far. */
   readonly made: readonly ObjectReference[] | undefined;

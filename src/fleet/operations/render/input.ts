@@ -52,7 +52,7 @@ export type Remembered = Pick<Cluster, 'tokens' | 'keys' | 'facts' | 'connection
 
 /** What the store has for a cluster. */
 export interface Published {
-  /** Its document. Absent for a new cluster. */
+  /** The cluster's document in the store. Absent for a new cluster. */
   readonly before: Cluster | undefined;
   /** `before`, or what earlier files say of a cluster that the store has lost. */
   readonly last: Remembered | undefined;
@@ -68,7 +68,7 @@ export interface Published {
   readonly previous?: LoadedView | undefined;
   /** The routings of `before`, the newest last, each pinned to the newest revision of `channel` that it covers. */
   readonly pins: readonly ClusterRouting[];
-  /** The same for retired routings that the cluster uses again, for example after a restore from a backup. */
+  /** The pins of retired routings that the cluster uses again, for example after a restore from a backup. */
   readonly restored: readonly ClusterRouting[];
   /** The policies that answer the cluster's present webhooks. */
   readonly running?: CompiledPolicies | undefined;
@@ -96,7 +96,7 @@ export interface Preconditions {
 
 /** What is derived from the signing key, or read from the cluster. */
 export interface Secrets {
-  /** For the URLs of the webhooks. Where the command cannot know it, its digest stands in for it. */
+  /** The token in the URLs of the webhooks. Where the command cannot know it, this is its digest. */
   readonly token: string;
   /** The token with which this machine probes the function. For a joined cluster it is not the cluster's. */
   readonly callerToken: string;

@@ -16,7 +16,7 @@ import type { Published, RenderInput } from './input.ts';
 
 export interface Routed {
   readonly made: ReturnType<MakeRouting>;
-  /** For the cluster's document, each with its pin. The newest is last. */
+  /** The routings that the cluster's document gets, each with its pin. The newest is last. */
   readonly routings: readonly ClusterRouting[];
   /** Those that leave the document. */
   readonly retired: readonly ClusterRouting[];

@@ -14,7 +14,7 @@ import type { Stage } from './stages.ts';
 export interface Wanted extends Stage {
   /** The cluster's next document. It lists old objects too until they are deleted, so a run that is killed loses none. */
   readonly document: Cluster;
-  /** Its field `connection`. */
+  /** The field `connection` of `document`, parsed. */
   readonly connection: Connection;
   /** Routings that leave the document. */
   readonly retired: readonly ClusterRouting[];

@@ -6,7 +6,7 @@ import type { Archive, View } from '../bundles/archive.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
 import { isSameLabels, isSameView } from './views.ts';
 
-/** So many routings stay in a cluster's document. Older ones are retired, unless the cluster is seen to use them. */
+/** How many routings stay in a cluster's document. Older ones are retired, unless the cluster is seen to use them. */
 export const MOST_ROUTINGS = 8;
 
 /** What each routing of a cluster serves now, the newest routing last. */

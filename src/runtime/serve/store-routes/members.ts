@@ -12,7 +12,7 @@ const LISTING_MS = 15_000;
 export interface Members {
   /** `undefined` for a cluster that is unknown or removed. Rejects with `StoreError`, `BundleError` or `TooManyLookups`. */
   find(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
-  /** The same without the cache. */
+  /** Reads the cluster's document from the store, also if the cache has it. */
   reread(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
 }
 

@@ -17,7 +17,7 @@ import { entriesIn, match, objectOf } from './terms.ts';
 
 /** Terms that one constraint may evaluate. */
 const MOST_STEPS = 300_000;
-/** Of rules that use rules. */
+/** How deep rules may use other rules. It keeps the translation within the stack. */
 const MOST_DEPTH = 30;
 
 export function evaluatorFor(program: Program, input: Value, inventory: Inventory, note: Note): Evaluator {

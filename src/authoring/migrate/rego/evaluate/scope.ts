@@ -5,7 +5,7 @@ import { isOperator, local, named } from '../../ir/expr.ts';
 import { binder, celName, type Flow, one, type Precision } from '../flow/flow.ts';
 import { isOpen, rootOf, unnamed, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
-import type { Body, Place, Term } from '../syntax/ast.ts';
+import type { Body, RegoLine, Term } from '../syntax/ast.ts';
 import { COMPARED, isWildcard, writtenName } from '../syntax/resolve.ts';
 import { isConstant, type Value } from '../values/value.ts';
 
@@ -21,7 +21,7 @@ export interface Evaluator {
   solve(body: Body, scope: Scope, results: readonly Term[]): Flow<Scope>;
   /** The value of the rules with this whole name; `undefined` if there are none. `known` has fields that a caller wants in a set's members. */
   rule(name: string, known?: ReadonlyMap<string, Value>): Flow<Value> | undefined;
-  /** Of a function of the template, or a built-in one. */
+  /** Calls a function of the template, or a built-in one. */
   call(name: string, args: readonly Value[]): Flow<Value>;
   arity(name: string): number | undefined;
   /** Counts a step. Throws `Unsupported` after too many. */
@@ -29,10 +29,10 @@ export interface Evaluator {
 }
 
 export interface UsedRule {
-  /** That of its variable, if it gets one. */
+  /** The name for the policy's variable, if the value gets one. */
   readonly name: string;
   /** Where its bodies begin. */
-  readonly places: readonly Place[];
+  readonly places: readonly RegoLine[];
 }
 
 export interface Scope {

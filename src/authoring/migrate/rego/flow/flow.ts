@@ -135,7 +135,7 @@ export function declaredIn(flow: Flow<unknown>): readonly Expr[] {
   return nodesOf(flow).flatMap((node) => ('item' in node ? [node.item, node.index ?? node.item] : []));
 }
 
-/** Its tests, the sources of its variables, and its leaves. */
+/** All expressions in a flow: its tests, the sources of its variables, and its leaves. */
 export function expressionsOf(flow: Flow<Expr>): readonly Expr[] {
   return nodesOf(flow).flatMap((node) => {
     if (node.kind === 'all') return [];

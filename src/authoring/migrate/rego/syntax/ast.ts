@@ -42,14 +42,14 @@ export type Statement =
   | ({ readonly kind: 'every'; readonly body: Body } & Iteration)
   | { readonly kind: 'with' };
 
-export interface Place {
+export interface RegoLine {
   /** The field of the template that holds the module. */
   readonly source: Input;
   /** From 1, within that field. */
   readonly line: number;
 }
 
-export type Literal = Statement & { readonly place: Place };
+export type Literal = Statement & { readonly place: RegoLine };
 
 export type Body = readonly Literal[];
 
@@ -59,7 +59,7 @@ export interface Clause {
   readonly key: Term;
   readonly value: Term;
   readonly body: Body;
-  readonly place: Place;
+  readonly place: RegoLine;
 }
 
 export interface Rule {
@@ -124,7 +124,7 @@ export function mapParts(term: Term, change: (part: Term) => Term): Term {
 }
 
 /** Gives a refusal that has no place yet this one. */
-export function at<Result>({ source, line }: Place, translate: () => Result): Result {
+export function at<Result>({ source, line }: RegoLine, translate: () => Result): Result {
   try {
     return translate();
   } catch (error) {

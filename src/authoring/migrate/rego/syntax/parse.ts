@@ -20,7 +20,7 @@ import {
 import { type Parser, parseArguments, parseMembership, parsePath, parseTerm } from './terms.ts';
 import { TokenReader } from './tokens.ts';
 
-/** Of one body. Each statement can nest the translation one level deeper. */
+/** The most statements in one body. Each can nest the translation one level deeper, and so takes stack. */
 export const MAX_STATEMENTS = 200;
 
 /** `source` holds the text. Throws `Unsupported`, with the line. */

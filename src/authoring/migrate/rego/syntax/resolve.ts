@@ -11,7 +11,7 @@ import {
   type Literal,
   type Module,
   mapParts,
-  type Place,
+  type RegoLine,
   type Statement,
   scalar,
   type Term,
@@ -103,7 +103,7 @@ function resolveBody(body: Body, scope: Scope): Body {
   );
 }
 
-function resolveStatement(statement: Statement, scope: Scope, place: Place): readonly Statement[] {
+function resolveStatement(statement: Statement, scope: Scope, place: RegoLine): readonly Statement[] {
   const resolve = (term: Term): Term => resolveTerm(term, scope);
   switch (statement.kind) {
     case 'term': {

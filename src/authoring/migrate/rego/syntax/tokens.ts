@@ -1,7 +1,7 @@
 /** Splits Rego into tokens, and reads them one at a time. */
 
 import { type Input, refuse } from '../../input.ts';
-import { at, type Place } from './ast.ts';
+import { at, type RegoLine } from './ast.ts';
 
 export interface Token {
   readonly kind: 'name' | 'number' | 'string' | 'symbol' | 'end';
@@ -14,7 +14,7 @@ export interface Token {
 
 /** In characters, for one module. */
 export const MAX_LENGTH = 256 * 1024;
-/** Of terms and bodies inside each other. It keeps every later pass within the stack. */
+/** How deep terms and bodies may nest. It keeps every later pass within the stack. */
 export const MAX_DEPTH = 100;
 
 const PATTERNS: readonly (readonly [Token['kind'] | 'blank', RegExp])[] = [
@@ -72,7 +72,7 @@ export class TokenReader {
     this.tokens = tokensOf(source);
   }
 
-  get place(): Place {
+  get place(): RegoLine {
     return { source: this.source, line: this.peek().line };
   }
 

@@ -14,9 +14,9 @@ export type Value = Computed | Tuple | Struct | Collection;
 export interface Computed {
   readonly kind: 'computed';
   readonly expr: Expr;
-  /** Of the `i` in `list[i]`: the item, so that another `list[i]` needs no index. */
+  /** Set if this value is the `i` in `list[i]`. It has the item, so that another `list[i]` needs no index. */
   readonly position?: { readonly list: Expr; readonly item: Expr };
-  /** Of a `count`: whether it is above zero, which is cheaper to find out. */
+  /** Set if this value is a `count`: the test that it is above zero, which is cheaper than counting. */
   readonly isPositive?: Expr;
 }
 
@@ -47,13 +47,13 @@ export interface Collection {
   readonly shape: Shape;
   /** Each call has loop variables of its own. A set or an object may repeat an entry. Only an object has meaningful keys. */
   readonly entries: (precision: Precision) => Flow<Entry>;
-  /** Of a set of constants: these, sorted. */
+  /** The sorted members, if this is a set of constants. */
   readonly constants?: readonly Value[];
-  /** For the variable of the policy that holds it. */
+  /** The name for the policy's variable that holds this value. */
   readonly name?: string;
-  /** Of an object that can find a key without a loop. */
+  /** Finds the value under a key. Only an object that needs no loop for that has it. */
   readonly lookUp?: (key: Value) => Flow<Value>;
-  /** Of a part of `data.inventory` that holds several kinds: the keys that lead to it. */
+  /** The keys that lead here, if this is a part of `data.inventory` that holds several kinds. */
   readonly inventoryKeys?: readonly Value[];
 }
 
