@@ -2,9 +2,11 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { cloudflareTest } from '@cloudflare/vitest-pool-workers';
 import { defineConfig } from 'vitest/config';
+import { bundledSources } from './bundled-sources.ts';
 import { SHORT_LIVED } from './short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const plugins = await bundledSources(root);
 
 /** These start servers, or load built functions with their module state. Each file gets its own process. */
 const ISOLATED = ['test/runtime/{store,images}/**/*.test.ts'];
@@ -65,11 +67,12 @@ export default defineConfig({
     projects: [
       {
         root,
+        plugins,
         test: { ...SHARED, name: 'node', include: ['test/**/*.test.ts'], exclude: [...ISOLATED, ...SLOW, ...LONG] },
       },
-      { root, test: { ...SHARED, name: 'node-long', include: LONG } },
-      { root, test: { ...NODE, name: 'node-isolated', include: ISOLATED, exclude: SLOW } },
-      { root, test: { ...NODE, name: 'node-slow', include: SLOW } },
+      { root, plugins, test: { ...SHARED, name: 'node-long', include: LONG } },
+      { root, plugins, test: { ...NODE, name: 'node-isolated', include: ISOLATED, exclude: SLOW } },
+      { root, plugins, test: { ...NODE, name: 'node-slow', include: SLOW } },
       {
         root,
         plugins: [

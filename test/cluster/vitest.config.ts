@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
+import { bundledSources } from '../bundled-sources.ts';
 import { SHORT_LIVED } from '../short-lived-node.ts';
 import { GO_SETTINGS } from './go-settings.ts';
 
@@ -20,6 +21,7 @@ class LongestFirst extends BaseSequencer {
 /** Tests that need the programs of a real cluster. */
 export default defineConfig({
   root,
+  plugins: await bundledSources(root),
   test: {
     include: [`test/cluster/**/${'POSTERN_TEST_KUBERNETES' in process.env ? '{native,versions}' : '*'}.cluster.ts`],
     // Only for a test that hangs. On two slow cores, the longest file takes 16 minutes.

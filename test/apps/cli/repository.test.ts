@@ -219,7 +219,7 @@ it.each([
   ).toMatchObject({ code });
 });
 
-describe.skipIf(tools.includes(undefined))('--render', () => {
+describe.skipIf(tools.includes(undefined))('--render', { timeout: 60_000 }, () => {
   it('judges the output of overlays and charts in place of their files', async () => {
     const { out } = await check({ ...CHART, ...OVERLAY }, NO_HOST, '--render', '-n', 'shop');
     expect(out).toMatch(/Pod shop\/a .*chart\/Chart.yaml:1\n[^$]*Pod prod\/a .*prod\/kustomization.yaml:1/);
