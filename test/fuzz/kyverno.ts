@@ -155,7 +155,7 @@ interface Applied {
   readonly patched: readonly JsonObject[];
 }
 
-async function apply(
+export async function apply(
   kyverno: string,
   documents: readonly JsonObject[],
   objects: readonly JsonObject[],

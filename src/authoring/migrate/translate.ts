@@ -1,6 +1,7 @@
 /** All objects of Kyverno and Gatekeeper, and native policies, each translated or left out with its reason. */
 
 import type { Manifest } from '#compiler/manifest';
+import { stringifyJson } from '#engine/values';
 import { documentsOf, type Entry, entryOf, type FrontEnd, groupKind, type Inventory, leftOut } from './entry.ts';
 import { fromNativePolicy, isNativePolicy } from './from-native.ts';
 import { constraintKind, fromConstraint } from './gatekeeper/constraint.ts';
@@ -79,7 +80,15 @@ export function translate(manifests: readonly Manifest[], isComplete = false): r
     });
   const native = documents.filter(isNativePolicy).flatMap((policy) => fromNativePolicy(policy, documents));
   const checked = withInterplayChecked(withDefaultingChecked(entries));
-  return verified([...checked.map(withPatchesChecked), ...native], manifests);
+  return verified([...checked.map(withPatchesChecked), ...native, ...documents.flatMap(wrapper)], manifests);
+}
+
+/** A wrapper can hold templates and parts of objects, and says by other objects where it applies. Only a managed cluster has the result. */
+function wrapper(document: Input): readonly Entry[] {
+  if (!groupKind(document).includes('open-cluster-management.io/')) return [];
+  if (!/(?:kyverno\.io|gatekeeper\.sh)\/v\d|AdmissionPolicy/.test(stringifyJson(document.value))) return [];
+  const advice = 'import from a managed cluster with --context, or put each wrapped object into a file of its own';
+  return [leftOut(document, `this ${document.manifest.kind} of Open Cluster Management wraps policies: ${advice}`)];
 }
 
 /** Its work at admission comes along, even if its work on existing objects cannot. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { translate } from '#authoring/migrate/translate.ts';
 import { manifestOf } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
-import { fuzzKyverno, kyvernoCommand } from '../../fuzz/kyverno.ts';
+import { apply, fuzzKyverno, kyvernoCommand } from '../../fuzz/kyverno.ts';
 import {
   clusterPolicy,
   constraint,
@@ -364,4 +364,68 @@ it('a rule for unique hosts looks them up by value', () => {
     validate: {${deny('request.object.spec.rules[].host', 'AnyIn', '"{{ used }}"')}}`);
   const text = JSON.stringify(entriesOf(source)[0].policies[0].policy);
   expect(text.match(/resource\.List\w*/g)).toEqual(['resource.ListByHost']);
+});
+
+it('exceptions by image and by value decide as in Kyverno', async ({ skip }) => {
+  const own = (kind, spec, name) => document('policies.kyverno.io/v1', kind, spec, name);
+  const rules = {
+    images: "object.spec.containers.all(c, c.image == 'good' || string(c.image) in exceptions.allowedImages)",
+    values: 'object.spec.containers.all(c, string(c.name) in exceptions.allowedValues)',
+    neither: "object.spec.containers.all(c, c.image == 'good')",
+  };
+  const policies = Object.entries(rules).map(([name, expression]) =>
+    own('ValidatingPolicy', `${PODS}, validationActions: [Deny], validations: [{expression: "${expression}"}]`, name),
+  );
+  const references = `policyRefs: [${Object.keys(rules).map((name) => `{name: ${name}, kind: ValidatingPolicy}`)}]`;
+  const exceptions = [
+    ['shop', 'images: [old]'],
+    ['shop', 'images: ["b*", other], allowedValues: [old]'],
+    ['free', ''],
+  ].map(([prefix, lists], index) =>
+    own(
+      'PolicyException',
+      `${references}, matchConditions: [{name: a, expression: "object.metadata.name.startsWith('${prefix}')"}], ${lists}`,
+      `e${index}`,
+    ),
+  );
+  const objects = ['shop', 'blog', 'free'].flatMap((prefix) =>
+    [['good'], ['old'], ['old', 'other'], ['old', 'bad']].flatMap((images, index) => {
+      const one = pod(
+        `name: ${prefix}${index}`,
+        `containers: [${images.map((name) => `{name: ${name}, image: ${name}}`)}]`,
+      );
+      const workload = { ...deployment('a: b'), metadata: { ...one.metadata, name: `${prefix}${index}-workload` } };
+      workload.spec.template.spec = one.spec;
+      return [one, workload];
+    }),
+  );
+  const kyverno = (await kyvernoCommand()) ?? skip('Kyverno needs micromamba');
+  const { denied } = await apply(kyverno, [...policies, ...exceptions], objects);
+  const engine = engineFor([...policies, ...exceptions]);
+  const found = objects.flatMap((object) =>
+    engine('validate', { object }).decisions.map(({ policy }) => `${policy} ${object.metadata.name}`),
+  );
+  expect(found.sort()).toEqual([...denied].sort());
+  expect(['shop2', 'shop3', 'blog2'].map((name) => denied.has(`images ${name}`))).toEqual([false, true, true]);
+});
+
+it.each([
+  [validating({}, "object.metadata.name != 'a'"), ['metadata.name']],
+  [validating({ account: 'object.spec.serviceAccountName' }, "variables.account != 'a'"), ['spec.serviceAccountName']],
+  [validating({}, '!has(object.metadata.name) || object.metadata.name != object.metadata.namespace'), []],
+  [clusterPolicy(`validate: {${deny('request.object.metadata.name', 'Equals', 'a')}}`), ['metadata.name']],
+  [clusterPolicy(`validate: {${deny("request.object.metadata.name || ''", 'Equals', 'b')}}`), []],
+])('the report names the field for which a compliant workload fails %#', (source, fields) => {
+  const named = entriesOf(source)[0].notes.flatMap((note) => /`(.*)`, which the Pod template/.exec(note)?.[1] ?? []);
+  expect([named, allows([source], { object: deployment('a: b') })]).toEqual([fields, fields.length === 0]);
+});
+
+it('a wrapper of Open Cluster Management is named if it holds a policy', () => {
+  const wrapping = (objectDefinition) => ({
+    ...document('policy.open-cluster-management.io/v1', 'ConfigurationPolicy', ''),
+    spec: { 'object-templates': [{ objectDefinition }] },
+  });
+  expect(entriesOf(wrapping(TEMPLATE), wrapping(pod())).map(({ refusal }) => refusal.message)).toEqual([
+    expect.stringContaining('ConfigurationPolicy of Open Cluster Management'),
+  ]);
 });

@@ -16,7 +16,7 @@ import { freeName, printCel } from '../ir/print.ts';
 import { DYN, type Expr } from '../ir/types.ts';
 import { fieldOf, known, orElse } from '../ir/value.ts';
 import { type Matched, resourcesFor } from '../kinds.ts';
-import type { Logic } from '../native.ts';
+import type { Condition, Logic } from '../native.ts';
 import { kindIsOneOf, type MatchedRequest } from '../request.ts';
 import { builtinType } from '../schemas.ts';
 import { type Filter, filtersOf } from './match.ts';
@@ -124,6 +124,8 @@ export interface CelRule {
   readonly validations: Input;
   readonly auditAnnotations: Input;
   readonly message?: string;
+  /** Further variables, from the rule's exceptions. Autogen does not rewrite those. */
+  readonly lists?: readonly Condition[];
 }
 
 /** With autogen, `object.spec` and `object.metadata` are read from a variable that has the Pod template. */
@@ -138,9 +140,10 @@ export function celLogic(rule: CelRule, isAutogen: boolean): Logic {
   const rewrite: Rewrite = (cel) => (isAutogen ? replaceInCode(cel, POD_FIELD, redirect) : cel);
   const inPlace: Rewrite = (cel) =>
     isAutogen ? replaceInCode(cel, POD_FIELD, (object) => printCel(podTemplate(identifier(object)))) : cel;
-  const variables = authoredList(rule.variables, rewrite);
+  const { lists = [] } = rule;
+  const variables = [...lists, ...authoredList(rule.variables, rewrite)];
   return {
-    conditions: authoredConditions(rule.conditions, authoredList(rule.variables, inPlace), inPlace),
+    conditions: authoredConditions(rule.conditions, [...lists, ...authoredList(rule.variables, inPlace)], inPlace),
     validations: authoredChecks(rule.validations, rewrite, rule.message),
     auditAnnotations: authoredAnnotations(rule.auditAnnotations, rewrite),
     variables: [...[...added].map(([name, expression]) => ({ name, expression })), ...variables],

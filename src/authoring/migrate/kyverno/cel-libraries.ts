@@ -6,6 +6,7 @@ import type { FrontEnd } from '../entry.ts';
 import { Input } from '../input.ts';
 import { mapOf } from '../ir/expr.ts';
 import { printCel } from '../ir/print.ts';
+import { withExceptionLists } from './exceptions.ts';
 import { withParsedConstants } from './parsed-constants.ts';
 import { configMapParams, paramsNote } from './policy-metadata.ts';
 import { withDeclaredNames, withVariableNames } from './reserved-names.ts';
@@ -34,7 +35,7 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
         ]),
       );
     const value = rewriteExpressions(withDeclaredNames(policy.value), (written) => {
-      const cel = withVariableNames(withParsedConstants(written, policy.value));
+      const cel = withVariableNames(withParsedConstants(withExceptionLists(written), policy.value));
       return replaceInCode(
         cel.replace(CONFIG_MAP, asParams).replace(NAMESPACE, 'dyn(namespaceObject)'),
         ACCOUNT,

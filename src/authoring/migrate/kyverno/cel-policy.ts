@@ -8,9 +8,10 @@ import { type Matched, resourceRules } from '../kinds.ts';
 import type { Draft } from '../native.ts';
 import { celLogic, templatePath, WORKLOADS, workloadResources } from './autogen.ts';
 import { celMutations, intoTemplate, isPortable } from './cel-mutations.ts';
-import { celExceptionConditions } from './exceptions.ts';
+import { celExceptionConditions, exceptionLists } from './exceptions.ts';
 import { annotationsOf, bindingMatch, namespacesOf, STAYS } from './policy-metadata.ts';
 import { celReinvocation } from './reinvocation.ts';
+import { noteTemplateGaps } from './template-gaps.ts';
 
 export const SHARED = [
   'matchConstraints',
@@ -24,11 +25,13 @@ export const SHARED = [
 
 type Shared = Record<(typeof SHARED)[number], Input>;
 
-export function fromValidatingPolicy(policy: Input, inventory: Inventory): readonly Draft[] {
+export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
   const spec = specOf(policy).fields([...SHARED, 'validations', 'auditAnnotations', 'validationActions']);
   const base = baseDraft(policy, spec);
   const workloads = autogenResources(spec);
-  const logic = celLogic({ ...spec, conditions: spec.matchConditions }, workloads.length > 0);
+  if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
+  const lists = exceptionLists(policy, inventory, note);
+  const logic = celLogic({ ...spec, lists, conditions: spec.matchConditions }, workloads.length > 0);
   const rules = [...objectsAt(spec.matchConstraints.object(), 'resourceRules'), ...resourceRules(workloads, false)];
   return [
     {
@@ -49,7 +52,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
   const reinvocationPolicy = celReinvocation(spec.mutations, spec.variables, note);
   const draft = (suffix: string, matchConstraints: Json, path: readonly string[]): Draft => {
     const rewrite = intoTemplate(path);
-    const variables = authoredList(spec.variables, rewrite);
+    const variables = [...exceptionLists(policy, inventory, note), ...authoredList(spec.variables, rewrite)];
     return {
       ...base,
       name: base.name + suffix,
@@ -68,6 +71,7 @@ export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: No
     note('it patches the Pods of workloads, but not their templates');
     return [forPods];
   }
+  if (workloads.length > 0) noteTemplateGaps(specOf(policy), note);
   const forWorkloads = (suffix: string, kind: string): readonly Draft[] => {
     const resources = workloads.filter((one) => String(templatePath(one.kind)) === String(templatePath(kind)));
     return resources.length === 0

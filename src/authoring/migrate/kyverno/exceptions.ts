@@ -1,11 +1,12 @@
 /** PolicyExceptions become match conditions of the policies that they name (Kyverno pkg/engine/utils/exceptions.go). */
 
-import { objectAt, objectsAt, stringAt } from '#engine/values';
-import { authoredList } from '../authored.ts';
+import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
+import { authored, authoredList, replaceInCode } from '../authored.ts';
 import { documentsOf, type Inventory, specOf } from '../entry.ts';
-import type { Input } from '../input.ts';
+import type { Input, Note } from '../input.ts';
 import { literal, TRUE } from '../ir/expr.ts';
-import { and, not } from '../ir/logic.ts';
+import { and, choose, not } from '../ir/logic.ts';
+import { printCel } from '../ir/print.ts';
 import { globMatches } from '../ir/strings.ts';
 import type { Expr } from '../ir/types.ts';
 import type { Condition } from '../native.ts';
@@ -91,16 +92,58 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
     }));
 }
 
-/** For ValidatingPolicy and MutatingPolicy. */
-export function celExceptionConditions({ manifest }: Input, inventory: Inventory): readonly Condition[] {
+/** By the name under `exceptions` in a policy's CEL: the field of a PolicyException that fills it. */
+const LISTS = { allowedImages: 'images', allowedValues: 'allowedValues' } as const;
+const LIST_READ = /(?<![\w.])exceptions\.(allowedImages|allowedValues)\b/g;
+
+interface CelException {
+  readonly name: string;
+  readonly spec: Input;
+  readonly matches: Expr;
+}
+
+function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly CelException[] {
+  // What these lists do for an ImageValidatingPolicy is not translated.
+  const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
   return documentsOf(inventory, 'policies.kyverno.io/PolicyException').flatMap((document) => {
     if (!exceptedPolicies(document).includes(manifest.name)) return [];
-    const { policyRefs, matchConditions } = specOf(document).fields(
-      ['policyRefs', 'matchConditions'],
-      ['reportResult'],
-    );
+    const spec = specOf(document);
+    const { policyRefs, matchConditions } = spec.fields(['policyRefs', 'matchConditions', ...lists], ['reportResult']);
     const references = policyRefs.items().map((item) => item.fields(['name', 'kind']));
     if (!references.some(({ name, kind }) => name.value === manifest.name && kind.value === manifest.kind)) return [];
-    return [{ name: `except-${document.manifest.name}`, expression: not(allHold(authoredList(matchConditions))) }];
+    return [{ name: document.manifest.name, spec, matches: allHold(authoredList(matchConditions)) }];
+  });
+}
+
+/** For the policies of `policies.kyverno.io`. An exception with images or values skips no policy: it only fills these lists. */
+export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
+  return celExceptionsOf(policy, inventory)
+    .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
+    .map(({ name, matches }) => ({ name: `except-${name}`, expression: not(matches) }));
+}
+
+const variableOf = (list: string): string => `${list}OfExceptions`;
+
+/** CEL that reads `exceptions.allowedImages` and `exceptions.allowedValues` from the variables of `exceptionLists`. */
+export function withExceptionLists(cel: string): string {
+  return replaceInCode(cel, LIST_READ, (_, list) => `variables.${variableOf(list)}`);
+}
+
+/** A variable for each list that the policy reads. It has the items of all exceptions that match the request. */
+export function exceptionLists(policy: Input, inventory: Inventory, note: Note): readonly Condition[] {
+  return Object.entries(LISTS).flatMap(([list, field]) => {
+    const filling = celExceptionsOf(policy, inventory).filter(({ spec }) => !spec.at(field).isEmpty);
+    if (!stringifyJson(policy.value).includes(`variables.${variableOf(list)}`)) {
+      for (const { name } of filling)
+        note(
+          `the \`${field}\` of the exception ${name} have no effect, as in Kyverno: it does not read \`exceptions.${list}\``,
+        );
+      return [];
+    }
+    const parts = filling.map(({ spec, matches }) => choose(matches, literal(spec.at(field).strings()), literal([])));
+    return {
+      name: variableOf(list),
+      expression: authored(parts.map((part) => `(${printCel(part)})`).join(' +\n') || '[]'),
+    };
   });
 }

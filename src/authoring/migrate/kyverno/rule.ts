@@ -16,6 +16,7 @@ import { withContext } from './context.ts';
 import { type Filters, filtersMatch, filtersOf, matchedResources } from './match.ts';
 import { STAYS } from './policy-metadata.ts';
 import { builtinNames, type Scope } from './scope.ts';
+import { noteTemplateGaps } from './template-gaps.ts';
 
 const SPEC = [
   'rules',
@@ -83,6 +84,7 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
   const match = filtersOf(fields.match);
   const direct = matchedResources(match, isMutating ? ['CREATE', 'UPDATE'] : ['CREATE', 'UPDATE', 'DELETE'], inventory);
   const workloads = verifies ? [] : workloadsOf(policy, input, note);
+  if (workloads.length > 0) noteTemplateGaps(input, note);
   const selector = match.filters.length === 1 ? match.filters[0]?.namespaceSelector : undefined;
   return {
     policy,

@@ -1,0 +1,32 @@
+/** With autogen, a rule for Pods reads the Pod template of a workload. That lacks some fields which every Pod has. */
+import { stringifyJson } from '#engine/values';
+import type { Input, Note } from '../input.ts';
+
+/** The API server and its admission plugins set these in each new Pod, and in no template. */
+const ONLY_IN_PODS: readonly string[] = [
+  ...['name', 'generateName', 'uid', 'ownerReferences'].map((field) => `metadata.${field}`),
+  ...[
+    'serviceAccountName',
+    'serviceAccount',
+    'priority',
+    'preemptionPolicy',
+    'tolerations',
+    'volumes',
+    'enableServiceLinks',
+  ].map((field) => `spec.${field}`),
+];
+
+/** An error in a message changes no verdict. */
+const MESSAGE = /"message(?:Expression)?":"(?:[^"\\]|\\.)*"/g;
+
+/** Notes each such field that a rule reads without `has(…)` in CEL, or without a default after `||` in JMESPath. */
+export function noteTemplateGaps(rule: Input, note: Note): void {
+  const text = stringifyJson(rule.value).replace(MESSAGE, '');
+  for (const field of ONLY_IN_PODS) {
+    const isRead = new RegExp(`\\bobject\\.${field}\\b(?![\\w.[\\]*]*\\s*\\|\\|)`).test(text);
+    if (isRead && !text.includes(`has(object.${field})`))
+      note(
+        `it reads \`${field}\`, which the Pod template of a workload can lack. As in Kyverno, the rule can then fail for a compliant workload: give the field a default, or turn autogen off`,
+      );
+  }
+}
