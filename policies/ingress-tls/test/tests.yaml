@@ -103,3 +103,18 @@ tests:
       - host: example.org
         http: {paths: [{path: /new, pathType: Exact, backend: {service: {name: web, port: {number: 80}}}}]}
   expect: {allowed: true, violations: []}
+
+- name: an update keeps a defaultBackend that was not encrypted
+  oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}
+  expect: {allowed: true, violations: []}
+
+- name: an update removes the entry for all hosts
+  oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}, rules: [{host: a.example.com}], tls: [{secretName: all}]}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: a.example.com}]}}
+  expect: {violations: ["Ingress web: the host a.example.com is not encrypted, write it into tls.hosts"]}
+
+- name: an update removes a wildcard
+  oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: a.example.com}], tls: [{hosts: ["*.example.com"]}]}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: a.example.com}]}}
+  expect: {violations: ["Ingress web: the host a.example.com is not encrypted, write it into tls.hosts"]}

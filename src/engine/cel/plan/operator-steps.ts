@@ -78,6 +78,7 @@ function joinedLists(a: Value, b: Value, { isTyped, vars, work }: Frame): readon
 
 function contains(item: Value, aggregate: Value, work: Work): Result {
   if (Array.isArray(aggregate)) {
+    if (aggregate.length > LONG_LIST && isMap(item)) return containsMap(item, aggregate, work);
     return aggregate.some((element: Value) => {
       work.spend(1);
       return equal(item, element, work) === true;
@@ -85,6 +86,27 @@ function contains(item: Value, aggregate: Value, work: Work): Result {
   }
   if (isMap(aggregate)) return mapGet(aggregate, item) !== undefined;
   return NO_OVERLOAD;
+}
+
+/** Below this, a search from the start is cheap in any case. */
+const LONG_LIST = 64;
+/** For each computation, the index at which its last search of a long list ended. */
+const lastFound = new WeakMap<Work, number>();
+
+/**
+ * Policies find the new items of an update by `item in oldObject.items`. Both lists mostly have the same order, so a search that begins
+ * at the last hit takes two comparisons. From the start, a role with 3,000 rules would take more work than a request may.
+ */
+function containsMap(item: Value, list: readonly Value[], work: Work): boolean {
+  const start = lastFound.get(work) ?? 0;
+  for (let offset = 0; offset < list.length; offset++) {
+    const index = (start + offset) % list.length;
+    work.spend(1);
+    if (equal(item, list[index] as Value, work) !== true) continue;
+    lastFound.set(work, index);
+    return true;
+  }
+  return false;
 }
 
 /** Evaluates both operands and charges for the call, also when one is an error. */
