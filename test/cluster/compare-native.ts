@@ -202,7 +202,9 @@ async function sendAll(
   await inLanes([...calls.values()], async (own) => {
     for (const call of own) {
       const { status, text, warnings } = await answerTo(client, call);
-      results.set(call, { status, warnings, body: comparable(text, call) });
+      // Only a webhook lists the further reasons of a denial.
+      const common = status < 400 ? warnings : warnings.filter((one) => !one.startsWith('Denied by '));
+      results.set(call, { status, warnings: common, body: comparable(text, call) });
     }
   });
   return results;

@@ -204,7 +204,7 @@ it('an exception for some checks and containers holds in the function and in the
   const project = await openProject({ prod: cluster });
   await project.declare({ prod: { failClosed: true } });
   await project.run(`postern add pod-security-baseline --deny
-    sed -i 's|^  annotations:|&\\n    postern/native: "true"|' policies/pod-security-baseline/policy.yaml`);
+    sed -i 's|^  annotations:|&\\n    postern/native: "true"\\n    postern/help-contact: "#platform"|' policies/pod-security-baseline/policy.yaml`);
   const scope = {
     policies: ['pod-security-baseline'],
     namespaces: ['sh*'],
@@ -216,6 +216,18 @@ it('an exception for some checks and containers holds in the function and in the
     listOf([
       exception('network', { ...scope, checks: ['host-network'] }),
       exception('mesh', { ...scope, checks: ['privileged'], containers: ['mesh-*'] }),
+      exception('logs', {
+        ...scope,
+        checks: ['host-paths'],
+        images: ['app'],
+        allow: { hostPaths: [{ path: '/var/log' }] },
+      }),
+      exception('routes', {
+        ...scope,
+        checks: ['added-capabilities'],
+        images: ['app'],
+        allow: { capabilities: ['NET_ADMIN'] },
+      }),
       exception('tracer', {
         ...scope,
         checks: ['privileged'],
@@ -240,6 +252,20 @@ it('an exception for some checks and containers holds in the function and in the
       ]);
     });
     expect(await verdictOf('runner-1', excepted)).toBe('admitted');
+    const mounting = (readOnly) =>
+      verdictOf('runner-1', {
+        volumes: [{ name: 'logs', hostPath: { path: '/var/log' } }],
+        initContainers: [{ name: 'init', image: 'app:1', volumeMounts: [{ name: 'logs', mountPath: '/l', readOnly }] }],
+      });
+    expect([await mounting(true), await mounting(false)]).toEqual(['admitted', expect.stringContaining('hostPath is')]);
+    const adding = (...add) =>
+      verdictOf('runner-1', {
+        initContainers: [{ name: 'init', image: 'app:1', securityContext: { capabilities: { add } } }],
+      });
+    expect([await adding('NET_ADMIN'), await adding('SYS_ADMIN')]).toEqual([
+      'admitted',
+      expect.stringContaining('has SYS_ADMIN, remove it (ask #platform)'),
+    ]);
     const tracing = (image, hostname) =>
       verdictOf('runner-1', { hostname, containers: [{ ...privileged('app')[0], image }] });
     expect(await tracing('example.com/tracer:2', 'tracer')).toBe('admitted');
@@ -253,4 +279,7 @@ it('an exception for some checks and containers holds in the function and in the
   await holds(true);
   await cluster.kubectl(['delete', 'validatingadmissionpolicybindings', '--all']);
   await holds(false);
+  expect(await verdictOf('runner-1', { ...excepted, hostPID: true, hostIPC: true })).toMatch(
+    /Warning: Denied by 'pod-security-baseline': Pod: hostIPC is true.*denied request: Pod: hostPID is true/s,
+  );
 });

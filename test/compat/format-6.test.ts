@@ -1,14 +1,16 @@
 /** Format 6: the notice of a copy, a sender's uid, and its note on a snapshot. The frozen cluster has a copy, and has withdrawn its snapshot. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { loadPolicies, viewOf } from '#engine/policy';
 import { fleetStatus } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { signedStore } from '#runtime/bundle';
+import { bundleFormatOf, decodeBundle, signedStore } from '#runtime/bundle';
 import { senderReportIn } from '#runtime/report-schemas';
 import { readReserveFile } from '#runtime/settings/reserve-file.ts';
 import { fileStore } from '#runtime/store/fs.ts';
+import { decide } from '../engine/policy/policy-fixtures.ts';
 import { NO_ACCESS } from '../fleet/operations/fake-cluster.ts';
-import { object } from '../fleet/operations/manifests.ts';
+import { object, requestOf } from '../fleet/operations/manifests.ts';
 import { createWorld } from '../fleet/operations/world.ts';
 
 const FIXTURE = 'test/compat/fixtures/format-6';
@@ -36,4 +38,16 @@ it('the frozen reserve of a local copy opens, and so does a report with a prefli
     preflight: { address: 'postern/postern:443', failure: 'no endpoints available' },
     probed: { report: { reserve: 1 } },
   });
+});
+
+it('a frozen bundle has help, and an exception for one capability', async () => {
+  const { compiled } = await decodeBundle(new Uint8Array(readFileSync(`${FIXTURE}/bundle.json.gz`)), undefined);
+  const set = loadPolicies(viewOf(compiled, { now: 0 }));
+  const isAdmitted = (name) => {
+    const containers = [{ name: 'agent', securityContext: { capabilities: { add: [name] } } }];
+    return decide(set, 'validate', requestOf({ ...object('Pod', 'a'), spec: { containers } })).verdict.allowed;
+  };
+  expect(['NET_ADMIN', 'SYS_ADMIN'].map(isAdmitted)).toEqual([true, false]);
+  expect(compiled.validating[0].help).toEqual({ contact: '#platform' });
+  expect(bundleFormatOf({ ...compiled, validating: [] })).toBe(6);
 });

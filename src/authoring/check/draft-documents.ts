@@ -26,7 +26,7 @@ export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms
   const names = new Set(taken);
   return groupsOf(ofWorkloads, ({ need, clusters }) => JSON.stringify([need, clusters])).map((group) => {
     const { need, clusters, view } = group[0];
-    const { policy, namespace, reason, owner, ...narrowing } = need;
+    const { policy, namespace, reason, owner, opensAllContainers, ...narrowing } = need;
     const stem = [policy, clusters.length === 1 && clusters[0], namespace].filter(Boolean).join('.');
     const selector = clusters.length === 0 && view.cluster ? { annotations: { 'postern/clusters': view.cluster } } : {};
     return {
@@ -39,7 +39,7 @@ export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms
         ...(clusters.length === 0 ? {} : { clusters }),
         ...(namespace === '' ? {} : { namespaces: [namespace] }),
         objects: group.map(({ object }) => object),
-        reason: `${reason} ${coverageOf(narrowing)}`,
+        reason: `${reason} ${coverageOf(narrowing)}${opensAllContainers ? ' It holds for every container, also for a new one.' : ''}`,
         owner: owner ?? (namespace || 'cluster administrators'),
         expires,
       },
@@ -55,7 +55,7 @@ function freeName(stem: string, taken: Set<string>): string {
   return name;
 }
 
-function coverageOf({ matchConditions }: Pick<DraftScope, 'matchConditions'>): string {
-  if (!matchConditions) return 'The exception covers all values, not only those of that day.';
-  return `The exception covers only the ${matchConditions.map(({ name }) => name.replace('-', ' ')).join(' and ')} of that day.`;
+function coverageOf({ allow }: Pick<DraftScope, 'allow'>): string {
+  if (!allow) return 'The exception covers all values, not only those of that day.';
+  return `The exception covers only the listed ${Object.keys(allow).join(' and ')}, and any value of other fields that its checks read.`;
 }

@@ -1,7 +1,8 @@
 /** From violators to the scopes of exceptions. Objects share an exception only if they need exactly the same. */
+import type { Allowed } from '#compiler/compile/allowed-values.ts';
 import type { NamedObject } from '#engine/policy';
 import { type Group, groupBy, order } from '#engine/values';
-import { conditionsFor } from './draft-values.ts';
+import { allowedFor } from './draft-values.ts';
 import type { Violator } from './results.ts';
 
 export interface DraftScope {
@@ -11,7 +12,9 @@ export interface DraftScope {
   /** Absent lists do not restrict. */
   readonly checks?: readonly string[];
   readonly containers?: readonly string[];
-  readonly matchConditions?: ReturnType<typeof conditionsFor>;
+  readonly allow?: Allowed;
+  /** As in `Violator`. */
+  readonly opensAllContainers: boolean;
   readonly objects: readonly NamedObject[];
 }
 
@@ -19,43 +22,57 @@ export interface DraftScope {
 export function draftScopes(violators: readonly Violator[]): readonly DraftScope[] {
   const ofObjects = grouped(violators, ({ policy, namespace, kind, name }) => [policy, namespace, kind, name]);
   const needs = ofObjects.flatMap(needsOf);
-  return grouped(needs, ({ policy, namespace, checks, containers, matchConditions }) => [
+  return grouped(needs, ({ policy, namespace, checks, containers, allow }) => [
     policy,
     namespace,
     checks,
     containers,
-    textOf(matchConditions),
+    JSON.stringify(allow),
   ]).map((group) => ({ ...group[0], objects: group.flatMap(({ objects }) => objects) }));
 }
 
 /** What one object needs of one policy: a scope for each set of containers and values. A workload fails once itself, and again in each of its Pods. */
 function needsOf(failures: Group<Violator>): readonly DraftScope[] {
   const { policy, namespace, kind, name } = failures[0];
-  const ofChecks = grouped(failures, ({ check }) => [check]).map((group) => {
-    const isOfContainers = group.every(({ containers }) => containers);
-    const names = [...new Set(group.flatMap(({ containers = [] }) => containers))].sort(order);
-    const containers = isOfContainers ? names : undefined;
-    const values = group.flatMap((one) => (one.values ? [one.values] : []));
-    // The conditions read a Pod's spec, so they would be false for a failing object that has none.
-    const matchConditions = values.length === group.length ? conditionsFor(values, containers) : undefined;
-    return { check: group[0].check, containers, matchConditions };
-  });
-  return grouped(ofChecks, ({ containers, matchConditions }) => [containers, textOf(matchConditions)]).map((group) => {
+  const ofChecks = grouped(failures, ({ check }) => [check]).flatMap(needsOfCheck);
+  return grouped(ofChecks, ({ containers, allow }) => [containers, JSON.stringify(allow)]).map((group) => {
     const checks = group.flatMap(({ check }) => check ?? []);
-    const { containers, matchConditions } = group[0];
+    const { containers, allow } = group[0];
     return {
       policy,
       namespace,
       ...(checks.length === group.length ? { checks } : {}),
       ...(containers ? { containers } : {}),
-      ...(matchConditions ? { matchConditions } : {}),
+      ...(allow ? { allow } : {}),
+      opensAllContainers: failures.some(
+        (one) => one.opensAllContainers && group.some(({ check }) => check === one.check),
+      ),
       objects: [{ kind, name }],
     };
   });
 }
 
-function textOf(conditions: DraftScope['matchConditions']): string | undefined {
-  return conditions?.map(({ expression }) => expression).join();
+interface Need {
+  readonly check: string | undefined;
+  readonly containers: readonly string[] | undefined;
+  readonly allow?: Allowed;
+}
+
+/** Containers share a need only if they have the same values. Otherwise each could take those of the others. */
+function needsOfCheck(failures: Group<Violator>): readonly Need[] {
+  const { check } = failures[0];
+  const names = [...new Set(failures.flatMap(({ containers = [] }) => containers))].sort(order);
+  const containers = failures.every((one) => one.containers) ? names : undefined;
+  const values = failures.flatMap((one) => one.values ?? []);
+  // `allow` reads a Pod's spec, so it would not admit a failing object that has none.
+  if (values.length < failures.length) return [{ check, containers }];
+  if (!containers) return [{ check, containers, allow: allowedFor(values, undefined) }];
+  const each = containers.map((name) => ({ name, allow: allowedFor(values, name) }));
+  return grouped(each, ({ allow }) => [JSON.stringify(allow)]).map((group) => ({
+    check,
+    containers: group.map(({ name }) => name),
+    allow: group[0].allow,
+  }));
 }
 
 /** The items with equal keys, in the order of the keys. */

@@ -1,64 +1,26 @@
 /** The values that a draft is limited to. Without that, an exception for `NET_ADMIN` would also admit `SYS_ADMIN`. */
-import { literalText } from '#compiler/cel-text';
+import { type Allowed, type AllowedHostPath, listsReadBy } from '#compiler/compile/allowed-values.ts';
+import { withVariables } from '#compiler/compile/with-variables.ts';
 import { CONTAINER_LISTS, type CompiledValidatingPolicy, checkOf } from '#engine/policy';
-import { isList, type Json, type JsonObject, objectAt, objectsAt, order, stringAt, valueAt } from '#engine/values';
-import { withVariables } from './writers.ts';
+import { groupsOf, isList, type JsonObject, objectAt, objectsAt, order, stringAt, valueAt } from '#engine/values';
 
-/** By the name of a row of `LIMITS`. */
-export type Values = Readonly<Record<string, readonly (string | number)[]>>;
-
-interface Limit {
-  /** Finds it in the text of a check. */
-  readonly isRead: RegExp;
-  /** Whether each container has such values, and not the Pod. */
-  readonly isOfContainer: boolean;
-  valuesOf(holder: JsonObject): readonly (Json | undefined)[];
-  /** CEL for: the container `c`, or the Pod's `spec`, has only values of this list. */
-  test(list: string): string;
+/** The spec of a Pod that fails a check, and the lists of `allow` whose fields that check reads. */
+export interface Values {
+  readonly spec: JsonObject;
+  readonly lists: readonly (keyof Allowed)[];
 }
 
-const LIMITS: Readonly<Record<string, Limit>> = {
-  capabilities: {
-    isRead: /\bcapabilities\b[\s\S]*\badd\b/,
-    isOfContainer: true,
-    valuesOf: (container) => [valueAt(container, 'securityContext', 'capabilities', 'add')].filter(isList).flat(),
-    test: (list) => `c.?securityContext.?capabilities.?add.orValue([]).all(name, name in ${list})`,
-  },
-  'host-paths': {
-    isRead: /\bhostPath\b/,
-    isOfContainer: false,
-    valuesOf: (spec) => objectsAt(spec, 'volumes').map((volume) => valueAt(volume, 'hostPath', 'path')),
-    test: (list) => `spec.?volumes.orValue([]).all(v, !has(v.hostPath) || v.hostPath.path in ${list})`,
-  },
-  'host-ports': {
-    isRead: /\bhostPort\b/,
-    isOfContainer: true,
-    valuesOf: (container) => objectsAt(container, 'ports').map((port) => port['hostPort']),
-    test: (list) => `c.?ports.orValue([]).all(p, p.?hostPort.orValue(0) == 0 || p.hostPort in ${list})`,
-  },
-  sysctls: {
-    isRead: /\bsysctls\b/,
-    isOfContainer: false,
-    valuesOf: (spec) => objectsAt(spec, 'securityContext', 'sysctls').map((sysctl) => sysctl['name']),
-    test: (list) => `spec.?securityContext.?sysctls.orValue([]).all(s, s.name in ${list})`,
-  },
-};
-
-/** The spec of a Pod, of a workload's template, or of a PodTemplate. `podSpecOf` says the same. */
-const POD_SPEC =
-  'object.?template.or(object.spec.?template).or(object.spec.?jobTemplate.spec.template).orValue(object).spec';
-const CONTAINERS = '(spec.containers + spec.?initContainers.orValue([]) + spec.?ephemeralContainers.orValue([]))';
-
+/** It looks where the condition of `allow` looks. */
 function podSpecOf(object: JsonObject): JsonObject | undefined {
   const paths = [['template'], ['spec', 'template'], ['spec', 'jobTemplate', 'spec', 'template']];
   const spec = objectAt(paths.map((path) => objectAt(object, ...path)).find(Boolean) ?? object, 'spec');
   return isList(spec?.['containers']) ? spec : undefined;
 }
 
-/** The values of `LIMITS` that a failed check reads, in the `containers` that make it fail or in all. `undefined` if it reads none. */
+/** `undefined` if `allow` cannot limit this check for this object. */
 export function valuesReadBy(
   policy: CompiledValidatingPolicy,
-  { check, containers }: { readonly check?: string; readonly containers?: readonly string[] },
+  check: string | undefined,
   object: JsonObject,
 ): Values | undefined {
   const spec = podSpecOf(object);
@@ -66,32 +28,54 @@ export function valuesReadBy(
     .filter((one) => check === undefined || checkOf(one) === check)
     .map(({ expression }) => withVariables(expression.source, policy))
     .join('\n');
-  const limits = Object.entries(LIMITS).filter(([, { isRead }]) => isRead.test(text));
-  if (!spec || limits.length === 0) return undefined;
-  const failing = CONTAINER_LISTS.flatMap((list) => objectsAt(spec, list)).filter(
-    (container) => containers?.includes(stringAt(container, 'name')) ?? true,
-  );
-  return Object.fromEntries(
-    limits.map(([name, { isOfContainer, valuesOf }]) => [
-      name,
-      (isOfContainer ? failing : [spec])
-        .flatMap(valuesOf)
-        .filter((one) => typeof one === 'string' || typeof one === 'number'),
-    ]),
-  );
+  const lists = listsReadBy(text);
+  return spec && lists.length > 0 ? { spec, lists } : undefined;
 }
 
-/** The match conditions that allow only these values. With `containers`, other containers may have others: those are not excepted. */
-export function conditionsFor(
-  all: readonly Values[],
-  containers: readonly string[] | undefined,
-): readonly { readonly name: string; readonly expression: string }[] {
-  return Object.entries(LIMITS).flatMap(([name, { isOfContainer, test }]) => {
-    if (!all.some((values) => values[name])) return [];
-    const literals = all.flatMap((values) => values[name] ?? []).map((value) => literalText(value));
-    const own = test(`[${[...new Set(literals)].sort(order).join(', ')}]`);
-    const isOther = containers ? `!(c.name in ${literalText(containers)}) || ` : '';
-    const body = isOfContainer ? `${CONTAINERS}.all(c,\n    ${isOther}${own})` : own;
-    return { name, expression: `[${POD_SPEC}].all(spec,\n  ${body})` };
+/** What these Pods need, for the container with this name or else for all. */
+export function allowedFor(all: readonly Values[], name: string | undefined): Allowed {
+  const lists = new Set(all.flatMap((one) => one.lists));
+  const specs = all.map(({ spec }) => spec);
+  const containers = specs.flatMap(containersOf).filter((one) => name === undefined || one['name'] === name);
+  const capabilities = containers.flatMap((one) => valueAt(one, 'securityContext', 'capabilities', 'add') ?? []);
+  const ports = containers.flatMap((one) => objectsAt(one, 'ports')).map((port) => Number(port['hostPort'] ?? 0));
+  const sysctls = specs.flatMap((spec) => objectsAt(spec, 'securityContext', 'sysctls'));
+  return {
+    ...(lists.has('capabilities') && { capabilities: distinct(capabilities.map(String)) }),
+    ...(lists.has('hostPaths') && { hostPaths: hostPathsOf(specs) }),
+    ...(lists.has('hostPorts') && { hostPorts: [...new Set(ports)].filter(Boolean).sort((a, b) => a - b) }),
+    ...(lists.has('sysctls') && { sysctls: distinct(sysctls.map((one) => stringAt(one, 'name'))) }),
+  };
+}
+
+/** For each path, one entry for the containers that only read it, and one for those that can write. */
+function hostPathsOf(specs: readonly JsonObject[]): readonly AllowedHostPath[] {
+  const mounts = specs.flatMap(hostMountsOf);
+  mounts.sort((a, b) => order(a.path, b.path) || Number(a.writable) - Number(b.writable));
+  return groupsOf(mounts, ({ path, writable }) => `${writable} ${path}`).map((group) => ({
+    ...group[0],
+    containers: distinct(group.flatMap(({ containers }) => containers)),
+  }));
+}
+
+/** An entry for each mount of a host path. A volume that nothing mounts gets one without containers. */
+function hostMountsOf(spec: JsonObject): readonly Required<AllowedHostPath>[] {
+  const volumes = objectsAt(spec, 'volumes').filter((volume) => volume['hostPath']);
+  return volumes.flatMap((volume) => {
+    const path = stringAt(volume, 'hostPath', 'path');
+    const mounts = containersOf(spec).flatMap((container) =>
+      objectsAt(container, 'volumeMounts')
+        .filter((mount) => mount['name'] === volume['name'])
+        .map((mount) => ({ path, writable: mount['readOnly'] !== true, containers: [stringAt(container, 'name')] })),
+    );
+    return mounts.length > 0 ? mounts : [{ path, writable: false, containers: [] }];
   });
+}
+
+function containersOf(spec: JsonObject): readonly JsonObject[] {
+  return CONTAINER_LISTS.flatMap((list) => objectsAt(spec, list));
+}
+
+function distinct(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts)].sort(order);
 }

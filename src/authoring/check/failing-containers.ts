@@ -1,7 +1,8 @@
 /** Which containers make a check fail. It is found by trial: the object is validated again with some of its containers left out. */
-import { containerReader } from '#compiler/compile';
+import { containerReader } from '#compiler/compile/container-reads.ts';
 import {
   type CompiledPolicies,
+  type CompiledValidatingPolicy,
   checkOf,
   containerNames,
   type Decision,
@@ -45,11 +46,7 @@ export function failingContainers(
   };
   return async (failure) => {
     const policy = validating.find(({ name }) => name === failure.policy);
-    const readsContainers = policy?.validations.some(
-      (one) =>
-        (failure.check ?? checkOf(one)) === checkOf(one) && containerReader(policy)(one.expression.source).length > 0,
-    );
-    if (!readsContainers || !(await passesWithout(all, failure))) return undefined;
+    if (!policy || !readsContainers(policy, failure.check) || !(await passesWithout(all, failure))) return undefined;
     const failing: string[] = [];
     for (const name of all) {
       const others = all.filter((other) => other !== name);
@@ -57,4 +54,11 @@ export function failingContainers(
     }
     return failing.length > 0 && (await passesWithout(failing, failure)) ? failing : undefined;
   };
+}
+
+/** Without `check`, whether any check of the policy does. */
+export function readsContainers(policy: CompiledValidatingPolicy, check: string | undefined): boolean {
+  return policy.validations.some(
+    (one) => (check ?? checkOf(one)) === checkOf(one) && containerReader(policy)(one.expression.source).length > 0,
+  );
 }

@@ -35,7 +35,7 @@ import { type Engine, loadEngine } from '#runtime/review';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
 import { valuesReadBy } from './draft-values.ts';
 import { NOT_DECODED, publishedMessage } from './error-texts.ts';
-import { failingContainers, isUncovered } from './failing-containers.ts';
+import { failingContainers, isUncovered, readsContainers } from './failing-containers.ts';
 import { leftOutEngine } from './left-out-engine.ts';
 import {
   type Finding,
@@ -189,7 +189,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   const answers = [own, ...(await ofDependents(owner, isStored, context))];
   const restart = restartOf(given);
   if (restart && matchesRestart(context.rules, resource ?? '') && own.refusal === undefined) {
-    const update = { ...test, object: restart.object, oldObject: object };
+    const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
     answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
   }
   const findings = strongest(answers.flatMap((answer) => answer.findings));
@@ -329,9 +329,15 @@ async function ask(
         const containers = await containersOf({ policy, ...(check && { check }) });
         const scope = { policy, namespace, ...(check && { check }), ...(containers && { containers }) };
         const failed = compiled.validating.find(({ name }) => name === policy);
-        const values = failed && object && valuesReadBy(failed, scope, object);
+        const values = failed && object && valuesReadBy(failed, check, object);
+        const opensAllContainers = !containers && failed && readsContainers(failed, check);
         for (const one of namesToExcept(request.object ?? request.oldObject ?? {}, creator))
-          violators.push({ ...scope, ...(values && { values }), ...one });
+          violators.push({
+            ...scope,
+            ...(values && { values }),
+            ...(opensAllContainers && { opensAllContainers }),
+            ...one,
+          });
       }
     }
     const isMatchedBy = (rules: readonly NamedRule[]): boolean =>

@@ -1,15 +1,8 @@
 /** A stored object does not say who wrote it. This file says where the writer is known all the same, and which verdicts depend on one. */
 import { controllerUser, type User } from '#authoring/simulate';
+import { withVariables } from '#compiler/compile/with-variables.ts';
 import type { AdmissionRequest } from '#engine/kubernetes';
-import {
-  attributesOf,
-  type CompiledPolicies,
-  type CompiledValidatingPolicy,
-  checkOf,
-  type Decision,
-  exceptsCheck,
-  exempts,
-} from '#engine/policy';
+import { attributesOf, type CompiledPolicies, checkOf, type Decision, exceptsCheck, exempts } from '#engine/policy';
 import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { isBootstrapped } from './violators.ts';
 import { controllerOf } from './workloads.ts';
@@ -89,15 +82,6 @@ export function isExceptedForSomebody(
       (check === undefined || exceptsCheck(one, policy, check)) &&
       request !== undefined &&
       exempts(one, policy, attributesOf(request, 'validate')),
-  );
-}
-
-/** The text of an expression, followed by those of the variables that it reads. */
-export function withVariables(source: string, { variables }: CompiledValidatingPolicy): string {
-  // A variable reads only earlier ones.
-  return variables.reduceRight(
-    (text, { name, expression }) => (text.includes(`variables.${name}`) ? `${text}\n${expression.source}` : text),
-    source,
   );
 }
 

@@ -4,6 +4,7 @@ import { fixed, loadPolicyFiles, type ManifestFile, writeWhole } from '#authorin
 import type { ViewRequest } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import type { Diagnostic, Source } from '#engine/diagnostics';
+import { forgottenContainers } from './exception-conditions.ts';
 import { expiredExceptions, fleetSlips } from './fleet-slips.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
@@ -55,6 +56,7 @@ export function lintAll(
     ...lintWebhooks(webhooks),
     ...compiled.diagnostics,
     ...findTraps(others),
+    ...others.flatMap(forgottenContainers),
     ...(compiled.compiled ? unfilteredBindings(others, compiled.compiled, filtering, now) : []),
     ...fleetSlips(others, declared),
     ...staleRoots(others, compiled.compiled?.attestors ?? [], now),

@@ -39,6 +39,7 @@ import { DEFAULT_FAILURE_POLICY, withMatchDefaults } from './defaults.ts';
 import { compileExceptions } from './exceptions.ts';
 import { annotationErrors, isBackstop } from './fleet-annotations.ts';
 import { GATEWAY_RESOURCES } from './gateway-resources.ts';
+import { helpOf } from './help.ts';
 import { impossibleNames } from './impossible-names.ts';
 import { callsResourceLibrary } from './lookups/library-calls.ts';
 import { compileLookups } from './lookups/lookups.ts';
@@ -210,6 +211,7 @@ function compileValidating(document: PolicyDocument, bindings: Bindings, context
   const compiled: CompiledValidatingPolicy = {
     ...base,
     ...(isBackstop(document) ? { backstop: true } : {}),
+    ...helpOf(document),
     bindings: bindingsOf(document, spec, bindings).map(compileValidatingBinding),
     validations: (spec.validations ?? []).map(({ expression, message, messageExpression, reason }, index) => ({
       expression: compiler.compile(expression ?? '', 'validation', ['spec', 'validations', index, 'expression']),

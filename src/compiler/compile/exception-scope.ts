@@ -2,10 +2,14 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, nearest } from '#engine/kubernetes';
 import { type CompiledException, type CompiledValidatingPolicy, checkOf, checksOf, isPattern } from '#engine/policy';
+import { type Allowed, listsReadBy } from './allowed-values.ts';
 import { containerReader } from './container-reads.ts';
 import type { PolicyDocument } from './policy-document.ts';
+import { withVariables } from './with-variables.ts';
 
-type Scope = Pick<CompiledException, 'policies' | 'checks' | 'containers' | 'images' | 'namespaces' | 'objects'>;
+type Scope = Pick<CompiledException, 'policies' | 'checks' | 'containers' | 'images' | 'namespaces' | 'objects'> & {
+  readonly allow?: Allowed;
+};
 type Fault = Pick<Diagnostic, 'severity' | 'code' | 'message'> & { readonly path: FieldPath; readonly help: string };
 
 export function scopeFaults(
@@ -17,7 +21,10 @@ export function scopeFaults(
   // A policy that is not among the files has a warning of its own, and can have any check.
   const areAllKnown = scope.policies.every((name) => policies.some((one) => one.name === name));
   const faults = [
-    ...(areAllKnown ? [...unknownChecks(scope, policies), ...uselessContainers(scope, policies)] : []),
+    ...(areAllKnown
+      ? [...unknownChecks(scope, policies), ...uselessContainers(scope, policies), ...unreadLists(scope, policies)]
+      : []),
+    ...allowWithoutChecks(scope, policies),
     ...widePatterns(scope),
   ];
   return faults.map(({ path, ...fault }) => ({ ...fault, span: document.span(['spec', ...path]) }));
@@ -40,12 +47,59 @@ function unknownChecks({ checks = [] }: Scope, policies: readonly CompiledValida
   });
 }
 
+interface Reading {
+  readonly readsContainers: boolean;
+  readonly lists: readonly string[];
+}
+
+/** What each validation reads that the exception is for. */
+function readingsOf({ policies, checks }: Scope, validating: readonly CompiledValidatingPolicy[]): readonly Reading[] {
+  const named = validating.filter(({ name }) => policies.includes(name));
+  return named.flatMap((policy) =>
+    policy.validations
+      .filter((one) => checks?.includes(checkOf(one)) ?? true)
+      .map(({ expression: { source } }) => ({
+        readsContainers: containerReader(policy)(source).length > 0,
+        lists: listsReadBy(withVariables(source, policy)),
+      })),
+  );
+}
+
+/** Whether an exception names containers or images, while each of its checks reads none of them, but values of the Pod that `allow` lists. */
+export function isForValuesOfPod(scope: Scope, validating: readonly CompiledValidatingPolicy[]): boolean {
+  const { allow, containers, images } = scope;
+  if (!allow || (!containers && !images)) return false;
+  return readingsOf(scope, validating).every(
+    ({ readsContainers, lists }) =>
+      !readsContainers && ['hostPaths', 'sysctls'].some((list) => list in allow && lists.includes(list)),
+  );
+}
+
+function allowWithoutChecks({ allow, checks }: Scope, policies: readonly CompiledValidatingPolicy[]): readonly Fault[] {
+  const wide = allow && !checks && policies.find((policy) => checksOf(policy).length > 1);
+  if (!wide) return [];
+  const message = `without \`checks\`, a Pod with these values would pass every check of \`${wide.name}\``;
+  const help = `add \`checks\` with some of ${checksOf(wide).join(', ')}`;
+  return [{ severity: 'error', code: 'allow-without-check', path: ['allow'], message, help }];
+}
+
+function unreadLists(scope: Scope, policies: readonly CompiledValidatingPolicy[]): readonly Fault[] {
+  if (!scope.allow) return [];
+  const read = readingsOf(scope, policies).flatMap(({ lists }) => lists);
+  const unread = Object.keys(scope.allow).filter((list) => !read.includes(list));
+  return unread.map((list) => ({
+    severity: 'warning',
+    code: 'allow-without-check',
+    path: ['allow', list],
+    message: `no check of this exception reads ${list}, so it admits none of them`,
+    help: 'add the check that denies them to `checks`, or remove this list',
+  }));
+}
+
 /** With `containers` or `images`, a check that reads none would stay as it is. */
-function uselessContainers(
-  { checks, containers, images }: Scope,
-  policies: readonly CompiledValidatingPolicy[],
-): readonly Fault[] {
-  if (!containers && !images) return [];
+function uselessContainers(scope: Scope, policies: readonly CompiledValidatingPolicy[]): readonly Fault[] {
+  const { checks, containers, images } = scope;
+  if ((!containers && !images) || isForValuesOfPod(scope, policies)) return [];
   const field = containers ? 'containers' : 'images';
   const reading = policies.flatMap((policy) =>
     policy.validations.filter(({ expression }) => containerReader(policy)(expression.source).length > 0).map(checkOf),
@@ -58,6 +112,11 @@ function uselessContainers(
   const known = policies.flatMap(checksOf);
   return checks.flatMap((check, index): readonly Fault[] => {
     if (reading.includes(check) || !known.includes(check)) return [];
+    if (isForValuesOfPod({ ...scope, checks: [check] }, policies)) {
+      const message = `the check \`${check}\` is about the whole Pod, so it cannot share \`${field}\` with the other checks`;
+      const help = `move it and its list of \`allow\` to a second exception with the same \`${field}\``;
+      return [{ ...fault, path: ['checks', index], message, help }];
+    }
     const message = `the check \`${check}\` reads no list of containers, so it cannot be excepted for some of them`;
     return [{ ...fault, path: ['checks', index], message, help: `move it to an exception without \`${field}\`` }];
   });

@@ -5,8 +5,9 @@ import { type ExactVersion, nearest } from '#engine/kubernetes';
 import type { CompiledException, CompiledValidatingPolicy } from '#engine/policy';
 import { clusterSelectorOf } from '#engine/policy';
 import { described, readBy } from '#engine/schema';
+import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './exception-conditions.ts';
-import { scopeFaults } from './exception-scope.ts';
+import { isForValuesOfPod, scopeFaults } from './exception-scope.ts';
 import type { PolicyDocument } from './policy-document.ts';
 
 const DAY_MS = 86_400_000;
@@ -34,6 +35,25 @@ const kind = v.pipe(v.string(), v.regex(/^[A-Z][\w-]*$/, 'a kind like Deployment
 const some = <Item extends v.GenericSchema>(item: Item): v.GenericSchema<v.InferInput<Item>[], v.InferOutput<Item>[]> =>
   v.pipe(v.array(item), v.minLength(1, 'a list with at least one item'));
 
+const PORT = 'a port from 1 to 65535';
+const port = v.pipe(v.number(), v.integer(PORT), v.minValue(1, PORT), v.maxValue(65_535, PORT));
+const hostPath = v.strictObject({
+  path: described('Exactly as the volume has it.', v.string()),
+  writable: v.exactOptional(described('By default each mount must be read-only.', v.boolean())),
+  containers: v.exactOptional(
+    described('Who may mount it. By default all that the exception names.', v.array(pattern)),
+  ),
+});
+const allowed = v.pipe(
+  v.strictObject({
+    capabilities: v.exactOptional(v.array(v.string())),
+    hostPaths: v.exactOptional(v.array(hostPath)),
+    hostPorts: v.exactOptional(v.array(port)),
+    sysctls: v.exactOptional(v.array(v.string())),
+  }),
+  v.check((lists) => Object.keys(lists).length > 0, 'a map with capabilities, hostPaths, hostPorts or sysctls'),
+);
+
 export const EXCEPTION_SCHEMA = v.strictObject({
   apiVersion: v.literal('postern.dev/v1'),
   kind: v.literal('Exception', 'Exception, Attestor or TrustedRoot'),
@@ -51,6 +71,7 @@ export const EXCEPTION_SCHEMA = v.strictObject({
     images: v.exactOptional(
       described('Images of containers, like `registry.example.com/team/*`. By default all.', some(image)),
     ),
+    allow: v.exactOptional(described('The only values that these containers may have. By default any.', allowed)),
     matchConditions: v.exactOptional(
       described('CEL expressions over `object`, `oldObject` and `request`. Each must be true.', some(condition)),
     ),
@@ -92,17 +113,20 @@ export function compileExceptions(
         diagnostics.push({ severity: 'error', code: 'invalid-exception', message, span: document.span(path) });
       continue;
     }
-    const { matchConditions: written, ...spec } = read.value.spec;
-    const conditions = written && compileConditions(document, written, kubernetes);
+    const { matchConditions: written = [], allow = {}, containers, images, ...spec } = read.value.spec;
+    const named = { ...(containers && { containers }), ...(images && { images }) };
+    const narrowing = narrowingOf(allow, named, isForValuesOfPod(read.value.spec, validating));
+    const conditions = compileConditions(document, [...written, ...narrowing.conditions], kubernetes);
     const clusterSelector = clusterSelectorOf(document.object);
     exceptions.push({
       name: document.name,
       ...spec,
-      ...(conditions && { matchConditions: conditions.compiled }),
+      ...narrowing.fields,
+      ...(conditions.compiled.length > 0 && { matchConditions: conditions.compiled }),
       ...(clusterSelector === undefined ? {} : { clusterSelector }),
       expires: endOf(spec.expires),
     });
-    diagnostics.push(...scopeFaults(document, spec, validating), ...(conditions?.diagnostics ?? []));
+    diagnostics.push(...scopeFaults(document, read.value.spec, validating), ...conditions.diagnostics);
     for (const [index, policy] of spec.policies.entries()) {
       if (policies.includes(policy)) continue;
       const near = nearest(policy, policies);

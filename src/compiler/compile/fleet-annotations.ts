@@ -3,6 +3,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, nearest, parseSelectorText, qualifiedName } from '#engine/kubernetes';
 import { CLUSTERS_ANNOTATION } from '#engine/policy';
 import { isObject, type Json, stringAt, valueAt } from '#engine/values';
+import { HELP_FIELDS } from './help.ts';
 import type { PolicyDocument } from './policy-document.ts';
 
 const PREFIX = 'postern/';
@@ -25,7 +26,7 @@ const DECISIVE = Object.keys(FAULTS).map((key) => key.slice(PREFIX.length));
 
 /** The names of the annotations that change no verdict. */
 const DESCRIPTIVE =
-  'category changes check-controls controls denied digest fetched instead into kubernetes severity standards'.split(
+  'category changes check-controls controls denied digest fetched help-contact help-url instead into kubernetes severity standards'.split(
     ' ',
   );
 
@@ -56,6 +57,9 @@ export function annotationErrors(document: PolicyDocument): readonly Diagnostic[
 
 function faultOf({ object, kind, keySpan }: PolicyDocument, key: string): string | undefined {
   const annotations = valueAt(object, 'metadata', 'annotations');
+  const [, help] = Object.entries(HELP_FIELDS).find(([field]) => key === `${PREFIX}help-${field}`) ?? [];
+  if (help && kind !== 'ValidatingAdmissionPolicy') return 'belongs on a ValidatingAdmissionPolicy';
+  if (help) return help.form.test(stringAt(annotations, key)) ? undefined : `must be ${help.expected}`;
   const meant =
     meantBy(key) ?? (key === 'clusters' && stringAt(annotations, key).includes('=') ? CLUSTERS_ANNOTATION : undefined);
   if (meant === key) return FAULTS[key]?.(stringAt(annotations, key), kind);

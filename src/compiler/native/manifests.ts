@@ -1,6 +1,8 @@
 /** A compiled policy as the manifests that it was compiled from. */
+
+import { literalText } from '#compiler/cel-text';
 import { POLICY_GROUP } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, type CompiledValidation, type Help, helpText } from '#engine/policy';
 import type { Json, JsonObject } from '#engine/values';
 
 type Policy = CompiledPolicies['validating'][number] | CompiledPolicies['mutating'][number];
@@ -24,9 +26,10 @@ export function manifestsOf(policy: Policy): readonly JsonObject[] {
   ];
 }
 
-function validationsOf({ validations, auditAnnotations }: CompiledPolicies['validating'][number]) {
+function validationsOf({ validations, auditAnnotations, help }: CompiledPolicies['validating'][number]) {
+  const helping = help ? validations.map((one) => withHelp(one, help)) : validations;
   return {
-    validations: validations.map(({ expression, messageExpression, ...rest }) => ({
+    validations: helping.map(({ expression, messageExpression, ...rest }) => ({
       expression: expression.source,
       messageExpression: messageExpression?.source,
       ...rest,
@@ -36,6 +39,17 @@ function validationsOf({ validations, auditAnnotations }: CompiledPolicies['vali
       valueExpression: valueExpression.source,
     })),
   };
+}
+
+/** An API server knows nothing of `help`, so it goes into the messages. */
+function withHelp(validation: CompiledValidation, help: Help): CompiledValidation {
+  const { expression, message, messageExpression } = validation;
+  const suffix = ` ${helpText(help)}`;
+  const fixed = message?.trim() || `failed expression: ${expression.source.trim().replace(/\s*[\r\n]\s*/g, ' ')}`;
+  if (!messageExpression) return { ...validation, message: fixed + suffix };
+  // A blank result must stay blank, so that `message` is used. The line breaks end comments.
+  const source = `[(\n${messageExpression.source}\n).trim()].map(m, m == '' ? m : m + ${literalText(suffix)})[0]`;
+  return { ...validation, message: fixed + suffix, messageExpression: { ...messageExpression, source } };
 }
 
 function mutationsOf({ mutations, reinvocationPolicy }: CompiledPolicies['mutating'][number]) {

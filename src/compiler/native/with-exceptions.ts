@@ -9,6 +9,7 @@
  * validation tests itself: CEL cannot catch an error, so one that a condition has must not be part of the variable.
  */
 import { literalText } from '#compiler/cel-text';
+import { valueTests } from '#compiler/compile/allowed-values.ts';
 import {
   type CompiledException,
   type CompiledExpression,
@@ -72,12 +73,13 @@ export function withConditionsOf<Policy extends Pick<CompiledValidatingPolicy, '
   };
 }
 
-/** The exceptions that have the same images and match conditions. */
+/** The exceptions that have the same images, values and match conditions. */
 interface Variant {
   readonly exceptions: readonly CompiledException[];
   /** What follows the check in a key. Empty for the exceptions that have neither. */
   readonly suffix: string;
   readonly images: readonly string[] | undefined;
+  readonly values: CompiledException['containerValues'];
   /** The variable that is true if all conditions are. */
   readonly condition: CompiledVariable | undefined;
 }
@@ -86,15 +88,18 @@ function variantsOf(exceptions: readonly CompiledException[]): readonly Variant[
   // The line breaks end comments.
   const sourceOf = ({ matchConditions = [] }: CompiledException): string =>
     matchConditions.map(({ expression }) => `(\n${expression.source}\n)`).join(' && ');
-  return groupsOf(exceptions, (one) => JSON.stringify([one.images, sourceOf(one)])).map((group, index) => {
-    const [first] = group;
-    return {
-      exceptions: group,
-      suffix: namesValues(first) ? `?${index}` : '',
-      images: first.images,
-      condition: first.matchConditions && { name: `posternCondition${index}`, expression: written(sourceOf(first)) },
-    };
-  });
+  return groupsOf(exceptions, (one) => JSON.stringify([one.images, one.containerValues, sourceOf(one)])).map(
+    (group, index) => {
+      const [first] = group;
+      return {
+        exceptions: group,
+        suffix: namesValues(first) ? `?${index}` : '',
+        images: first.images,
+        values: first.containerValues,
+        condition: first.matchConditions && { name: `posternCondition${index}`, expression: written(sourceOf(first)) },
+      };
+    },
+  );
 }
 
 /** As the engine does, it cuts `OTHER_CHECKS` from the message for a request that has an exception. */
@@ -165,7 +170,8 @@ function exceptedValidation(
     const tests = forSome.map((variant) => {
       const isNamed = isExcepted(variant, (names) => `string(${container}.name).matches(${names})`);
       const regex = variant.images && literalText(imageRegex(variant.images));
-      return regex ? `${isNamed} && string(${container}.?image.orValue('')).matches(${regex})` : isNamed;
+      const hasImage = regex ? [`string(${container}.?image.orValue('')).matches(${regex})`] : [];
+      return [isNamed, ...hasImage, ...valueTests(container, variant.values)].join(' && ');
     });
     return forSome.some(({ suffix }) => suffix !== '') ? `(${tests.join(' || ')})` : tests.join('');
   };

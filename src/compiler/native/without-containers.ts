@@ -2,7 +2,7 @@
  * Expressions that do not see some containers. CEL cannot make a changed copy of `object`, so each read of a list of containers gets a
  * filter instead: `spec.containers` becomes `dyn(spec.containers.filter(c, …))`. A variable that depends on one gets a filtered copy.
  */
-import { type ContainerRead, containerReader } from '#compiler/compile';
+import { type ContainerRead, containerReader } from '#compiler/compile/container-reads.ts';
 import type { CompiledValidatingPolicy } from '#engine/policy';
 
 export interface Rewriter {

@@ -12,7 +12,9 @@ export type {
   CompiledPolicies,
   CompiledValidatingBinding,
   CompiledValidatingPolicy,
+  CompiledValidation,
   CompiledVariable,
+  Help,
 } from './compiled/format.ts';
 export { type EvaluatedCode, type LoadOptions, languageOf, loadPolicies } from './compiled/load-policies.ts';
 export type { PolicySet } from './compiled/policy-set.ts';
@@ -93,3 +95,4 @@ export { OTHER_CHECKS } from './validating/apply-exceptions.ts';
 export { checkOf, checksOf } from './validating/checks.ts';
 export { CONTAINER_LISTS, containerNames, withoutContainers } from './validating/containers.ts';
 export { canDeny } from './validating/dispatch-validating.ts';
+export { helpText } from './validating/help.ts';

@@ -1,6 +1,7 @@
 /** The fields of `postern.yaml`. `docs/schemas/postern.json` is generated from this. */
 
 import * as v from 'valibot';
+import { HELP_FIELDS } from '#compiler/compile/help.ts';
 import { EXACT_VERSIONS, parseSelector } from '#engine/kubernetes';
 import { described, type Read } from '#engine/schema';
 import { MINOR_VERSION, NAME, SOURCE_RANGES } from '#runtime/bundle';
@@ -77,6 +78,14 @@ export const CONNECTION_FIELDS = {
     described(
       'Let its sender audit it and store its objects without private values, so that commands need no access to it.',
       v.boolean(),
+    ),
+  ),
+  inventoryFields: v.exactOptional(
+    described(
+      'Free text that its inventory keeps, by the end of its path: `httpGet.path`, `annotations.example.com/*`.',
+      v.array(
+        v.pipe(v.string(), v.regex(/^[^[\]]*\w[^[\]]*$/, 'the end of a path without brackets, like `env.value`')),
+      ),
     ),
   ),
   secretParams: v.exactOptional(
@@ -216,6 +225,25 @@ export const PROJECT_SCHEMA = v.strictObject({
   ),
   ownerLabel: v.exactOptional(
     described('The label of a namespace that names its owner, in audits. By default `team`.', LABEL_KEY),
+  ),
+  help: v.exactOptional(
+    described(
+      'A page and a contact that each denial names, unless its policy has its own.',
+      v.strictObject({
+        url: v.exactOptional(
+          v.pipe(
+            v.string(),
+            v.check((url) => HELP_FIELDS.url.form.test(url), HELP_FIELDS.url.expected),
+          ),
+        ),
+        contact: v.exactOptional(
+          v.pipe(
+            v.string(),
+            v.check((text) => HELP_FIELDS.contact.form.test(text), HELP_FIELDS.contact.expected),
+          ),
+        ),
+      }),
+    ),
   ),
   image: v.exactOptional(
     described("A mirror of postern's image, or one that you built. By default that of the release.", v.string()),

@@ -57,7 +57,7 @@ const CHANNEL = v.strictObject({
   /** Version 3: the last bundles that rollbacks took back. No retired routing serves them. */
   withdrawn: v.exactOptional(v.array(DIGEST)),
   /** Versions 4 and 5: this or an earlier revision has a bundle of this format. It stays, because a pin or a rollback can bring that back. */
-  bundleFormat: v.exactOptional(v.picklist([4, 5])),
+  bundleFormat: v.exactOptional(v.picklist([4, 5, 6])),
 });
 export type Channel = Read<typeof CHANNEL>;
 

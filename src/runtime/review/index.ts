@@ -1,5 +1,6 @@
 export { decide, MAX_STEPS } from './decide.ts';
 export { type Engine, type LoadPolicies, loadEngine } from './engine.ts';
+export { type DenialContext, explainedDenial } from './explained-denial.ts';
 export {
   PROBE_REGISTRIES,
   type ProbeReport,

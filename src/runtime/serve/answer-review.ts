@@ -8,10 +8,12 @@ import { decisionsOfCall, type Pair } from '#engine/webhook';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
 import {
+  type DenialContext,
   decide,
   decodeReview,
   encodeDenial,
   encodeReview,
+  explainedDenial,
   headOf,
   type Rejection,
   type Review,
@@ -36,6 +38,8 @@ export interface ReviewQuestion {
   readonly failsOpen?: boolean;
   /** Set if another call can get the same request. Each then reports only its own decisions. */
   readonly pair?: Pair | undefined;
+  /** Without it, a denial says only what that of an API server says. */
+  readonly denialContext?: (request: AdmissionRequest) => DenialContext;
 }
 
 /** A response to a review: `body`, or `rejection`, or both for a review that is denied because nothing can decide it. */
@@ -82,8 +86,9 @@ export async function answerReview(input: ReviewQuestion): Promise<Answered> {
     return { ...tooMuch(head, reject(isExcessive ? 413 : 403, message)), subject };
   }
   const { outcome, rounds } = decided;
+  const context = phase === 'validate' && !outcome.verdict.allowed && input.denialContext?.(review.request);
   return {
-    body: encodeReview(review, outcome),
+    body: encodeReview(review, context ? { ...outcome, verdict: explainedDenial(outcome, context) } : outcome),
     subject: Object.assign(subject, reported(outcome), { rounds }),
     ...(listsMatches ? { matched: matchedPolicies(outcome.records) } : {}),
   };

@@ -186,6 +186,7 @@ export function createDecider({
       const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
       const question = {
         engine,
+        denialContext: engine.denialContext,
         phase,
         text,
         work,

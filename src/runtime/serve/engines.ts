@@ -1,5 +1,5 @@
 /** The engines of one bundle: one for each version of Kubernetes, view of a cluster and entry of a webhook configuration. */
-import type { ClusterVersion, Labels } from '#engine/kubernetes';
+import type { AdmissionRequest, ClusterVersion, Labels } from '#engine/kubernetes';
 import {
   activeExceptions,
   type CompiledPolicies,
@@ -11,7 +11,8 @@ import {
 } from '#engine/policy';
 import { memo, once } from '#engine/values';
 import { fingerprintOf, policiesOfEntry } from '#engine/webhook';
-import type { Engine, LoadPolicies } from '#runtime/review';
+import type { DenialContext, Engine, LoadPolicies } from '#runtime/review';
+import { denialContexts } from './denial-context.ts';
 
 export interface EngineChoice {
   readonly cluster: string;
@@ -28,6 +29,7 @@ export interface EngineChoice {
 export interface EntryEngine extends Engine {
   /** `fingerprintOf` its policies. */
   fingerprint(): string;
+  denialContext(request: AdmissionRequest): DenialContext;
 }
 
 export interface Engines {
@@ -58,6 +60,7 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
         return {
           ...load(policies, { lazy: true, stopsAtDenial, ...(version ? { version } : {}) }),
           fingerprint: once(() => fingerprintOf(policies)),
+          denialContext: denialContexts(view, policies),
         };
       });
     },

@@ -103,12 +103,14 @@ it("a draft covers only today's capabilities, host paths, host ports and sysctls
   await check(agent());
   const { out } = await draft(at('objects.json'));
   const drafts = parseAllDocuments(out).map((one) => one.toJS());
-  expect(drafts.map(({ spec }) => `${spec.checks}: ${spec.reason.replace(/.*covers /, '')}`).sort()).toEqual([
-    'added-capabilities: only the capabilities of that day.',
-    'host-paths: only the host paths of that day.',
+  expect(
+    drafts.map(({ spec }) => `${spec.checks}: ${spec.reason.replace(/.*covers |, and any .*/g, '')}`).sort(),
+  ).toEqual([
+    'added-capabilities: only the listed capabilities',
+    'host-paths: only the listed hostPaths',
     'host-pid: all values, not only those of that day.',
-    'host-ports: only the host ports of that day.',
-    'sysctls: only the sysctls of that day.',
+    'host-ports: only the listed hostPorts',
+    'sysctls: only the listed sysctls',
   ]);
   const judge = judgeOf(compile([shipped, drafts]));
   expect(judge.diagnostics).toEqual([]);

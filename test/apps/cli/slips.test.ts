@@ -27,12 +27,16 @@ const selecting = (document, selector) => ({
   ...document,
   metadata: { ...document.metadata, annotations: { 'postern/clusters': selector } },
 });
-const [POLICY, BINDING] = policy('no-host', "object.spec.containers.all(c, c.image == 'a') // check: one-image", {
-  resources: ['pods'],
-  ...NATIVE,
-  ...withParam({ name: 'limits', namespace: 'shop' }),
-  clusters: 'stage!=test,audited',
-});
+const [POLICY, BINDING] = policy(
+  'no-host',
+  "object.spec.containers.all(c, c.image == 'capabilities.add hostPath hostPort sysctls') // check: one-image",
+  {
+    resources: ['pods'],
+    ...NATIVE,
+    ...withParam({ name: 'limits', namespace: 'shop' }),
+    clusters: 'stage!=test,audited',
+  },
+);
 const PARAM = selecting(object('ConfigMap', 'limits', 'shop'), 'stage=prod,region=west');
 const EXCEPTION = selecting(
   exception('legacy', {
@@ -40,6 +44,12 @@ const EXCEPTION = selecting(
     checks: ['one-image'],
     containers: ['agent'],
     images: ['example.com/agent'],
+    allow: {
+      capabilities: ['NET_ADMIN'],
+      hostPaths: [{ path: '/run', writable: true, containers: ['agent'] }],
+      hostPorts: [53],
+      sysctls: ['kernel.sem'],
+    },
     matchConditions: [{ name: 'one', expression: 'size(object.spec.containers) == 1' }],
     clusters: ['prod'],
     namespaces: ['shop'],
@@ -161,7 +171,7 @@ const DOCUMENTS = {
     schema: EXCEPTION_SCHEMA,
     clean: { ...EXCEPTION, metadata: { ...EXCEPTION.metadata, labels: {} } },
     read: among(POLICY, BINDING, PARAM),
-    free: /reason|owner|images\.\d|matchConditions.*(name|expression)/,
+    free: /reason|owner|allow\.|images\.\d|matchConditions.*(name|expression)/,
     names: /name$|namespaces|containers|expires/,
     patterns: /objects.*name$|namespaces|containers/,
   },
@@ -176,7 +186,7 @@ const DOCUMENTS = {
       },
     },
     read: among(POLICY, BINDING, PARAM),
-    only: /containers|namespaces|objects/,
+    only: /^spec.(containers|namespaces|objects)/,
     names: /name$|namespaces|containers/,
     patterns: /name$|namespaces|containers/,
   },
@@ -223,6 +233,7 @@ const DOCUMENTS = {
       branch: 'manifests',
       clusterFolder: 'fleet',
       ownerLabel: 'team',
+      help: { url: 'https://example.com', contact: '#platform' },
       clusterDefaults: {
         provider: 'eks',
         labels: { cloud: 'aws' },
@@ -235,6 +246,7 @@ const DOCUMENTS = {
         audit: true,
         auditExcludes: { namespaces: ['sandbox'], objects: [{ kind: 'Job', namespace: 'ci', name: 'build' }] },
         inventory: true,
+        inventoryFields: ['env.value'],
         secretParams: false,
         service: 'system/postern',
         sourceRanges: ['10.1.0.0/16'],
@@ -257,6 +269,7 @@ const DOCUMENTS = {
           audit: true,
           auditExcludes: { namespaces: ['sandbox'], objects: [{ kind: 'Job', namespace: 'ci', name: 'build' }] },
           inventory: true,
+          inventoryFields: ['env.value'],
           failClosedWithoutProof: true,
           facts: 'live',
           secretParams: true,
@@ -274,7 +287,7 @@ const DOCUMENTS = {
         },
       },
     },
-    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|s\w+Key)|context|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
+    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|help|s\w+Key)|context|inventoryFields|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
     names:
       /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid|priorityClassName|caConfigMap/,
     patterns: /excludedNamespaces|auditExcludes.*namespace/,

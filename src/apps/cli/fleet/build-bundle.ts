@@ -4,6 +4,7 @@ import { compileSources, findTests, readManifests } from '#authoring/files';
 import { findTraps, fleetSlips } from '#authoring/lint';
 import { type Io, plural, printDiagnostics } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
+import { withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { ignoredFiles, type Project } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
@@ -47,5 +48,6 @@ export async function buildBundle(
   }
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${policies === 1 ? '1 policy' : `${policies} policies`}, ${plural(suite.results.length, 'test')} passed\n`);
-  return { compiled, bundle: await encodeBundle({ compiled, source }) };
+  const published = withDefaultHelp(compiled, project.help);
+  return { compiled: published, bundle: await encodeBundle({ compiled: published, source }) };
 }

@@ -22,12 +22,13 @@ import type { Case } from '../cases.ts';
 import type { Evaluator } from '../constants.ts';
 import { EXCEPTED } from '../names.ts';
 import { containerListsIn } from '../passes/share.ts';
-import { and, isExists, junctionOf, mapTerms, not, or } from '../tree/logic.ts';
+import { and, exists, isExists, junctionOf, mapTerms, not, or } from '../tree/logic.ts';
 import {
   arg,
   bodiesOf,
   call,
   constant,
+  dyn,
   fieldOr,
   findNode,
   freshVariable,
@@ -110,6 +111,7 @@ export function marksFor(
           mark: markOf(number, group[0]),
           containers: [...new Set(group.flatMap((one) => one.containers ?? []))],
           images: group[0].images,
+          values: group[0].containerValues,
           holds: holdsFor(policy.name, group[0], of),
           isForAll: namesValues(group[0]) && group.some(({ containers }) => !containers),
         }),
@@ -132,20 +134,21 @@ export function marksFor(
   };
 }
 
-/** The exceptions of one check that have the same images and match conditions. */
+/** The exceptions of one check that have the same images, values and match conditions. */
 interface Variant {
   readonly mark: string;
   /** Those that any of them names. */
   readonly containers: readonly string[];
   readonly images: readonly string[] | undefined;
+  readonly values: CompiledException['containerValues'];
   /** Its match conditions. */
   readonly holds: Node;
   /** It has images or match conditions, and one of the exceptions names no containers. */
   readonly isForAll: boolean;
 }
 
-function valuesOf({ images, matchConditions }: CompiledException): string {
-  return JSON.stringify([images, matchConditions?.map(({ expression }) => expression.source)]);
+function valuesOf({ images, containerValues, matchConditions }: CompiledException): string {
+  return JSON.stringify([images, containerValues, matchConditions?.map(({ expression }) => expression.source)]);
 }
 
 const keyOf = ({ policy, check }: Part): string => `${policy} ${check}`;
@@ -158,7 +161,7 @@ function covers(exception: CompiledException, { policy, check }: Part): boolean 
 
 const hasMark = (text: Node): Node => method('contains', EXCEPTED, text);
 
-function isExceptedContainer(item: Node, { mark, containers, images, holds, isForAll }: Variant): Node {
+function isExceptedContainer(item: Node, { mark, containers, images, values, holds, isForAll }: Variant): Node {
   const name = select(item, 'name');
   const byPattern = (pattern: string): Node =>
     and(hasMark(constant(` ${mark}/${pattern} `)), method('matches', name, constant(`^${regexOfName(pattern)}$`)));
@@ -170,7 +173,17 @@ function isExceptedContainer(item: Node, { mark, containers, images, holds, isFo
   const hasImage = images
     ? method('matches', fieldOr(item, ['image'], constant('')), constant(imageRegex(images)))
     : TRUE;
-  return and(isNamed, hasImage, holds);
+  return and(isNamed, hasImage, hasOnly(item, values), holds);
+}
+
+function hasOnly(container: Node, { capabilities, hostPorts }: Variant['values'] = {}): Node {
+  const item = freshVariable();
+  const allAre = (path: readonly string[], value: Node, allowed: readonly (string | number)[]): Node =>
+    not(exists(fieldOr(container, path, dyn(constant([]))), item, not(call('@in', value, constant(allowed)))));
+  return and(
+    capabilities ? allAre(['securityContext', 'capabilities', 'add'], item, capabilities) : TRUE,
+    hostPorts ? allAre(['ports'], fieldOr(item, ['hostPort'], constant(0)), [0, ...hostPorts]) : TRUE,
+  );
 }
 
 /**

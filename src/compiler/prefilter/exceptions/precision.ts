@@ -91,7 +91,7 @@ function forOpen(row: Row, level: Level): Row {
 
 function widenedTo(level: Level, exception: CompiledException): CompiledException {
   if (level === 'containers') return exception;
-  const { containers, images, matchConditions, objects, namespaces, ...rest } = exception;
+  const { containers, images, containerValues, matchConditions, objects, namespaces, ...rest } = exception;
   return {
     ...rest,
     ...(objects && level === 'workloads' && { objects }),

@@ -152,11 +152,16 @@ const compiledValidation = object({
 });
 export type CompiledValidation = TypeOf<typeof compiledValidation>;
 
+const help = object({ url: optional(string), contact: optional(string) });
+export type Help = TypeOf<typeof help>;
+
 const compiledValidatingPolicy = object({
   ...policyMembers,
   bindings: listOf(compiledValidatingBinding),
   /** Also installed in the API servers that can run it. */
   backstop: optional(boolean),
+  /** Where a user whom it denies gets help. It changes no verdict. */
+  help: optional(help),
   validations: listOf(compiledValidation),
   auditAnnotations: listOf(object({ key: string, valueExpression: compiledExpression })),
 });
@@ -206,6 +211,8 @@ const compiledException = object({
   containers: optional(strings),
   /** The same for the containers with these images (`imageRegex`). With `containers`, both must match. */
   images: optional(strings),
+  /** With `containers` or `images`: a container is left out only if it has no other values than these. */
+  containerValues: optional(object({ capabilities: optional(strings), hostPorts: optional(listOf(number)) })),
   /** It holds only for requests for which each of these is true. */
   matchConditions: optional(listOf(namedExpression)),
   clusters: optional(strings),

@@ -72,16 +72,23 @@ export function isWhole(exception: CompiledException): boolean {
   return !exception.checks && !exception.containers && !namesValues(exception);
 }
 
-/** Whether an exception has `images` or `matchConditions`. Functions that read only bundle format 4 know neither. */
-export function namesValues({ images, matchConditions }: CompiledException): boolean {
-  return images !== undefined || matchConditions !== undefined;
+/** Whether an exception has `images`, `matchConditions` or `containerValues`. Functions that read only bundle format 4 know none. */
+export function namesValues({ images, matchConditions, containerValues }: CompiledException): boolean {
+  return (images ?? matchConditions ?? containerValues) !== undefined;
 }
 
 /** What of an exception decides which requests pass, for digests. An exception without the fields of format 5 keeps its digest. */
 export function scopeOfException(exception: CompiledException): readonly Json[] {
   const { namespaces = [], objects = [], checks = [], containers = [], images = [], matchConditions = [] } = exception;
   const values = namesValues(exception) ? [images, matchConditions.map(({ expression }) => expression.source)] : [];
-  return [namespaces, objects, checks, containers, ...values];
+  return [
+    namespaces,
+    objects,
+    checks,
+    containers,
+    ...values,
+    ...(exception.containerValues ? [exception.containerValues] : []),
+  ];
 }
 
 /** Whether an exception has checks, containers or a pattern. Functions that read only bundle format 3 know none of these. */

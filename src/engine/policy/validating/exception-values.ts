@@ -1,6 +1,6 @@
 /** What an exception asks of the values in a request: its match conditions, and the names and images of containers. */
 import { compileRegexp } from '#engine/cel/runtime.ts';
-import { type Json, stringAt, unbounded, type Work } from '#engine/values';
+import { type Json, stringAt, unbounded, valueAt, type Work } from '#engine/values';
 import type { CompiledException } from '../compiled/format.ts';
 import { MATCH_CONDITIONS_BUDGET } from '../evaluation/budget.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
@@ -20,11 +20,25 @@ export function meetsConditions({ set, work }: Dispatch, exception: CompiledExce
 
 const patterns = new WeakMap<readonly string[], ReturnType<typeof compileRegexp>>();
 
-/** Whether a container has one of the exception's names and one of its images. An absent list does not restrict. */
-export function exceptsContainer({ containers, images }: CompiledException, container: Json, work: Work): boolean {
+/** Whether a container has one of the exception's names, one of its images and only its values. An absent list does not restrict. */
+export function exceptsContainer(exception: CompiledException, container: Json, work: Work): boolean {
+  const { containers, images, containerValues } = exception;
   if (containers && !containers.some((one) => matchesName(one, stringAt(container, 'name')))) return false;
+  if (containerValues && !hasOnly(containerValues, container)) return false;
   if (!images) return true;
   const pattern = patterns.get(images) ?? compileRegexp(imageRegex(images), unbounded());
   patterns.set(images, pattern);
   return !('error' in pattern) && pattern.test(stringAt(container, 'image'), work);
+}
+
+function hasOnly(
+  { capabilities, hostPorts }: NonNullable<CompiledException['containerValues']>,
+  container: Json,
+): boolean {
+  const itemsAt = (...path: readonly string[]): readonly Json[] => [valueAt(container, ...path) ?? []].flat();
+  const added = itemsAt('securityContext', 'capabilities', 'add');
+  const ports = itemsAt('ports').map((port) => valueAt(port, 'hostPort') ?? 0);
+  const isWithin = (values: readonly Json[], allowed: readonly Json[] | undefined): boolean =>
+    !allowed || values.every((value) => allowed.includes(value));
+  return isWithin(added, capabilities) && isWithin(ports, hostPorts && [0, ...hostPorts]);
 }

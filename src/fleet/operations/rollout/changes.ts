@@ -42,7 +42,7 @@ function decidersOf(policies: CompiledPolicies | undefined): ReadonlyMap<string,
     ['MutatingAdmissionPolicy', policies?.mutating],
   ] as const) {
     for (const { bindings, ...policy } of list) {
-      objects.set(`${kind} ${policy.name}`, policy);
+      objects.set(`${kind} ${policy.name}`, { ...policy, help: undefined });
       for (const binding of bindings) objects.set(`${kind}Binding ${binding.name}`, binding);
     }
   }
@@ -64,6 +64,8 @@ function textsOf(policies: CompiledPolicies): ReadonlyMap<string, string> {
     const selector = clusterSelectorOf(param);
     objects.set(`${stringAt(param, 'kind')} ${place}${selector ? ` for ${selector}` : ''}`, canonicalJson(param));
   }
+  // Apart from its policy, or a new `help` of the project would make a policy that was rolled back look corrected.
+  for (const { name, help } of policies.validating) if (help) objects.set(`Help ${name}`, canonicalJson(help));
   for (const exception of policies.exceptions ?? [])
     objects.set(`Exception ${exception.name}`, canonicalJson(exception));
   // The name and the date of a trusted root verify nothing, and bundles of store format 3 lack them.

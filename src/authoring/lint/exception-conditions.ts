@@ -1,0 +1,33 @@
+/** A condition of an exception that limits the values of `containers`, and so leaves those of init and ephemeral containers open. */
+import type { PolicyDocument } from '#compiler/compile';
+import { parse, partsOf } from '#engine/cel';
+import type { Diagnostic } from '#engine/diagnostics';
+import { CONTAINER_LISTS } from '#engine/policy';
+import { objectsAt, stringAt } from '#engine/values';
+
+export function forgottenContainers(document: PolicyDocument): readonly Diagnostic[] {
+  if (document.apiVersion !== 'postern.dev/v1' || document.kind !== 'Exception') return [];
+  const conditions = objectsAt(document.object, 'spec', 'matchConditions');
+  const read = conditions.map((one) => fieldsIn(stringAt(one, 'expression')));
+  const index = read.findIndex((fields) => fields.includes('containers'));
+  const missing = CONTAINER_LISTS.filter((list) => !read.flat().includes(list));
+  if (index < 0 || missing.length === 0) return [];
+  return [
+    {
+      severity: 'warning',
+      code: 'init-containers',
+      message: `this condition does not read \`${missing.join('` and `')}\`, so the exception admits any value there`,
+      span: document.span(['spec', 'matchConditions', index, 'expression']),
+      help: 'list the capabilities, host paths, host ports or sysctls under `allow`, or read all three lists of containers',
+    },
+  ];
+}
+
+/** String literals count too, because the parser makes one of the field in `a.?b`, as in `a['b']`. */
+function fieldsIn(source: string): readonly string[] {
+  const result = parse(source, { quotedNames: true });
+  return ('issues' in result ? [] : partsOf(result.parsed.expr)).flatMap((part) => {
+    if (part.kind === 'select') return part.field;
+    return part.kind === 'const' && typeof part.value === 'string' ? part.value : [];
+  });
+}

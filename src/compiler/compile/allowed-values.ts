@@ -1,0 +1,123 @@
+/**
+ * The field `allow` of an exception. The capabilities and host ports of named containers narrow which containers are excepted. All else is
+ * about the whole Pod, and becomes a match condition.
+ */
+import { literalText } from '#compiler/cel-text';
+import { type CompiledException, imageRegex, isPattern, regexOfName } from '#engine/policy';
+import { type Group, groupsOf } from '#engine/values';
+
+export interface AllowedHostPath {
+  readonly path: string;
+  /** Without it, each mount must be read-only. */
+  readonly writable?: boolean;
+  /** Names or patterns of the containers that may mount it. Absent: all that the exception names. */
+  readonly containers?: readonly string[];
+}
+
+/** Each list is complete: it also has the values that the policy permits anyway. An absent list does not restrict. */
+export interface Allowed {
+  readonly capabilities?: readonly string[];
+  readonly hostPaths?: readonly AllowedHostPath[];
+  readonly hostPorts?: readonly number[];
+  readonly sysctls?: readonly string[];
+}
+
+/** How to find each list's field in the text of a check. */
+const FIELDS: readonly (readonly [keyof Allowed, RegExp])[] = [
+  ['capabilities', /\bcapabilities\b[\s\S]*\badd\b/],
+  ['hostPaths', /\bhostPath\b/],
+  ['hostPorts', /\bhostPort\b/],
+  ['sysctls', /\bsysctls\b/],
+];
+
+/** The lists whose field is read by CEL with this text. */
+export function listsReadBy(text: string): readonly (keyof Allowed)[] {
+  return FIELDS.filter(([, field]) => field.test(text)).map(([list]) => list);
+}
+
+type Named = Pick<CompiledException, 'containers' | 'images'>;
+
+interface Narrowing {
+  readonly fields: Named & Pick<CompiledException, 'containerValues'>;
+  readonly conditions: readonly { readonly name: string; readonly expression: string }[];
+}
+
+/** `isOfPod`: containers or images are named, but the checks read no containers. Leaving those out could not make such a check pass. */
+export function narrowingOf(allow: Allowed, named: Named, isOfPod: boolean): Narrowing {
+  const conditionsFor = (lists: Allowed): Narrowing['conditions'] =>
+    Object.keys(lists).length === 0 ? [] : [{ name: 'allow', expression: conditionAllowing(lists, named, isOfPod) }];
+  if (isOfPod || (!named.containers && !named.images)) return { fields: {}, conditions: conditionsFor(allow) };
+  const { capabilities, hostPorts, ...ofPod } = allow;
+  const containerValues = { ...(capabilities && { capabilities }), ...(hostPorts && { hostPorts }) };
+  return {
+    fields: capabilities || hostPorts ? { ...named, containerValues } : named,
+    conditions: conditionsFor(ofPod),
+  };
+}
+
+/** CEL terms for: the container in this variable has only the listed capabilities and host ports. */
+export function valueTests(container: string, { capabilities, hostPorts }: Allowed = {}): readonly string[] {
+  const [added, ports] = ['securityContext.?capabilities.?add', 'ports'].map(
+    (path) => `${container}.?${path}.orValue([])`,
+  );
+  return [
+    ...(capabilities ? [`${added}.all(name, name in ${literalText(capabilities)})`] : []),
+    ...(hostPorts ? [`${ports}.all(port, port.?hostPort.orValue(0) in ${literalText([0, ...hostPorts])})`] : []),
+  ];
+}
+
+/** The spec of a Pod, of a workload's template, or of a PodTemplate. */
+const POD_SPEC =
+  'object.?template.or(object.spec.?template).or(object.spec.?jobTemplate.spec.template).orValue(object).spec';
+const VOLUMES = 'spec.?volumes.orValue([])';
+const CONTAINERS = '(spec.containers + spec.?initContainers.orValue([]) + spec.?ephemeralContainers.orValue([]))';
+
+/**
+ * CEL that is true if a Pod has only allowed values, and false for an object without a Pod's spec.
+ *
+ * Usually the check itself still judges the containers that are not named. With `isOfPod` it reads no containers, and so cannot.
+ * The condition then keeps the host paths and sysctls from them.
+ */
+function conditionAllowing(allow: Allowed, named: Named, isOfPod: boolean): string {
+  const { hostPaths, sysctls } = allow;
+  const isNamed = containerTests(named).join(' && ');
+  const ifNamed = (test: string): string => (isNamed === '' ? test : `!(${isNamed}) || ${test}`);
+  const terms = ['has(spec.containers)'];
+  // A sysctl takes effect in every container of the Pod.
+  if (isOfPod) terms.push(`${CONTAINERS}.${sysctls?.length ? 'all' : 'exists'}(c, ${isNamed})`);
+  terms.push(...valueTests('c', allow).map((test) => `${CONTAINERS}.all(c, ${ifNamed(test)})`));
+  if (hostPaths) {
+    const alike = groupsOf(hostPaths, ({ writable = false, containers }) => JSON.stringify([writable, containers]));
+    const isListed = `(${alike.map(mountTest).join(' || ') || 'false'})`;
+    const mayMount = isOfPod ? `${isNamed} && ${isListed}` : ifNamed(isListed);
+    terms.push(
+      `${VOLUMES}.all(v, !has(v.hostPath) || ${hasPathOf(hostPaths)})`,
+      `${CONTAINERS}.all(c, c.?volumeMounts.orValue([]).all(m,\n    !(m.name in ${VOLUMES}.map(v, has(v.hostPath), v.name)) || ${mayMount}))`,
+    );
+  }
+  if (sysctls) terms.push(`spec.?securityContext.?sysctls.orValue([]).all(s, s.name in ${literalText(sysctls)})`);
+  return `[${POD_SPEC}].all(spec,\n  ${terms.join(' &&\n  ')})`;
+}
+
+/** CEL for: the volume `v` has the path of one of these entries. */
+function hasPathOf(entries: readonly AllowedHostPath[]): string {
+  return `v.hostPath.path in ${literalText([...new Set(entries.map(({ path }) => path))])}`;
+}
+
+/** CEL for: one of these entries, which differ only in their path, lets the container `c` have the mount `m`. */
+function mountTest(entries: Group<AllowedHostPath>): string {
+  const isReadOnly = entries[0].writable ? [] : ['m.?readOnly.orValue(false)'];
+  // The prefilter computes a list that `in` searches only once, where a loop over the volumes would run for each mount.
+  const hasVolume = `m.name in ${VOLUMES}.map(v, has(v.hostPath) && ${hasPathOf(entries)}, v.name)`;
+  return [...containerTests(entries[0]), ...isReadOnly, hasVolume].join(' && ');
+}
+
+/** CEL terms that together say of the container `c` what `exceptsContainer` of the engine says. */
+function containerTests({ containers, images }: Named): readonly string[] {
+  const tests: string[] = [];
+  if (containers?.some(isPattern))
+    tests.push(`c.name.matches(${literalText(`^(?:${containers.map(regexOfName).join('|')})$`)})`);
+  else if (containers) tests.push(`c.name in ${literalText(containers)}`);
+  if (images) tests.push(`c.?image.orValue('').matches(${literalText(imageRegex(images))})`);
+  return tests;
+}

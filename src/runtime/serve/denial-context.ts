@@ -1,0 +1,33 @@
+/** What the explanation of a denial needs to know of a cluster's policies. */
+import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { once } from '#engine/values';
+import type { DenialContext } from '#runtime/review';
+
+/** `view` has all policies of the cluster, and `ofEntry` those of the webhook that calls. */
+export function denialContexts(
+  view: CompiledPolicies,
+  ofEntry: CompiledPolicies,
+): (request: AdmissionRequest) => DenialContext {
+  const helps = once(() => new Map(ofEntry.validating.map(({ name, help }) => [name, help])));
+  const rules = once(() => rulesOfOtherEntries(view, ofEntry));
+  return (request) => ({
+    helpOf: (policy) => helps().get(policy),
+    mayBeHidden: rules().some((rule) => mayMatch(rule, request)),
+  });
+}
+
+/** Of the policies that can deny in another webhook. */
+function rulesOfOtherEntries(view: CompiledPolicies, ofEntry: CompiledPolicies): readonly NamedRule[] {
+  const own = new Set(ofEntry.validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
+  return view.validating
+    .filter(({ bindings }) => bindings.some((one) => !own.has(one.name) && one.validationActions.includes('Deny')))
+    .flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
+}
+
+/** It ignores versions and subresources. A wrong yes only repeats a message. */
+function mayMatch({ operations, apiGroups, resources }: NamedRule, { operation, resource }: AdmissionRequest): boolean {
+  const has = (wanted: string, names: readonly string[] = []): boolean =>
+    names.some((name) => [wanted, '*'].includes(name.replace(/\/.*/, '')));
+  return has(operation, operations) && has(resource.group, apiGroups) && has(resource.resource, resources);
+}

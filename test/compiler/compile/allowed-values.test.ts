@@ -1,0 +1,117 @@
+/** `allow` of an exception means the same in the function, in a native copy and in an outage. */
+import { readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { lintAll } from '#authoring/lint/lint-sources.ts';
+import { buildRequest, kindsOf } from '#authoring/simulate';
+import { nativeFiles } from '#compiler/native';
+import { loadPolicies, viewOf } from '#engine/policy';
+import { decide } from '../../engine/policy/policy-fixtures.ts';
+import { compilation, compile, exception } from '../../fleet/operations/manifests.ts';
+import { judgeOf } from '../prefilter/judge.ts';
+import { compliantTemplate, LARGE, shippedDenying } from '../prefilter/workloads.ts';
+
+const BASELINE = shippedDenying(['pod-security-baseline']);
+const excepting = (spec, index = 0) =>
+  exception(`e${index}`, { policies: ['pod-security-baseline'], expires: '2099-01-01', ...spec });
+const requestFor = (spec, kind = 'Pod', namespace = 'shop') =>
+  buildRequest({ object: { apiVersion: 'v1', kind, metadata: { name: 'a', namespace }, spec } }, kindsOf({}));
+
+describe('with the examples of the manual', () => {
+  const section = readFileSync('docs/guides/exceptions.md', 'utf8').split('### Images and values')[1].split('###')[0];
+  const exceptions = [
+    ...[...section.matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) => parse(text).spec),
+    { checks: ['host-ports'], containers: ['age*'], allow: { hostPorts: [9100] } },
+    { checks: ['sysctls'], containers: ['agent', 'app'], allow: { sysctls: ['kernel.msgmax'] } },
+    { checks: ['host-paths'], allow: { hostPaths: [{ path: '/run', writable: true, containers: ['agent'] }] } },
+  ];
+  let judge: ReturnType<typeof judgeOf>;
+  let native: ReturnType<typeof loadPolicies>;
+  beforeAll(() => {
+    const compiled = compile([
+      BASELINE,
+      exceptions.map((spec, at) => excepting({ namespaces: ['shop'], ...spec }, at)),
+    ]);
+    judge = judgeOf(compiled, { kubernetes: '1.30' });
+    native = loadPolicies(compile(Object.values(nativeFiles(viewOf(compiled, { now: 0 }), '1.30').files)));
+  });
+
+  const AGENT = { name: 'agent', image: 'registry.example.com/network/agent:1' };
+  const OTHER = { name: 'other', image: 'other:1' };
+  const adding = (one, ...add) => ({ ...one, securityContext: { capabilities: { add } } });
+  const binding = (one, hostPort) => ({ ...one, ports: [{ containerPort: 80, hostPort }, { containerPort: 81 }] });
+  const mounting = (one, readOnly) => ({ ...one, volumeMounts: [{ name: 'host', mountPath: '/host', readOnly }] });
+  const volume = (path) => ({ volumes: [{ name: 'host', hostPath: { path } }] });
+  const sysctl = (name) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
+
+  it.each([
+    ['admits', 'its capability', [adding(AGENT, 'NET_ADMIN'), adding(OTHER, 'CHOWN')]],
+    ['denies', 'another capability', [adding(AGENT, 'NET_ADMIN', 'SYS_ADMIN')]],
+    ['denies', 'its capability in another image', [AGENT, adding(OTHER, 'NET_ADMIN')]],
+    ['admits', 'its port', [binding(AGENT, 9100)]],
+    ['denies', 'another port', [binding(AGENT, 22)]],
+    ['denies', 'its port in another container', [AGENT, binding(OTHER, 9100)]],
+    ['admits', 'its read-only mount', [mounting(AGENT, true), OTHER], volume('/var/log')],
+    ['denies', 'a writable mount', [mounting(AGENT, false)], volume('/var/log')],
+    ['denies', 'another path', [mounting(AGENT, true)], volume('/var')],
+    ['denies', 'another path without a mount', [AGENT], volume('/var')],
+    ['denies', 'its path in another container', [AGENT, mounting(OTHER, true)], volume('/var/log')],
+    ['denies', 'its path in a Pod without its container', [OTHER], volume('/var/log')],
+    ['admits', 'its writable mount', [mounting(AGENT, false)], volume('/run')],
+    ['denies', 'a container that the entry does not name', [mounting(OTHER, true)], volume('/run')],
+    ['admits', 'its sysctl', [AGENT], sysctl('kernel.msgmax')],
+    ['denies', 'another sysctl', [AGENT], sysctl('kernel.msgmnb')],
+    ['denies', 'its sysctl beside another container', [AGENT, OTHER], sysctl('kernel.msgmax')],
+  ])('an exception %s %s', (verdict, _, containers, more = {}) => {
+    for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
+      const request = requestFor({ containers: [{ name: 'app', image: 'app:1' }], [list]: containers, ...more });
+      const { calls, errors } = judge.sent(request);
+      const denials = [
+        judge.decided(request).isDenied,
+        !decide(native, 'validate', request).verdict.allowed,
+        calls.includes('fail'),
+      ];
+      expect([list, errors, denials]).toEqual([list, [], Array(3).fill(verdict === 'denies')]);
+    }
+  });
+
+  it.each([
+    ['with these exceptions', 'shop', { containers: 15, volumes: 30 }],
+    ['without exceptions', 'other', LARGE],
+  ])('an outage admits a large compliant Pod %s', (_, namespace, size) => {
+    expect([judge.diagnostics, judge.outage.widened]).toEqual([[], undefined]);
+    const sent = judge.sent(requestFor(compliantTemplate('web', size).spec, 'Pod', namespace));
+    expect(sent).toEqual({ calls: expect.not.arrayContaining(['fail']), errors: [] });
+  });
+});
+
+it('it admits no object that has no Pod, such as a PersistentVolume', () => {
+  const spec = { policies: ['host-path-volumes'], checks: ['host-path'], allow: { hostPaths: [{ path: '/data' }] } };
+  const set = loadPolicies(viewOf(compile([shippedDenying(spec.policies), excepting(spec)]), { now: 0 }));
+  const { verdict } = decide(set, 'validate', requestFor({ hostPath: { path: '/' } }, 'PersistentVolume', ''));
+  expect(verdict.status.message).toContain('hostPath.path is /');
+});
+
+const PATHS = { containers: ['agent'], allow: { hostPaths: [] } };
+it.each([
+  [{ allow: { capabilities: ['NET_ADMIN'] } }, /^error: without `checks`/],
+  [{ checks: ['host-ports'], allow: {} }, /^error: .*a map with capabilities/],
+  [{ checks: ['privileged'], allow: { sysctls: [] } }, /^warning: no check of this exception reads sysctls/],
+  [{ ...PATHS, checks: ['host-network', 'host-paths'] }, /^error: the check `host-network` reads no list/],
+  [{ ...PATHS, checks: ['privileged', 'host-paths'] }, /^error: the check `host-paths` is about the whole Pod/],
+])('the compiler reports %j', (spec, text) => {
+  const [{ severity, message }] = compilation([BASELINE, excepting(spec)]).diagnostics;
+  expect(`${severity}: ${message}`).toMatch(text);
+});
+
+it.each([
+  [['.containers'], ['`initContainers` and `ephemeralContainers`']],
+  [["['containers']", '.?initContainers'], ['read `ephemeralContainers`']],
+  [['.containers', '.?initContainers', '.ephemeralContainers'], []],
+  [['.volumes'], []],
+])('lint of conditions that read %j', (fields, texts) => {
+  const matchConditions = fields.map((field, at) => ({ name: `c${at}`, expression: `dyn(object.spec${field}) != 1` }));
+  const { found } = lintAll([{ name: 'e.json', text: JSON.stringify(excepting({ matchConditions })) }], undefined);
+  const messages = found.filter(({ code }) => code === 'init-containers').map(({ message }) => message);
+  expect(messages).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
