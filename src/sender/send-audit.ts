@@ -66,6 +66,7 @@ export function createAuditor(
       ownerLabel,
       cluster.kubernetes,
       connection.inventory,
+      connection.inventoryFields,
       connection.auditExcludes,
     ]);
     const isLate = timeSince(last.at, fleet.now()) >= pauseAfter(last.failures);
@@ -116,7 +117,13 @@ async function sendAudit(
   const started = now();
   // Read before the scan: an audit that began earlier must lose against one that was stored meanwhile.
   const { etag, history, owners: formerOwners } = await lastAudit(fleet, name, cluster);
-  const { provider, record, inventory, auditExcludes: excludes } = connectionOf(name, cluster);
+  const {
+    provider,
+    record,
+    inventory,
+    inventoryFields: fields = [],
+    auditExcludes: excludes,
+  } = connectionOf(name, cluster);
   const views = auditViews(name, cluster, channel);
   const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
   const policiesOf = (view: EnforcedView) =>
@@ -161,7 +168,8 @@ async function sendAudit(
     history: trend,
   };
   await storeAudit(store, name, audit, etag);
-  if (inventory) await sendInventory(fleet, name, { reader, sets, kubernetes: version.kubernetes, signal });
+  if (inventory)
+    await sendInventory(fleet, name, { reader, sets, kubernetes: version.kubernetes, provider, fields, signal });
   return audit;
 }
 

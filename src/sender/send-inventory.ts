@@ -1,8 +1,10 @@
 /** The sender's side of the inventory: lists the workloads and what the policies read, and stores them without their private values. */
+import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules, withoutPrivateValues } from '#authoring/check';
+import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
 import { type Query, resourceText, type ServedResource } from '#authoring/cluster';
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
+import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
@@ -14,6 +16,7 @@ import { cutterFor, queriesOf } from '#fleet/operations/facts/read.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { canonicalJson, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
+import { type ReadTexts, readTexts } from './read-texts.ts';
 
 /** Characters of JSON, which the sender holds in memory. Gzipped, they stay below what the function takes in one request. */
 const MAX_LENGTH = 24_000_000;
@@ -26,26 +29,38 @@ export interface InventoryRequest {
   /** The enforced policies, and a shadow. */
   readonly sets: readonly CompiledPolicies[];
   readonly kubernetes: string | undefined;
+  readonly provider: Provider;
+  /** The setting `inventoryFields`. */
+  readonly fields: readonly string[];
   readonly signal: AbortSignal | undefined;
 }
 
 /** A list that fails is stored as that failure. Rejects with `InputError` or `StoreError`. */
 export async function sendInventory({ store, now }: Fleet, name: string, request: InventoryRequest): Promise<void> {
-  const { reader, sets, kubernetes, signal } = request;
+  const { sets, kubernetes, provider, fields, signal } = request;
+  const reader = listingOnce(request.reader);
   const [time, key] = [iso(now()), inventoryKey(name)];
   const before = await store.get(key, { isUnverified: true });
   const rules = sets.flatMap(storedRules);
   const { served, unavailable } = await reader.resources();
   const entry = entryWriter();
-  const [facts, resources] = [[] as string[], [] as string[]];
-  for (const query of queriesOf(auditScope(sets)))
-    facts.push(await entry({ query: canonicalJson(query) }, factsOf(reader, query)));
+  const texts = await readTexts(reader, sets, provider, fields);
+  const writeFacts = async (write: typeof entry): Promise<readonly string[]> => {
+    const written: string[] = [];
+    for (const query of queriesOf(auditScope(sets)))
+      written.push(await write({ query: canonicalJson(query) }, factsOf(reader, query, texts)));
+    return written;
+  };
+  // This reserves their room. What the policies read of them is known only after the objects.
+  await writeFacts(entry);
+  const resources: string[] = [];
   const isAlways = (one: ServedResource): boolean => ALWAYS.includes(resourceText(one));
   for (const one of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
     if (signal?.aborted) return;
     const isKept = isAlways(one) || couldMatch(rules, one.group, one.resource);
-    resources.push(isKept ? await entry(one, objectsOf(reader, one, rules)) : JSON.stringify(one));
+    resources.push(isKept ? await entry(one, objectsOf(reader, one, rules, texts)) : JSON.stringify(one));
   }
+  const facts = await writeFacts(entryWriter());
   const head = JSON.stringify({ inventory: 5, time, kubernetes, unavailable });
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
   const put = await (before.kind === 'object'
@@ -78,12 +93,26 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
   };
 }
 
-async function* factsOf(reader: AuditReader, query: Query): AsyncGenerator<JsonObject> {
+/** The facts that are stored must be those that the policies were run with. */
+function listingOnce(reader: AuditReader): AuditReader {
+  const lists = new Map<string, ReturnType<AuditReader['list']>>();
+  return {
+    ...reader,
+    list(query) {
+      const listed = lists.get(canonicalJson(query)) ?? reader.list(query);
+      lists.set(canonicalJson(query), listed);
+      return listed;
+    },
+  };
+}
+
+/** A look-up is cut to the fields that it reads, so its free text stays. */
+async function* factsOf(reader: AuditReader, query: Query, texts: ReadTexts): AsyncGenerator<JsonObject> {
   const cut = cutterFor(query);
   for (const object of await reader.list(query)) {
-    const kept = cut(object);
+    const kept = cut(query.lookup ? object : texts.redacted(object, query.resource));
     if (query.lookup) refuseLeftOut(kept, query.resource);
-    yield withoutPrivateValues(kept, query.resource);
+    yield kept;
   }
 }
 
@@ -92,11 +121,16 @@ async function* objectsOf(
   reader: AuditReader,
   served: ServedResource,
   rules: readonly NamedRule[],
+  texts: ReadTexts,
 ): AsyncGenerator<JsonObject> {
   const alone = { page: reader.page, resources: async () => ({ served: [served], unavailable: [] }) };
   const any = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
   for await (const listed of objectsInCluster(alone, [...rules, any], { byTemplate: true })) {
     if ('error' in listed) throw listed.error;
-    if (listed.toJudge) yield withoutPrivateValues(listed.toJudge.object, resourceText(served));
+    if (!listed.toJudge) continue;
+    // The sender must go on sending snapshots meanwhile.
+    await setImmediate();
+    await texts.learn(listed.toJudge, resourceText(served));
+    yield texts.redacted(listed.toJudge.object, resourceText(served));
   }
 }

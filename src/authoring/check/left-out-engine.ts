@@ -12,20 +12,31 @@ import { isLeftOut } from './left-out.ts';
 
 export class LeftOutValue extends CannotDecide {}
 
-/** The expressions that run now. One can read a variable, which runs another. */
-let running = 0;
+/** Gives the value for a placeholder that an expression reads, or throws. `field` is the end of its path: `env.value`. */
+type OnRead = (placeholder: unknown, field: string) => unknown;
+
+/** Set while an expression runs. */
+let running: OnRead | undefined;
 const guarded = new WeakSet<object>();
 
+export function refuseRead(_placeholder: unknown, field: string): never {
+  throw new LeftOutValue(
+    `it reads a value that the inventory leaves out: add \`${field}\` to the cluster's \`inventoryFields\``,
+  );
+}
+
 /** Throws `InputError`. */
-export function leftOutEngine(compiled: CompiledPolicies): Engine {
+export function leftOutEngine(compiled: CompiledPolicies, onRead: OnRead = refuseRead): Engine {
   const set = loadPolicies(compiled, {
     around(slots, evaluate) {
-      slots.forEach(guard);
-      running++;
+      // An expression can read a variable, which runs another one.
+      const outer = running;
+      for (const slot of slots) guard(slot, []);
+      running = onRead;
       try {
         return evaluate();
       } finally {
-        running--;
+        running = outer;
       }
     },
   });
@@ -34,16 +45,12 @@ export function leftOutEngine(compiled: CompiledPolicies): Engine {
 }
 
 /** It changes the objects in place, because the engine recognises lists and maps of the request by their identity. */
-function guard(data: unknown): void {
+function guard(data: unknown, lastKeys: readonly string[]): void {
   if (!(isList(data) || isObject(data)) || guarded.has(data)) return;
   guarded.add(data);
   for (const [key, value] of Object.entries(data)) {
-    if (!isLeftOut(value)) guard(value);
-    else Object.defineProperty(data, key, { get: () => read(value) });
+    const keys = isList(data) ? lastKeys : [...lastKeys.slice(-1), key];
+    if (!isLeftOut(value)) guard(value, keys);
+    else Object.defineProperty(data, key, { get: () => (running ? running(value, keys.join('.')) : value) });
   }
-}
-
-function read(placeholder: unknown): unknown {
-  if (running > 0) throw new LeftOutValue('it reads a value that the inventory leaves out');
-  return placeholder;
 }

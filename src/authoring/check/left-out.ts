@@ -3,11 +3,11 @@ import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 
 /** It is also a valid key of a ConfigMap, so that the object can still be read as its kind. */
-const LEFT_OUT = 'postern-left-out';
+export const LEFT_OUT = 'postern-left-out';
 
-/** Whether a value is a placeholder: the string, or a map with it as a key. */
+/** Whether a value is a placeholder: a string that begins so, or a map with it as a key. */
 export function isLeftOut(value: unknown): boolean {
-  return value === LEFT_OUT || (isObject(value) && Object.hasOwn(value, LEFT_OUT));
+  return typeof value === 'string' ? value.startsWith(LEFT_OUT) : isObject(value) && Object.hasOwn(value, LEFT_OUT);
 }
 
 function hasLeftOut(value: Json | undefined): boolean {
@@ -23,7 +23,7 @@ const PRIVATE_FIELDS: ReadonlyMap<string, (value: Json) => Json> = new Map([
   ['annotations', withoutCopies],
 ]);
 
-/** `resource` is as kubectl names it: `pods`, `deployments.apps`. */
+/** Without the usual places of passwords. A policy that searches them for one must not make them leave the cluster. `resource` is as kubectl names it: `pods`, `deployments.apps`. */
 export function withoutPrivateValues(object: JsonObject, resource: string): JsonObject {
   const kept = withoutFields(object) as JsonObject;
   // The status of a Pod can quote the last lines of a container's log. A new Pod has no status.

@@ -2,13 +2,14 @@
 import { boundRules, couldMatch, withMetadata } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { editAt } from '#engine/values';
+import { editAt, valueAt } from '#engine/values';
 import type { ObjectToJudge } from './results.ts';
 
 /** What `kubectl rollout restart` takes. All are in the group `apps`. */
 const RESTARTABLE: readonly string[] = ['daemonsets', 'deployments', 'statefulsets'];
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 /** In place of the time of the restart. */
-const RESTARTED = { 'kubectl.kubernetes.io/restartedAt': '2026-01-01T00:00:00Z' };
+const RESTARTED = { [RESTARTED_AT]: '2026-01-01T00:00:00Z' };
 
 function isFor({ operations = [] }: NamedRule, operation: string): boolean {
   return operations.includes(operation) || operations.includes('*');
@@ -30,7 +31,11 @@ export function restartOf(subject: ObjectToJudge): ObjectToJudge | undefined {
   const restarted = editAt(object, ['spec', 'template'], (template) =>
     withMetadata(template, 'annotations', RESTARTED),
   );
-  return { ...subject, object: restarted, oldObject: object };
+  // As for a first restart. The two templates then differ in a key, which a policy can see without the values that an inventory leaves out.
+  const path = ['spec', 'template', 'metadata', 'annotations'];
+  const wasRestarted = valueAt(object, ...path, RESTARTED_AT) !== undefined;
+  const before = wasRestarted ? editAt(object, path, ({ [RESTARTED_AT]: _, ...others }) => others) : object;
+  return { ...subject, object: restarted, oldObject: before };
 }
 
 /** Whether one of the rules could match the restart of a workload of this resource. */

@@ -2,8 +2,10 @@
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, expect, it } from 'vitest';
 import { impactOf, impactText } from '#apps/cli/fleet/impact-report.ts';
-import { withoutPrivateValues } from '#authoring/check';
+import { withoutFreeText, withoutPrivateValues } from '#authoring/check';
 import { ClusterError } from '#authoring/cluster';
+import { linkNative } from '#engine/kubernetes';
+import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { fleetImpact, syncFleet } from '#fleet/operations';
 import { inventoryKey, toBytes } from '#runtime/bundle';
 import { createAuditor } from '#sender';
@@ -122,6 +124,81 @@ it.each([
   const impact = await plan(manifests);
   expect([rowsOf(impact), impact.complete]).toEqual([[`undecided ${name}`], false]);
   expect(impactText(impact)).toContain('it reads a value that the inventory leaves out');
+});
+
+const storedText = async () => String(gunzipSync((await world.store.get(inventoryKey('prod'))).bytes));
+const WARN = { validationActions: ['Warn'] };
+
+it('a param and a namespace lose their private values too', async () => {
+  const { spec, binding } = withParam({ name: 'settings', namespace: 'shop' });
+  world.cluster('prod').put({ ...namespace('blog'), metadata: { name: 'blog', annotations: { hook: SECRET } } });
+  await world.sync([BASE, policy('p', "!('a' in params.data)", { spec, binding: { ...binding, ...WARN } })]);
+  await send();
+  const facts = JSON.stringify(JSON.parse(await storedText()).facts);
+  expect(['"name":"settings"', '"hook"', SECRET].map((text) => facts.includes(text))).toEqual([true, true, false]);
+});
+
+it('has the free text that a published policy reads, and no other', async () => {
+  const api = deployment('blog', 'api', 'a:1');
+  api.spec.template.metadata.annotations = {
+    cause: SECRET,
+    owner: 'jane',
+    'kubectl.kubernetes.io/restartedAt': '2025',
+  };
+  const blog = { ...namespace('blog'), metadata: { name: 'blog', annotations: { hook: SECRET, owner: 'john' } } };
+  world.cluster('prod').put(api, blog);
+  const sameOwner =
+    "object.metadata.?annotations.?owner.orValue('') == namespaceObject.metadata.?annotations.?owner.orValue('')";
+  const resourceRules = [
+    { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['deployments'] },
+  ];
+  const readsAll =
+    "object.spec.template.metadata.annotations.all(k, object.spec.template.metadata.annotations[k] != '')";
+  const others = [
+    ...shippedDenying(['plain-text-secrets']),
+    ...policy('updates', readsAll, { spec: { matchConstraints: { resourceRules } } }),
+  ];
+  const warning = policy('p', sameOwner, { resources: ['pods'], binding: WARN });
+  await world.sync([BASE, others, warning]);
+  await send();
+  expect(await storedText()).not.toContain(SECRET);
+  expect(rowsOf(await plan([...others, ...forPods(sameOwner)]))).toEqual(['denies api']);
+  // It compares the templates of a restart.
+  expect(rowsOf(await plan([...others, ...warning, ...shippedDenying(['privileged-containers'])]))).toEqual([]);
+});
+
+it('the plan names the setting that decides a proposed policy', async () => {
+  const reading = forPods(`object.spec.containers.all(c, c.?env.orValue([]).all(e, e.value != '${SECRET}'))`);
+  expect(impactText(await plan(reading))).toContain("add `env.value` to the cluster's `inventoryFields`");
+  world.project.clusters = { prod: { sender: true, inventory: true, inventoryFields: ['env.value'] } };
+  await world.sync(BASE);
+  await send();
+  expect([rowsOf(await plan(reading)), (await storedText()).split(SECRET).length - 1]).toEqual([['denies db'], 1]);
+});
+
+it('with a marker in every string of workloads and of a custom resource, only identifiers keep it', () => {
+  const marked = (type, field) => {
+    if (type.kind === 'list') return [marked(type.item, field)];
+    if (type.kind === 'map') return { apiKey: marked(type.item, field) };
+    if (type.kind !== 'struct') return type.kind === 'string' ? `<${field}>` : 1;
+    const nameOf = (key) => (/^(path|values?|user)$/.test(key) ? `${field}.${key}` : key);
+    return Object.fromEntries([...type.fields].map(([key, inner]) => [key, marked(inner.type, nameOf(key))]));
+  };
+  const { kinds } = linkNative(builtinNative());
+  const [set, cronJob] = [
+    ['apps/v1', 'StatefulSet'],
+    ['batch/v1', 'CronJob'],
+  ].map(([apiVersion, kind]) => ({ ...marked(kinds.get(apiVersion).get(kind)), apiVersion, kind }));
+  const own = { extraEnv: [{ name: '<name>', value: SECRET }], apiKey: SECRET, labels: { a: SECRET }, host: SECRET };
+  const custom = { ...set, apiVersion: 'example.com/v1', spec: { ...set.spec, ...own } };
+  const text = JSON.stringify(
+    [set, cronJob, custom].map((one) => withoutFreeText(one, { resource: '', fields: [], replace: () => '' })),
+  );
+  expect(text).not.toContain(SECRET);
+  const kept = [...new Set(text.match(/(?<=<)[\w.]+/g))].filter((field) => !/(Names?|Policy|Type|Modes?)$/.test(field));
+  expect(kept.sort().join(' ')).toMatchInlineSnapshot(
+    `"action add apiGroup apiVersion devicePath driver drop effect fieldPath finalizers host hostIP hostPath.path hostname hostnames image ip key kind labels level matchExpressions.values matchFields.values matchLabelKeys matchLabels medium mismatchLabelKeys mountPath mountPropagation name namespace namespaces nodeSelector operator phase procMount protocol recursiveReadOnly reference resource resourceVersion role schedule scheme seLinuxOptions.user serviceAccount subdomain timeZone tolerations.value topologyKey type uid whenDeleted whenScaled whenUnsatisfiable"`,
+  );
 });
 
 it('a mutation that is undecided hides no validation', async () => {

@@ -84,10 +84,11 @@ function listsEqual(a: readonly Value[], b: readonly Value[], work: Work): boole
 }
 
 function mapsEqual(a: CelMap | JsonMap, b: CelMap | JsonMap, work: Work): boolean {
+  const [size, otherSize] = [mapSize(a), mapSize(b)];
+  work.visitMap(size + otherSize);
+  // Before any value is read: in an inventory, reading a placeholder leaves the policy undecided.
+  if (size !== otherSize) return false;
   const entries = mapEntries(a);
-  const size = mapSize(b);
-  work.visitMap(entries.length + size);
-  if (entries.length !== size) return false;
   for (let index = 0; index < size; index++) {
     const entry = entries[index] as readonly [Value, Value];
     const other = mapGet(b, entry[0]);

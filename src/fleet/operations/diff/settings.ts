@@ -78,6 +78,7 @@ const SETTINGS = {
     read: ({ connection: { auditExcludes } }) => (auditExcludes ? JSON.stringify(auditExcludes) : 'default'),
   },
   inventory: { read: ({ connection }) => onOrOff(connection.inventory) },
+  'inventory fields': { read: ({ connection }) => connection.inventoryFields?.join(',') || 'none' },
   facts: { read: ({ connection }) => connection.facts, pending: (old) => `it still has ${old} facts` },
   'source ranges': {
     read: ({ connection }) => connection.sourceRanges?.join(',') ?? 'any',

@@ -1,0 +1,94 @@
+/** Which strings of an object are free text. Users can write a password into any of those, so an inventory leaves them out by default. */
+import { EXACT_VERSIONS, linkNative, type NativeType } from '#engine/kubernetes';
+import { builtinNative } from '#engine/kubernetes/types/author.ts';
+import { matchesName } from '#engine/policy';
+import { isList, isObject, type Json, type JsonObject, once, own, stringAt } from '#engine/values';
+import { isLeftOut, LEFT_OUT, withoutPrivateValues } from './left-out.ts';
+
+/** The keys from the object to a value. Lists add none: `['spec', 'containers', 'image']`. */
+type Path = readonly string[];
+
+/** The fields of built-in types that hold a name, an address, or one of a fixed set of words. A field that is missing here only costs a verdict. */
+const IDENTIFIER = new RegExp(
+  `^(?:${[
+    '\\w*(?:[nN]ames?|[pP]olicy|[tT]ypes?|[mM]odes?|[kK]eys?|IPs?|[pP]rotocol)',
+    'apiVersion|kind|namespaces?|uid|resourceVersion|finalizers|phase|serviceAccount',
+    'image|reference|add|drop|procMount|mountPath|devicePath|mountPropagation|recursiveReadOnly|medium|driver|fieldPath',
+    'operator|effect|whenUnsatisfiable|whenDeleted|whenScaled|action|schedule|timeZone|scheme',
+    'hosts?|hostnames?|subdomain|ip|ipFamilies|cidr|except|sessionAffinity',
+    'apiGroups?|apiVersions|resources?|verbs|operations|nonResourceURLs|scopes?|provisioner|controller',
+  ].join('|')})$`,
+);
+/** Fields below which each string is a label, or as restricted as one. */
+const LABEL_HOLDERS: readonly string[] = [
+  'labels',
+  'matchLabels',
+  'matchExpressions',
+  'matchFields',
+  'selector',
+  'nodeSelector',
+  'tolerations',
+  'seLinuxOptions',
+];
+/** The annotations that the API server itself interprets. The values of any other map are free text, whatever their keys. */
+const KNOWN_ANNOTATION =
+  /^(?:container\.apparmor\.security\.beta\.kubernetes\.io\/.*|[\w.]+\.kubernetes\.io\/is-default-class|deprecated\.daemonset\.template\.generation)$/;
+
+const builtin = once(() => linkNative(builtinNative(EXACT_VERSIONS.at(-1))).kinds);
+
+export interface Redaction {
+  /** As kubectl names it: `pods`, `deployments.apps`. */
+  readonly resource: string;
+  /** The setting `inventoryFields`. These stay as they are. */
+  readonly fields: readonly string[];
+  /** What stands in place of any other free text. It never gets what `withoutPrivateValues` leaves out. */
+  replace(text: string, path: Path): string;
+}
+
+export function withoutFreeText(object: JsonObject, { resource, fields, replace }: Redaction): JsonObject {
+  const isListed = (path: Path): boolean => fields.some((field) => matchesName(`*.${field}`, `.${path.join('.')}`));
+  /** `value` is `original` without its private values. `holder` is the type of the map or struct that has it. */
+  const visit = (value: Json, original: Json, path: Path, type?: NativeType, holder?: NativeType): Json => {
+    if (isLeftOut(value)) return isListed(path) ? original : isObject(value) ? { [LEFT_OUT]: '' } : LEFT_OUT;
+    if (typeof value === 'string')
+      return value === '' || isIdentifier(path, type, holder) || isListed(path) ? value : replace(value, path);
+    if (isList(value) && isList(original)) {
+      const item = type?.kind === 'list' ? type.item : undefined;
+      return value.map((one, index) => visit(one, original[index] ?? one, path, item, holder));
+    }
+    if (!isObject(value) || !isObject(original)) return value;
+    const known = type ?? embeddedType(value, path);
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [
+        key,
+        visit(inner, own(original, key) ?? inner, [...path, key], memberOf(known, key), known),
+      ]),
+    );
+  };
+  const root = builtin().get(stringAt(object, 'apiVersion'))?.get(stringAt(object, 'kind'));
+  return visit(withoutPrivateValues(object, resource), object, [], root) as JsonObject;
+}
+
+function isIdentifier(path: Path, type: NativeType | undefined, holder: NativeType | undefined): boolean {
+  const [parent = '', key = ''] = [path.at(-2), path.at(-1)];
+  // In a custom resource, `name` is the usual key of a list, which a mutation needs in order to merge.
+  if (!type)
+    return key === 'name' || parent === 'matchLabels' || (path.length === 1 && ['apiVersion', 'kind'].includes(key));
+  // With a placeholder for a quantity, a time or a certificate, the object could not be decoded.
+  if (type.kind !== 'string') return type.kind !== 'raw';
+  if (LABEL_HOLDERS.includes(parent)) return true;
+  if (holder?.kind === 'map') return parent === 'annotations' && KNOWN_ANNOTATION.test(key);
+  return IDENTIFIER.test(key) || parent === 'hostPath' || parent === 'local';
+}
+
+function memberOf(type: NativeType | undefined, key: string): NativeType | undefined {
+  if (type?.kind === 'map') return type.item;
+  return type?.kind === 'struct' ? type.fields.get(key)?.type : undefined;
+}
+
+/** The built-in types inside of a custom resource: its metadata, and the two parts of a Pod template. */
+function embeddedType(value: JsonObject, path: Path): NativeType | undefined {
+  const pod = builtin().get('v1')?.get('Pod');
+  if (path.at(-1) === 'metadata' && (path.length === 1 || path.at(-2) === 'template')) return memberOf(pod, 'metadata');
+  return isList(value['containers']) ? memberOf(pod, 'spec') : undefined;
+}
