@@ -35,17 +35,23 @@ export async function runSender(run: SenderRun, io: Io): Promise<void> {
   while (session) {
     const stop = new AbortController();
     const loops = runLoops(session, { ...run, signal: stop.signal }, readiness);
-    session = await nextSession(session.settings, run, io);
+    session = await nextSession(session.settings, run, readiness, io);
     stop.abort();
     await loops;
   }
 }
 
 /** Waits for other settings; `undefined` after the signal. */
-async function nextSession(current: SenderSettings, run: SenderRun, io: Io): Promise<Session | undefined> {
+async function nextSession(
+  current: SenderSettings,
+  run: SenderRun,
+  readiness: Readiness,
+  io: Io,
+): Promise<Session | undefined> {
   while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
     try {
-      const settings = await readSenderSettings(run, io, current.key);
+      const isWorking = Object.keys(readiness.failures()).length === 0;
+      const settings = await readSenderSettings(run, io, { key: current.key, isWorking });
       if (settings.id === current.id) continue;
       const fleet = await settings.open();
       io.err(`the settings have changed${settings.key === current.key ? '' : `; the key is now ${settings.key}`}\n`);

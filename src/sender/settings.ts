@@ -32,11 +32,18 @@ export interface SenderSettings {
   open(): Promise<Fleet>;
 }
 
+interface KeyInUse {
+  /** The public key. */
+  readonly key: string | undefined;
+  /** Whether the sender's jobs succeed with it. They fail once a rotation is reverted. */
+  readonly isWorking: boolean;
+}
+
 /**
  * The settings as the files have them now. With `POSTERN_CLUSTER_KEY` the function is the store. `keyInUse` stays while the function cannot
  * say which key it accepts. Throws `InputError`.
  */
-export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?: string): Promise<SenderSettings> {
+export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?: KeyInUse): Promise<SenderSettings> {
   const project = await target.readProject();
   const keyPath = io.env['POSTERN_CLUSTER_KEY'];
   const joined = keyPath ? await throughFunction(project, target.name, keyPath, io, keyInUse) : undefined;
@@ -76,7 +83,7 @@ async function throughFunction(
   cluster: string,
   keyPath: string,
   { now }: Io,
-  keyInUse: string | undefined,
+  keyInUse: KeyInUse | undefined,
 ): Promise<Joined> {
   if (project.publicKeys.length === 0)
     throw new InputError(`${PROJECT_FILE} has no \`publicKeys\`, so nothing that the function sends can be trusted`);
@@ -93,11 +100,17 @@ async function throughFunction(
   const [newest, previous] = await readClusterKeys(keyPath).catch(({ message }: Error) => {
     throw new InputError(message);
   });
-  const inUse = previous?.publicKey === keyInUse ? previous : undefined;
-  const fallback = await (previous && storeOf(newest).get(clusterKey(cluster)))?.then(
-    () => undefined,
-    (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
-  );
+  const inUse = previous?.publicKey === keyInUse?.key ? previous : undefined;
+  // The Secret keeps the previous key after a rotation. To ask each time would take 17,000 calls a day.
+  const isSettled = !previous || (keyInUse?.key === newest.publicKey && keyInUse.isWorking);
+  const fallback = isSettled
+    ? undefined
+    : await storeOf(newest)
+        .get(clusterKey(cluster))
+        .then(
+          () => undefined,
+          (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
+        );
   const signer = fallback ?? newest;
   const store = cachedStore(storeOf(signer), cluster, now);
   return { store: signedStore(store, { trusted: project.publicKeys, signer }), signer, certificate };

@@ -8,10 +8,12 @@ import { postern } from '#apps/cli/postern.ts';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { reportedSenderChecks } from '#fleet/operations/health/sender-checks.ts';
 import { senderAccount, senderManifests } from '#fleet/operations/pods/sender.ts';
+import { loadProject } from '#fleet/project';
 import { clusterKey, createSigningKey, encodeCluster, publish, readSigningKey, signedStore } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
 import { memoryStore } from '#runtime/store/memory.ts';
+import { readSenderSettings } from '#sender';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { newSigner } from '../../runtime/serve/joined.ts';
@@ -43,6 +45,7 @@ async function start() {
   await publish(store, 'stable', bundle, new Date().toISOString());
   const app = createApp({ store, decider: createDecider(), log: () => undefined });
   const server = await listen(app, { host: '127.0.0.1', port: 0, tls: TLS });
+  onTestFinished(() => server.stop(0));
   const pod = {
     api,
     signer,
@@ -78,7 +81,6 @@ async function start() {
       onTestFinished(async () => {
         pod.io.interrupt();
         expect(await ended).toBe(0);
-        await server.stop(0);
       });
     },
     isReady: () => existsSync(join(api.folder, 'tmp/postern-ready')),
@@ -116,6 +118,23 @@ it('follows a rotation and a new signing key without a restart', async () => {
   await pod.configure([pod.signer.publicKey, pod.nextSigner.publicKey]);
   await soon(pod.status).toMatchObject({ key: nextKey });
   await soon(pod.isReady).toBe(true);
+});
+
+it('asks the function about its newest key only while that is not in use, or does not work', async () => {
+  const [pod, next] = [await start(), await createSigningKey()];
+  const [accepted, refused] = await Promise.all(
+    [pod.pem, next].map(async (one) => (await readSigningKey(one)).publicKey),
+  );
+  await pod.mount('keys/previous-key.pem', pod.pem);
+  await pod.mount('keys/signing-key.pem', next);
+  const io = { ...testIo('', { POSTERN_CLUSTER_KEY: join(pod.api.folder, 'keys/signing-key.pem') }), now: Date.now };
+  const target = { name: 'prod', readProject: () => loadProject(join(pod.api.folder, 'project')) };
+  const keyAfter = async (key, isWorking) => (await readSenderSettings(target, io, { key, isWorking })).key;
+  expect([await keyAfter(refused, true), await keyAfter(refused, false), await keyAfter(accepted, true)]).toEqual([
+    refused,
+    accepted,
+    accepted,
+  ]);
 });
 
 it.each([
