@@ -6,6 +6,7 @@ export { repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
 export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
 export { type Origin, originOf } from './origin.ts';
+export { portablePath } from './portable-path.ts';
 export {
   findProject,
   findSigner,

@@ -1,9 +1,8 @@
 /** The settings with which a cluster is connected next: the declared ones, over those that were detected, with the record. */
 
-import { relative } from 'node:path';
 import type { Labels } from '#engine/kubernetes';
 import type { DeclaredCluster, Project } from '#fleet/project';
-import { CONNECTION_FIELDS } from '#fleet/project';
+import { CONNECTION_FIELDS, portablePath } from '#fleet/project';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { connectionOf, isAudited, isJoined } from '../documents/connection.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -90,7 +89,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
     ...(uid && { uid }),
-    ...(out !== undefined && { out: relative(project.folder, out) || '.' }),
+    ...(out !== undefined && { out: portablePath(project.folder, out) }),
     ...(applied !== undefined && second === undefined && { applied }),
     ...(forgets && published.previous && { forgotten: published.previous.digest }),
   };
