@@ -1,0 +1,136 @@
+/**
+ * An example that promises a limit admits what it names, and denies each attempt to get more. Those with `allow` are in
+ * compiler/compile/allowed-values.test.ts.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { runSuite } from '#authoring/testing';
+import { testIo } from './apps/cli/fake-io.ts';
+import { shippedDenying } from './compiler/prefilter/workloads.ts';
+import { exception, policy } from './fleet/operations/manifests.ts';
+
+/** The documents of the YAML blocks of a page that have this text. */
+function example(page, text) {
+  const blocks = readFileSync(`docs/${page}.md`, 'utf8').match(/(?<=```yaml\n).*?(?=```)/gs);
+  return blocks.filter((one) => one.includes(text)).flatMap((one) => parseAllDocuments(one).map((each) => each.toJS()));
+}
+
+const APP = { name: 'app', image: 'app:1' };
+const PRIVILEGED = { containers: [{ ...APP, securityContext: { privileged: true } }] };
+const HOST = { hostNetwork: true };
+const named = (path) => ({ namespace: path.split('/')[0], name: path.split('/')[1] });
+const pod = (path, spec) => ({
+  object: { apiVersion: 'v1', kind: 'Pod', metadata: named(path), spec: { containers: [APP], ...spec } },
+});
+const init = (name, more) => ({
+  initContainers: [{ ...APP, name, securityContext: { capabilities: { add: ['NET_ADMIN'] }, ...more } }],
+});
+const baselineWith = ([{ spec }]) => [
+  shippedDenying(['pod-security-baseline']),
+  exception('example', { policies: ['pod-security-baseline'], expires: '2099-01-01', ...spec }),
+];
+
+const scan = (critical) => ({ attestor: 'scans', predicateType: 'https://example.com/scan', predicate: { critical } });
+const SCANS = { clean: [scan(0)], critical: [scan(0), scan(1)], unscanned: [] };
+const containersOf = (name) => [{ name, image: `ghcr.io/shop/${name}:1` }];
+const scanned = (list, name) => ({
+  ...pod('shop/a', { containers: containersOf('clean'), [list]: containersOf(name) }),
+  images: Object.entries(SCANS).map(([one, attestations]) => ({ image: containersOf(one)[0].image, attestations })),
+});
+
+const [WEB] = example('guides/policies', '# web.yaml');
+const web = (replicas) => ({ ...WEB, spec: { ...WEB.spec, replicas } });
+const scale = (replicas) => ({
+  apiVersion: 'autoscaling/v1',
+  kind: 'Scale',
+  metadata: WEB.metadata,
+  spec: { replicas },
+});
+
+const ingress = (path, ...hosts) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'Ingress',
+  metadata: named(path),
+  spec: { rules: hosts.map((host) => ({ host })) },
+});
+const beside = (object, oldObject) => ({ object, oldObject, params: [ingress('shop/web', 'shop.example.com')] });
+
+it.each([
+  {
+    promise: 'all other checks still hold for the agent',
+    manifests: baselineWith(example('guides/exceptions', 'monitoring-agent')),
+    admits: pod('default/agent', HOST),
+    denies: [pod('default/agent', { ...HOST, ...PRIVILEGED }), pod('default/other', HOST), pod('shop/agent', HOST)],
+  },
+  {
+    promise: 'one init container may change the network',
+    manifests: baselineWith(example('guides/exceptions', 'istio-init')),
+    admits: pod('shop/a', init('istio-init')),
+    denies: [
+      pod('shop/a', init('other')),
+      pod('blog/a', init('istio-init')),
+      pod('shop/a', init('istio-init', { privileged: true })),
+      pod('shop/a', init('istio-init', { capabilities: { add: ['SYS_ADMIN'] } })),
+    ],
+  },
+  {
+    promise: 'a pattern matches whole names',
+    manifests: baselineWith(example('guides/exceptions', 'runner-*')),
+    admits: pod('ci-1/runner-1', HOST),
+    denies: [pod('pci-1/runner-1', HOST), pod('ci-1/my-runner-1', HOST)],
+  },
+  {
+    promise: 'an urgent exception is for one Pod',
+    manifests: [shippedDenying(['privileged-containers']), example('start/production', 'hotfix')],
+    admits: pod('default/hotfix', PRIVILEGED),
+    denies: [pod('default/hotfix-2', PRIVILEGED), pod('shop/hotfix', PRIVILEGED)],
+  },
+  {
+    promise: 'each image needs a clean scan',
+    manifests: [
+      { ...example('guides/images', 'kind: Attestor')[0], metadata: { name: 'scans' } },
+      policy('scans', example('guides/images', 'images.attestations')[0].validations[0].expression, {
+        resources: ['pods'],
+      }),
+    ],
+    admits: scanned('containers', 'clean'),
+    denies: ['containers', 'initContainers'].flatMap((list) => [scanned(list, 'critical'), scanned(list, 'unscanned')]),
+  },
+  {
+    promise: 'replicas have a limit',
+    manifests: example('guides/policies', '# policies/max-replicas'),
+    admits: { object: web(1) },
+    denies: [
+      { object: web(99), oldObject: web(1) },
+      { object: scale(99), oldObject: scale(1), resource: 'deployments', subResource: 'scale' },
+    ],
+  },
+  {
+    promise: 'a host belongs to one namespace',
+    manifests: example('guides/facts', 'own-hosts'),
+    admits: beside(ingress('shop/second', 'shop.example.com')),
+    denies: [
+      beside(ingress('blog/web', 'blog.example.com', 'shop.example.com')),
+      beside(ingress('blog/web', 'shop.example.com'), ingress('blog/web', 'blog.example.com')),
+    ],
+  },
+])('$promise', async ({ manifests, admits, denies }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'postern-limits-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const tests = [admits, ...denies].map((one, index) => ({
+    name: `${index}`,
+    ...one,
+    expect: { allowed: one === admits },
+  }));
+  writeFileSync(join(folder, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifests.flat(2) }));
+  writeFileSync(join(folder, 'tests.yaml'), JSON.stringify(tests));
+  const io = testIo();
+  const { results } = await runSuite([join(folder, 'tests.yaml')], io);
+  expect(
+    results.map(({ differences }) => differences),
+    io.errors(),
+  ).toEqual(tests.map(() => []));
+});
