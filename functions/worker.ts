@@ -28,6 +28,9 @@ export default {
       // A review is in memory as bytes, as a string of up to twice that size, and as objects.
       maxBodyBytes: 8 * 1024 * 1024,
       maxContainers: 500_000,
+      // Cloudflare allows a request 32 invocations, and each call of the store Worker is one. Twice this number leaves room for this
+      // Worker itself, 10 other reads (the head, a listing, the cluster's documents and bundles), and 5 attempts to store violations.
+      maxSnapshotReads: 8,
       background: (work, { executionCtx }) => {
         executionCtx.waitUntil(work);
         return true;

@@ -43,6 +43,7 @@ export function createApp(options: AppOptions): App {
     expected,
     refreshSeconds: options.refreshSeconds ?? REFRESH_SECONDS,
     shareReads: options.shareReads ?? false,
+    maxSnapshotReads: options.maxSnapshotReads,
     onCheck: (event) => {
       metrics.checked(event.cluster, event.result);
       if (event.result !== 'unchanged') log({ event: 'check', ...event });

@@ -16,6 +16,11 @@ export interface AppOptions {
   readonly sourceAddress?: (context: Context) => string | undefined;
   /** Requests may wait for what another one reads. Never on Workers: there they hang once the other one has ended. */
   readonly shareReads?: boolean;
+  /**
+   * For a platform that limits the calls of a request: the most snapshots of other clusters that one review refreshes, and the most times
+   * that it reads its own again while it waits for a fact.
+   */
+  readonly maxSnapshotReads?: number;
   /** Clusters that must have a bundle before `/readyz` answers 200. */
   readonly clusters?: readonly string[];
   /** Digests of the tokens that may read `/status` and `/metrics`. Without any, nobody may. */

@@ -9,18 +9,22 @@ const LONGEST_WAIT_MS = 4_000;
 /** What is left of the deadline to decide again. */
 const RESERVE_MS = 300;
 
-/** Decides a review, and again with each newer snapshot as long as a fact is missing and time is left. */
+/** Decides a review, and again with each newer snapshot as long as a fact is missing and time is left. `maxReads` are spread over that time. */
 export async function decideWithFreshFacts(
   decider: Decider,
   clusters: Clusters,
   task: ReviewTask,
   now: () => number,
+  maxReads: number = Number.POSITIVE_INFINITY,
 ): Promise<Answered> {
   const since = now();
   const deadline = since + task.budgetMs;
   let answered = await decider.decide(task);
   let id = task.facts?.id;
-  for (let waited = 0; answered.miss && waited <= LONGEST_WAIT_MS; waited += FACTS_RETRY_MS) {
+  const waitMs = Math.min(LONGEST_WAIT_MS, longestWaitMs(answered, task.budgetMs));
+  const pauseMs = Math.max(FACTS_RETRY_MS, waitMs / maxReads);
+  for (let reads = 0; answered.miss && reads < maxReads && reads * pauseMs <= LONGEST_WAIT_MS; reads++) {
+    const waited = reads * pauseMs;
     const leftMs = (): number => longestWaitMs(answered, task.budgetMs) - Math.max(waited, now() - since);
     if (leftMs() <= 0) break;
     const isEvicted = answered.miss === 'evicted';
@@ -37,7 +41,7 @@ export async function decideWithFreshFacts(
       (answered.miss === 'behind' && answered.subject?.allowed === false) ||
       (answered.miss === 'evicted' && !facts?.failure);
     if (!isComing || leftMs() <= 0) break;
-    await new Promise((resolve) => setTimeout(resolve, Math.min(FACTS_RETRY_MS, leftMs())));
+    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs())));
   }
   return answered;
 }

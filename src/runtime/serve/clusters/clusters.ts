@@ -41,6 +41,7 @@ export interface ClustersOptions {
   readonly shareReads: boolean;
   /** Clusters of the server's own settings: looking them up is never put off. */
   readonly expected: readonly string[];
+  readonly maxSnapshotReads?: number | undefined;
   readonly onCheck: (event: CheckEvent) => void;
 }
 
@@ -132,6 +133,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     peek,
     keep,
     onConfirmed,
+    maxReads: options.maxSnapshotReads,
   });
 
   const run = async (name: string, signal: AbortSignal, isAwaited: boolean): Promise<ClusterState> => {

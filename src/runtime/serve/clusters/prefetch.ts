@@ -25,6 +25,8 @@ export interface PrefetchParts {
   readonly head: HeadWatch;
   readonly now: () => number;
   readonly refreshMs: number;
+  /** The most snapshots that one prefetch reads. */
+  readonly maxReads?: number | undefined;
   readonly states: ReadonlyMap<string, ClusterState>;
   readonly keep: (name: string, state: ClusterState) => ClusterState;
 }
@@ -32,7 +34,8 @@ export interface PrefetchParts {
 /** Starts a prefetch for all clusters but `caller`. `undefined` when there are none, or one began within `maxAgeMs`. Never rejects. */
 export type Prefetch = (caller: string, maxAgeMs: number, budgetMs: number) => Promise<void> | undefined;
 
-export function createPrefetch({ store, cache, head, now, refreshMs, states, keep }: PrefetchParts): Prefetch {
+export function createPrefetch(parts: PrefetchParts): Prefetch {
+  const { store, cache, head, now, refreshMs, states, keep, maxReads = MAX_READS } = parts;
   let startedAt = Number.NEGATIVE_INFINITY;
 
   const isCandidate = (state: ClusterState): boolean =>
@@ -60,7 +63,7 @@ export function createPrefetch({ store, cache, head, now, refreshMs, states, kee
       const state = states.get(name) ?? {};
       const { etag, size = 0 } = state.facts ?? {};
       if (etag && etag === etags?.get(factsKey(name))) keep(name, { ...state, factsReadAt: listedAt });
-      else if (reads.length < MAX_READS && bytes + size <= MAX_BYTES) {
+      else if (reads.length < maxReads && bytes + size <= MAX_BYTES) {
         bytes += size;
         reads.push(read(name, state, signal));
       }
