@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { diagnose, fleetStatus, readCluster, reminders, sendFacts } from '#fleet/operations';
@@ -46,7 +47,15 @@ async function start({ declaresUid = true, isSyncedAgain = true } = {}) {
     fleet.world.cluster(context).put(...kept);
     return fleet.sender({ context });
   };
-  return { ...fleet, own, sync, stored, restoreInto, syncOther: () => fleet.sync(POLICIES, {}, {}, 'other') };
+  return {
+    ...fleet,
+    own,
+    sync,
+    syncFiles: fleet.sync,
+    stored,
+    restoreInto,
+    syncOther: () => fleet.sync(POLICIES, {}, {}, 'other'),
+  };
 }
 
 /** What becomes of a ConfigMap with this name. */
@@ -106,6 +115,26 @@ const revertRotation = (hasEnded) => async (fleet) => {
   await deliver();
 };
 
+/** A sync without consent to losses, after the file of `prod` was deleted, or has got the name `renamed`. */
+const undeclare = (renamed) => async (fleet) => {
+  const { project } = fleet.world;
+  const { prod, other } = project.clusters;
+  project.clusters = { other, ...(renamed && { [renamed]: prod }) };
+  for (const isDryRun of [true, false]) {
+    const request = { allowRemoval: false, allowDeletion: true, isDryRun };
+    expect((await fleet.syncFiles(POLICIES, request, {}, 'prod')).failure).toMatch(/folder stays.*--allow-any-loss/);
+  }
+  await fleet.apply();
+};
+
+const WITH_NEW_FACTS = [
+  ...POLICIES,
+  policy('listed', "resource.List('v1', 'configmaps', 'default').items.size() < 9", {
+    clusters: 'env=prod',
+    resources: ['secrets'],
+  }),
+];
+const emptyBranch = ({ out }) => rm(out, { recursive: true });
 const reportAgain = ({ own }) => own.run();
 const wait = (seconds) => (fleet) => fleet.world.tick(seconds);
 const COPY = /another cluster, with the uid drill, has a copy of its Secrets/;
@@ -189,6 +218,41 @@ const MISHAPS = [
     gets: 'admitted',
     says: /the store has lost revision 2/,
   },
+  { mishap: "a cluster's file is deleted", steps: [undeclare()], gets: 'denied', isWell: true },
+  { mishap: "a cluster's file is renamed", steps: [undeclare('shop')], gets: 'denied', says: /disconnect prod/ },
+  {
+    mishap: "a cluster's file is renamed while its sender is silent",
+    steps: [wait(600), undeclare('shop'), reportAgain],
+    gets: 'denied',
+    says: /disconnect prod/,
+  },
+  {
+    mishap: 'Flux or Argo CD no longer applies the files',
+    steps: [
+      ({ syncFiles }) => syncFiles([...POLICIES, policy('more', 'false', { resources: ['secrets'] })]),
+      reportAgain,
+    ],
+    gets: 'denied',
+    says: /needs its newest files.*Flux or Argo CD/,
+  },
+  {
+    mishap: 'the same, in a change that takes two stages',
+    steps: [({ syncFiles }) => syncFiles(WITH_NEW_FACTS), reportAgain],
+    gets: 'denied',
+    says: /Flux or Argo CD/,
+  },
+  {
+    mishap: 'the branch is emptied',
+    steps: [emptyBranch, ({ sync }) => sync(), reportAgain],
+    gets: 'denied',
+    isWell: true,
+  },
+  {
+    mishap: 'the branch is emptied before a change in two stages',
+    steps: [emptyBranch, ({ sync }) => sync(WITH_NEW_FACTS), reportAgain],
+    gets: 'denied',
+    isWell: true,
+  },
   { mishap: 'a rotation is reverted', steps: [revertRotation(false)], gets: 'denied', isWell: true },
   { mishap: 'a rotation is reverted after its end', steps: [revertRotation(true)], gets: 'denied', isWell: true },
 ];
@@ -259,8 +323,18 @@ it('a sync brings back what a restored bucket has lost', async () => {
   expect([await outcome(fleet, 'late'), (await fleetStatus(fleet.ci(), true)).healthy]).toEqual(['denied', true]);
 });
 
+it('the folder of an undeclared cluster goes once its sender is silent', async () => {
+  const fleet = await start();
+  await undeclare()(fleet);
+  fleet.world.tick(600);
+  expect(await fleet.syncFiles(POLICIES, { allowRemoval: false }, {}, 'prod')).toBeUndefined();
+  expect(await fleet.textOf('webhooks.yaml')).toBeUndefined();
+});
+
 /** These need a real API server, a kubelet or another tool. */
 const ELSEWHERE = [
+  ['fleet/operations/chart-token.test.ts', 'a suspension through Git during a rotation'],
+  ['fleet/operations/join.test.ts', 'the Kustomization is deleted'],
   ['cluster/pod-client.cluster.ts', 'etcd is restored while the sender runs'],
   ['cluster/pod-client.cluster.ts', 'a watch stalls in silence'],
   ['cluster/pod-client.cluster.ts', 'a right is withdrawn'],

@@ -405,6 +405,20 @@ describe('Flux', () => {
     ]);
   });
 
+  it.each([
+    [{ prune: {}, deletionPolicy: {} }, 'Orphan'],
+    [{ prune: {} }, undefined],
+  ])('with the fields %j, its policy for when the Kustomization is deleted is %s', async (properties, expected) => {
+    fleet.prod.put({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'kustomizations.kustomize.toolkit.fluxcd.io' },
+      spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema: { properties: { spec: { properties } } } } }] },
+    });
+    await fleet.join({ source });
+    expect(specOf('Kustomization').deletionPolicy).toBe(expected);
+  });
+
   it('gets no password of the remote', async () => {
     expect((await fleet.join({ source })).anonymousUrl).toBe('ssh://git@github.com/Org/fleet');
     expect(specOf('GitRepository').url).toBe('https://github.com/Org/fleet');

@@ -66,7 +66,7 @@ export const sync: Verb = defineVerb({
     adopt: { help: 'first add the clusters to postern.yaml that are connected already' },
     rotate: { help: 'give each cluster a new token' },
     'allow-any-loss': {
-      help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster',
+      help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster; remove the folder of a cluster that still reports',
       formerly: 'allow-removal',
     },
     'allow-deletion': {

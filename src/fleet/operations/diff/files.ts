@@ -11,6 +11,7 @@ import {
   KUSTOMIZATION,
   NATIVE,
   TEMPLATE,
+  templateText,
   tokenPlaceholder,
   WAITING,
   WEBHOOKS,
@@ -83,17 +84,6 @@ function tokenGuard({ request, document, connection }: ClusterTarget): string {
   return `{{ if and .Values.token (not (has (printf "sha256-%s" (sha256sum (toString .Values.token))) (list ${digests.join(' ')}))) }}
 {{ fail "the function does not know this token: after a rotation, wait for the sync; otherwise run the commands that \`postern join\` prints" }}
 {{ end }}
-`;
-}
-
-/** Helm reads the manifests as files, so nothing in a policy is taken for a template. */
-function templateText(webhooks: string): string {
-  const [placeholder = tokenPlaceholder({})] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
-  return `{{ .Files.Get "${FACTS}" }}
----
-{{ .Files.Get "${WEBHOOKS}" | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString) }}
----
-{{ .Files.Get "${NATIVE}" }}
 `;
 }
 

@@ -72,6 +72,17 @@ export function tokenPlaceholder({ credentials }: DeclaredCluster): string {
   return `\${${tokenVariable(credentials?.at(-1))}}`;
 }
 
+/** Helm reads the manifests as files, so nothing in a policy is taken for a template. */
+export function templateText(webhooks: string): string {
+  const [placeholder = tokenPlaceholder({})] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
+  return `{{ .Files.Get "${FACTS}" }}
+---
+{{ .Files.Get "${WEBHOOKS}" | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString) }}
+---
+{{ .Files.Get "${NATIVE}" }}
+`;
+}
+
 /** Removes what postern wrote into the folder of a cluster, and the folder unless it has other files. Returns whether there was any. */
 export async function removeExport(disk: Disk, folder: string, isDryRun = false): Promise<boolean> {
   let wasThere = false;

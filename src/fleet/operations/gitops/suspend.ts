@@ -8,7 +8,7 @@ import { DISK } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
 import type { Suspension } from '../objects/suspend.ts';
 import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
-import { NATIVE, objectsIn, WEBHOOKS, webhooksIn, withHeader, yamlOf } from './folder.ts';
+import { NATIVE, objectsIn, TEMPLATE, templateText, WEBHOOKS, webhooksIn, withHeader, yamlOf } from './folder.ts';
 
 /** `postern suspend --out`. It needs only the files of the last export: no cluster, function, store or key. */
 export async function suspendExports(
@@ -40,11 +40,13 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
       `\`${join(folder, WEBHOOKS)}\` is missing or damaged: check the name and --out, or restore it from Git`,
     );
   const native = objectsIn(await disk.readFile(join(folder, NATIVE)));
+  const suspended = yamlOf(webhooks.map((one) => withEntries(one, SUSPENDED)));
   const files = {
-    [WEBHOOKS]: webhooks.map((one) => withEntries(one, SUSPENDED)),
-    [NATIVE]: native.filter((one) => stringAt(one, 'kind') !== 'ValidatingAdmissionPolicyBinding'),
+    [WEBHOOKS]: suspended,
+    [NATIVE]: yamlOf(native.filter((one) => stringAt(one, 'kind') !== 'ValidatingAdmissionPolicyBinding')),
+    // Without the chart's check of the token. In a rotation, Argo CD can have a token that the check refuses, and would apply nothing.
+    [TEMPLATE]: templateText(suspended),
   };
-  for (const [file, objects] of Object.entries(files))
-    await disk.writeFile(join(folder, file), withHeader(yamlOf(objects)), {});
+  for (const [file, text] of Object.entries(files)) await disk.writeFile(join(folder, file), withHeader(text), {});
   return Object.keys(files).map((file) => `write ${relative('.', join(folder, file))}`);
 }

@@ -3,7 +3,7 @@
 import type { ClusterReader, ObjectReference } from '#authoring/cluster';
 import { hasCode } from '#authoring/cluster';
 import type { JsonObject } from '#engine/values';
-import { objectAt, stringAt } from '#engine/values';
+import { objectAt, objectsAt, stringAt } from '#engine/values';
 import type { ManifestSource } from '#fleet/project';
 import { marked } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, tokenSecretIn } from '../objects/token-secret.ts';
@@ -12,6 +12,11 @@ const NAME = 'postern';
 const SOURCE_API = 'source.toolkit.fluxcd.io/v1';
 /** How a GitRepository reaches its repository. */
 const ACCESS_FIELDS = ['url', 'secretRef', 'provider', 'serviceAccountName', 'proxySecretRef'];
+const KUSTOMIZATION_DEFINITION: ObjectReference = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  name: 'kustomizations.kustomize.toolkit.fluxcd.io',
+};
 
 export interface FluxObjects {
   readonly objects: readonly JsonObject[];
@@ -28,6 +33,16 @@ export async function fluxRepositories(client: ClusterReader): Promise<readonly 
     .catch((error: unknown) => (hasCode(error, 'not-served') ? undefined : Promise.reject(error)));
 }
 
+/** Flux has had `deletionPolicy` since 2.5, and an older one refuses the field. In doubt it is taken to be known. Throws `InputError`. */
+export async function knowsDeletionPolicy(client: ClusterReader): Promise<boolean> {
+  const [definition] = await client
+    .get([KUSTOMIZATION_DEFINITION])
+    .catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
+  const version = objectsAt(definition, 'spec', 'versions').find((one) => stringAt(one, 'name') === 'v1');
+  const fields = objectAt(version, 'schema', 'openAPIV3Schema', 'properties', 'spec', 'properties');
+  return fields === undefined || 'deletionPolicy' in fields;
+}
+
 /** The Secret that `flux create secret git postern` makes. */
 export const GIT_SECRET: ObjectReference = { apiVersion: 'v1', kind: 'Secret', namespace: FLUX_NAMESPACE, name: NAME };
 
@@ -36,6 +51,7 @@ export function fluxObjects(
   { remote, branch, path }: ManifestSource,
   repositories: readonly JsonObject[],
   gitSecret: JsonObject | undefined,
+  hasDeletionPolicy: boolean,
 ): FluxObjects {
   const address = addressOfRemote(remote);
   const same = repositories.find(
@@ -62,6 +78,8 @@ export function fluxObjects(
         retryInterval: '1m',
         path: `./${path}`,
         prune: true,
+        // Otherwise the webhooks are deleted together with this object.
+        ...(hasDeletionPolicy && { deletionPolicy: 'Orphan' }),
         sourceRef: { kind: 'GitRepository', name: NAME },
         postBuild: { substituteFrom: [{ kind: 'Secret', name: tokenSecretIn(FLUX_NAMESPACE).name }] },
       },

@@ -20,7 +20,7 @@ import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
 import { refuseOldVersion } from '../render/guards.ts';
 import type { FluxObjects } from './flux.ts';
-import { fluxObjects, fluxRepositories, GIT_SECRET } from './flux.ts';
+import { fluxObjects, fluxRepositories, GIT_SECRET, knowsDeletionPolicy } from './flux.ts';
 import type { FoundSecrets, OwnSecrets } from './own-secrets.ts';
 import { ownSecrets, tokenSecret } from './own-secrets.ts';
 
@@ -149,7 +149,7 @@ async function fluxChanges(
   gitSecret: JsonObject | undefined,
 ): Promise<FluxObjects & Pick<Joined, 'flux'>> {
   if (!repositories || !source) return { flux: repositories ? 'no-source' : 'none', objects: [] };
-  const { objects, anonymousUrl } = fluxObjects(source, repositories, gitSecret);
+  const { objects, anonymousUrl } = fluxObjects(source, repositories, gitSecret, await knowsDeletionPolicy(client));
   const { apply, foreign } = await changesFor(client, objects);
   return foreign.length > 0 ? { flux: 'own', objects: [] } : { flux: 'applied', objects: apply, anonymousUrl };
 }

@@ -68,6 +68,8 @@ function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport
 /** Completes "revision 5 needs …". */
 function missingWebhooks({ name, cluster, wanted, newest, fix }: ClusterState): string {
   const { out, unwritten } = connectionOf(name, cluster).record;
-  const areWritten = out !== undefined && !unwritten && newest && isSameView(newest, wanted);
+  if (out !== undefined && unwritten)
+    return `new webhooks: ${fix}. They wait for facts, so first check that Flux or Argo CD has applied its newest files`;
+  const areWritten = out !== undefined && newest && isSameView(newest, wanted);
   return areWritten ? 'its newest files: commit them, and let Flux or Argo CD apply them' : `new webhooks: ${fix}`;
 }

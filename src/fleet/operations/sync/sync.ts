@@ -1,18 +1,16 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
-import { join } from 'node:path';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { type Channel, type Cluster, decodeBundle, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { unlessLost } from '../bundles/archive.ts';
-import { clusterNames, readClusters } from '../documents/clusters.ts';
+import { readClusters } from '../documents/clusters.ts';
 import { declarationOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
-import { removeExport } from '../gitops/folder.ts';
 import { syncCommand } from '../hints.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
@@ -25,6 +23,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannels } from './new-channels.ts';
 import { planChannels, type SyncRequest } from './plan-channels.ts';
+import { removeFolders, undeclaredFolders } from './remove-folders.ts';
 import { requireSourceAddress } from './source-address.ts';
 import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
 import { refuseIdleBindings, refuseSharedCredentials, unmatched } from './unmatched.ts';
@@ -129,13 +128,13 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   }
   const results = await deliverClusters(fleet, planned, channelOf, isDryRun);
   const clusters = results.map((result) => ({ ...result, ...gains.get(result.name) }));
-  const removed = out === undefined || selector ? [] : await removeUndeclared(fleet, out, isDryRun);
+  const { removed, kept } = await removeFolders(fleet, request, stored);
   await requireUnmoved(fleet, isDryRun ? new Map() : channels);
   warnings.push(...(await reserveWarnings(store)));
   return {
     moves,
     ...(withheld && { withheld }),
-    clusters,
+    clusters: [...clusters, ...kept],
     ...common,
     ...(out !== undefined && { out, removed }),
   };
@@ -149,15 +148,7 @@ async function hasLastClusterLeft(
 ): Promise<boolean> {
   if (out === undefined || stored.size === 0) return false;
   const haveAllLeft = [...stored].every(([name, cluster]) => hasLeft(fleet.project, name, cluster));
-  return haveAllLeft && (await removeUndeclared(fleet, out, true)).length <= 1;
-}
-
-/** Only folders of clusters that this store knows: another project may write to the same place. Returns their names. */
-async function removeUndeclared(fleet: Fleet, out: string, isDryRun: boolean): Promise<readonly string[]> {
-  const removed: string[] = [];
-  for (const name of await clusterNames(fleet.store))
-    if (!declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name), isDryRun))) removed.push(name);
-  return removed;
+  return haveAllLeft && (await undeclaredFolders(fleet, out)).length <= 1;
 }
 
 /** The declarations that take over the connected clusters which postern.yaml lacks. */

@@ -1,0 +1,58 @@
+/** Removes the exported folders of clusters that the project no longer declares. */
+
+import { join } from 'node:path';
+import type { Cluster } from '#runtime/bundle';
+import { clusterNames } from '../documents/clusters.ts';
+import { declaredIn } from '../documents/connection.ts';
+import { readReport } from '../documents/reports.ts';
+import type { Fleet } from '../fleet.ts';
+import { removeExport } from '../gitops/folder.ts';
+import { isRecent } from '../observe/by-sender.ts';
+import type { SyncRequest } from './plan-channels.ts';
+import type { ClusterResult } from './sync-clusters.ts';
+
+export interface RemovedFolders {
+  /** Names of clusters. */
+  readonly removed: readonly string[];
+  /** A failure for each cluster that keeps its folder, because it still applies it. */
+  readonly kept: readonly ClusterResult[];
+}
+
+/** The undeclared clusters that have a folder in `out`. Only those that this store knows: another project may write to the same place. */
+export async function undeclaredFolders(fleet: Fleet, out: string): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const name of await clusterNames(fleet.store))
+    if (!declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name), true))) names.push(name);
+  return names;
+}
+
+/** A sync of selected clusters removes nothing. `stored` has the connected clusters. Rejects with `StoreError`. */
+export async function removeFolders(
+  fleet: Fleet,
+  { out, selector, allowRemoval, isDryRun }: SyncRequest,
+  stored: ReadonlyMap<string, Cluster>,
+): Promise<RemovedFolders> {
+  const removed: string[] = [];
+  const kept: ClusterResult[] = [];
+  if (out === undefined || selector) return { removed, kept };
+  for (const name of await undeclaredFolders(fleet, out)) {
+    const cluster = stored.get(name);
+    const reason = cluster && !allowRemoval && (await reasonToKeep(fleet, name, cluster));
+    if (reason) {
+      const failure = `it is no longer declared, but ${reason}, so its folder stays. Declare \`${name}\` again, or remove the folder with --allow-any-loss`;
+      kept.push({ name, actions: [], diagnostics: [], failure });
+    } else if (await removeExport(fleet, join(out, name), isDryRun)) removed.push(name);
+  }
+  return { removed, kept };
+}
+
+/** A renamed file counts also while the sender is silent, as it is in each outage of the function. */
+async function reasonToKeep(fleet: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
+  const report = await readReport(fleet.store, name, cluster);
+  if (report instanceof Error) return 'the report of its sender cannot be read';
+  const time = report.sender?.time ?? report.proof?.time;
+  if (time === undefined) return undefined;
+  for (const [other, { credentials = [] }] of Object.entries(fleet.project.clusters))
+    if (credentials.some(({ key }) => cluster.keys?.includes(key))) return `\`${other}\` has its credentials`;
+  return isRecent(time, fleet.now()) ? 'its sender has reported in the last five minutes' : undefined;
+}
