@@ -91,6 +91,8 @@ functions:
   admission:
     handler: dist/lambda/index.handler
     url: true
+    # The role of the Terraform module, in place of `provider.iam`: docs/deploy/aws.md#terraform-and-opentofu.
+    # role: {"Fn::Sub": "arn:aws:iam::${AWS::AccountId}:role/${AWS::StackName}-${AWS::Region}-lambdaRole"}
     # Instances that other functions of the account cannot take away. It is also the most that this one gets.
     # reservedConcurrency: 100
     # For live facts from private API endpoints. The subnets need a route to S3 and to Secrets Manager.

@@ -1,4 +1,4 @@
-/** `npm run docs`: writes docs/reference/policies.md from the folders in policies/, docs/reference/cli.md, and the JSON Schemas. */
+/** `npm run docs`: writes docs/reference/policies.md from the folders in policies/, docs/reference/cli.md, the JSON Schemas, and the Terraform module's policies. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -13,3 +13,5 @@ await writeFile(join(root, 'docs/reference/cli.md'), await cliPage());
 const { SCHEMAS } = await importSource('scripts/schemas.ts');
 for (const [name, schema] of Object.entries(SCHEMAS))
   await writeFile(join(root, `docs/schemas/${name}.json`), `${JSON.stringify(schema, null, 2)}\n`);
+const { TERRAFORM_POLICIES, terraformPolicies } = await importSource('scripts/terraform-policies.ts');
+await writeFile(join(root, TERRAFORM_POLICIES), await terraformPolicies());

@@ -148,7 +148,9 @@ describe.skipIf(!helm)('exported files', () => {
 });
 
 describe('the ApplicationSet', async () => {
-  const { generators, template } = parse(await readFile('deploy/argo-cd.yaml', 'utf8')).spec;
+  const { generators, template, syncPolicy, preservedFields } = parse(
+    await readFile('deploy/argo-cd.yaml', 'utf8'),
+  ).spec;
   /** Argo CD renders each string by itself. */
   const rendered = (params) =>
     JSON.parse(JSON.stringify(template), (_, value) =>
@@ -161,6 +163,16 @@ describe('the ApplicationSet', async () => {
   it('has a selector, which leaves out `in-cluster` while that has no Secret', () => {
     const matchExpressions = Object.keys(labels).map((key) => ({ key, operator: 'Exists' }));
     expect(generators).toEqual([{ clusters: { selector: { matchExpressions } } }]);
+  });
+
+  // What these fields do was seen with the real controllers: docs/guides/gitops.md#what-is-tested.
+  it("keeps the webhooks if the ApplicationSet is deleted, or a cluster's label is lost", () => {
+    expect([syncPolicy.preserveResourcesOnDeletion, template.metadata.finalizers]).toEqual([true, undefined]);
+  });
+
+  it('keeps the pause that the manual gives for `postern suspend` under Argo CD', async () => {
+    const [, annotation] = /annotate application \S+ (\S+)=true/.exec(await readFile('docs/guides/gitops.md', 'utf8'));
+    expect(preservedFields.annotations).toContain(annotation);
   });
 
   it.each([

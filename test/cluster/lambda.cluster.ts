@@ -64,7 +64,13 @@ async function runJob(name) {
     GITHUB_STEP_SUMMARY: at('summary.md'),
   };
   let out = '';
-  const context = { secrets, inputs: {}, vars: {} };
+  const context = {
+    secrets,
+    inputs: {},
+    vars: {},
+    github: { run_attempt: '1', ref: 'refs/heads/main' },
+    needs: { test: { result: 'success' } },
+  };
   for (const { run, env, if: condition } of steps) {
     if (!run || run.startsWith('npm ') || !runs(condition, context)) continue;
     const exported = (await read('env')).split('\n').map((line) => line.split('='));

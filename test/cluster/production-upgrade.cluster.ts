@@ -23,7 +23,7 @@ const ownKustomization = (path, source) =>
     postBuild: { substituteFrom: [{ kind: 'Secret', name: 'postern-token' }] },
   });
 
-/** That release's workflow cannot push to a protected main, so a person syncs, and merges the files. */
+/** That release's workflow cannot push to a protected branch, so a person syncs, and merges the files. */
 async function syncByHand() {
   await team.run('postern sync');
   await world.github.merge(await team.push());
@@ -102,12 +102,13 @@ describe.skipIf(!tools || !release)('from 0.3.0', { shuffle: false }, () => {
     await syncByHand();
   });
 
-  it('it upgrades again, and the workflow takes over', async () => {
+  it('it upgrades again, and the workflow takes over, with a GitHub App', async () => {
     await upgrade();
     world.aws.refused.length = 0;
     await team.edit('postern.yaml', (text) => `${text}branch: postern-manifests\n`);
     await team.run(`postern init --upgrade . | git -C .. apply
-      bash postern/setup/aws.sh registry.test/postern:2; rm .postern/signing-key.pem`);
+      ssh-keygen -q -t rsa -b 1024 -m PEM -N '' -f ~/app.pem
+      bash postern/setup/aws.sh registry.test/postern:2 --app 42 ~/app.pem; rm .postern/signing-key.pem`);
     await team.merge();
     await team.expectHealthy();
   });
@@ -125,7 +126,7 @@ describe.skipIf(!tools || !release)('from 0.3.0', { shuffle: false }, () => {
     await team.merge();
     await team.expectHealthy();
     await team.run('git rm -rq clusters; kubectl --context old -n postern delete secret postern-store');
-    await team.merge();
+    await team.mergeWithoutPlan();
     await team.expectHealthy();
     expect(world.clusters.old.pods.podOf('postern-facts').template).not.toContain('postern-store');
   });

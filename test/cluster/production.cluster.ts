@@ -37,8 +37,8 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     expect(await team.run(ask)).toMatch(patternOf(answer.trim()));
   });
 
-  it('nobody else can write main, or the branch that clusters apply', async () => {
-    for (const branch of ['main', 'postern-manifests']) {
+  it('nobody else can write the default branch, or the branch that clusters apply', async () => {
+    for (const branch of ['master', 'postern-manifests']) {
       const push = `git push --force origin HEAD~:refs/heads/${branch}`;
       expect((await bash(push, world.clone, world.laptop)).out).toMatch(/is protected|ruleset restricts/);
     }
@@ -51,6 +51,30 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     await soon(async () => expect(await team.ingress('prod', 'shop.example.com')).toContain('unique-ingress-hosts'));
     expect(await team.ingress('prod', 'other.example.com')).toBe('admitted');
     await team.expectHealthy();
+  });
+
+  it('an old run of the workflow is run again, and deploys nothing', async () => {
+    const jobs = { test: 'success', deploy: 'failure', sync: 'failure' };
+    const log = await team.workflow('push', 'add-postern', jobs, { attempt: 2 });
+    expect(log.match(/has newer commits/g)).toHaveLength(2);
+    expect(log).not.toMatch(/osls deploy|Run postern|Push the manifests/);
+    const again = { attempt: 2, inputs: { action: 'finish' } };
+    await team.workflow('workflow_dispatch', 'master', { sync: 'success' }, again);
+  });
+
+  it.each([
+    ['is skipped for an unrelated change', '../notes.txt', { test: 'success' }],
+    ['fails with the tests', 'policies/latest-tag/policy.yaml', { test: 'failure', plan: 'failure' }],
+  ])('the plan, as a required check, %s', async (_, path, jobs) => {
+    await team.edit(path, (text) => `${text}[`);
+    expect(await team.workflow('pull_request', await team.push(), jobs)).not.toContain('--dry-run');
+    await team.run('git reset -q --hard HEAD~');
+  });
+
+  it('the hourly run notices that the default branch is renamed', async () => {
+    world.github.settings.defaultBranch = 'trunk';
+    expect(await team.workflow('schedule', 'master', { doctor: 'failure' })).toContain('trunk are not synced');
+    world.github.settings.defaultBranch = 'master';
   });
 
   it('a cluster that cannot call out joins with one merge', async () => {
@@ -75,7 +99,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     world.aws.lambda.isDown = true;
     expect(await team.pod('prod', VIOLATOR, 'hotfix')).toContain('failed calling webhook');
     expect(await team.pod('edge', VIOLATOR)).toContain(DENIAL);
-    await team.workflow('schedule', 'main', { doctor: 'failure' });
+    await team.workflow('schedule', 'master', { doctor: 'failure' });
     const [exception] = await manual('In an outage');
     await team.edit('policies/urgent.yaml', () => exception);
     await team.merge(undefined, { deploy: 'failure', sync: 'failure' });
@@ -98,12 +122,12 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     const old = (await team.run("grep -o 'ed25519:.*' postern.yaml")).trim();
     await team.edit('postern.yaml', (text) => text.replace(old, `${old}\n- ${key}`));
     await team.edit('serverless.yml', (text) => text.replace(old, `${old},${key}`));
-    await team.merge();
+    await team.mergeWithoutPlan();
     await team.expectEnforcing();
     await team.dispatch(use, { test: 'success', deploy: 'success', sync: 'success' });
     await team.edit('postern.yaml', (text) => text.replace(`- ${old}\n`, ''));
     await team.edit('serverless.yml', (text) => text.replace(`${old},`, ''));
-    await team.merge();
+    await team.mergeWithoutPlan();
     await team.expectHealthy();
     for (const name of ['prod', 'edge'])
       await soon(async () => expect(await team.ingress(name, 'shop.example.com')).toContain('unique-ingress-hosts'));
@@ -112,8 +136,10 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   it('a destroyed cluster leaves the fleet green', async () => {
     await world.destroyCluster('edge');
     await team.run('rm fleet/edge.yaml');
-    await team.merge();
-    await team.workflow('schedule', 'main', { doctor: 'success' });
+    // Its last report is not five minutes old yet.
+    const { sync } = await team.merge(undefined, { labels: ['allow-any-loss'], sync: 'failure' });
+    expect(sync).toContain('so its folder stays');
+    await team.workflow('schedule', 'master', { doctor: 'success' });
     await team.dispatch((await manual('Remove a cluster'))[0]);
     expect(await world.github.git('ls-tree --name-only postern-manifests:postern-clusters')).toBe('prod');
     await team.expectHealthy();
@@ -131,7 +157,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     await team.dispatch(canary);
     await soon(async () => expect(await team.pod('prod', VIOLATOR)).toBe('admitted'));
     await team.edit('fleet/README.md', (text) => `${text}Ask the platform team.\n`);
-    await team.merge();
+    await team.mergeWithoutPlan();
     await soon(world.clusters.prod.flux.check);
     expect(await team.pod('prod', VIOLATOR)).toBe('admitted');
     await team.dispatch((await manual('Change the policies'))[2]);
@@ -157,8 +183,28 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
   it('an upgrade replaces the sender, and keeps the key that CI has', async () => {
     const image = await world.installRelease(2);
     await team.run((await manual('Upgrade'))[0]);
-    await team.merge();
+    await team.mergeWithoutPlan();
     await team.expectHealthy();
     expect(world.clusters.prod.pods.podOf('postern-facts').container.image).toBe(image);
+  });
+
+  it('the teardown locks the cluster out at no step, and leaves only the bucket', async () => {
+    const { aws, github } = world;
+    const blocks = (heading) => manual(heading, 'docs/operate/teardown.md');
+    const [stopFlux, , uninstall] = await blocks('From a cluster');
+    await team.run(stopFlux);
+    await team.expectEnforcing();
+    await team.run(uninstall);
+    await soon(async () => expect(await team.pod('prod', VIOLATOR)).toBe('admitted'));
+    for (const block of [...(await blocks('From the cloud')), ...(await blocks('From GitHub'))]) {
+      await team.run(block.replaceAll('my-postern-bundles', aws.bucket));
+      expect(await team.pod('prod', VIOLATOR)).toBe('admitted');
+    }
+    const kinds =
+      'validatingwebhookconfigurations,mutatingwebhookconfigurations,clusterroles,clusterrolebindings,deployments,flowschemas,priorityclasses';
+    expect(await team.run(`kubectl --context prod get ${kinds} -A -o name`)).not.toContain('postern');
+    expect([aws.stacks, aws.functions, github.variables, github.secrets]).toEqual([{}, {}, {}, { '': {} }]);
+    expect(github.settings).toMatchObject({ rulesets: [], deployKeys: [{ title: 'flux-system' }] });
+    expect(await github.tip('postern-manifests')).toBeUndefined();
   });
 });

@@ -17,9 +17,15 @@ it('a review that refreshes a large fleet, waits for a new namespace, and finds 
   const channel = { revision: 1, digest: bundle.digest, createdAt: '', pins: [] };
   await store.putIfAbsent(channelKey('stable'), encodeChannel(channel));
   const names = Array.from({ length: 40 }, (_, index) => `c${index}`);
-  const metadata = { name: 'default', creationTimestamp: '2026-01-01T00:00:00Z' };
+  const created = { default: '2026-01-01T00:00:00Z' };
   const sendAll = async () => {
-    const facts = { time: new Date(now()).toISOString(), namespaces: [{ ...namespace('default'), metadata }] };
+    const facts = {
+      time: new Date(now()).toISOString(),
+      namespaces: [namespace('default')],
+      facts: 2,
+      created,
+      scope: { namespaces: true, access: false, params: [] },
+    };
     for (const name of names) await putFacts(store, name, facts);
   };
   for (const name of names)

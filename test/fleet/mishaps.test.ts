@@ -323,6 +323,15 @@ it('a sync brings back what a restored bucket has lost', async () => {
   expect([await outcome(fleet, 'late'), (await fleetStatus(fleet.ci(), true)).healthy]).toEqual(['denied', true]);
 });
 
+it('a cluster that no longer gets its files cannot send its first facts, and `status` names the controller', async () => {
+  const fleet = await exportedFleet();
+  await fleet.join();
+  await fleet.sync([policy('maps')]);
+  await fleet.deliver();
+  await fleet.sync([policy('maps'), policy('taken', FREE_NAME)]);
+  expect((await fleet.status()).reason).toMatch(/facts are missing.*Flux or Argo CD/);
+});
+
 it('the folder of an undeclared cluster goes once its sender is silent', async () => {
   const fleet = await start();
   await undeclare()(fleet);
@@ -333,6 +342,13 @@ it('the folder of an undeclared cluster goes once its sender is silent', async (
 
 /** These need a real API server, a kubelet or another tool. */
 const ELSEWHERE = [
+  ['fleet/scaffold/setup-guards.test.ts', 'a second project is set up in the same repository'],
+  ['fleet/scaffold/setup-guards.test.ts', "a cluster's Flux has a deploy key that may write"],
+  ['fleet/scaffold/init.test.ts', 'the default branch is `master`'],
+  ['cluster/production.cluster.ts', 'the default branch is renamed'],
+  ['cluster/production.cluster.ts', 'an old run of the workflow is run again'],
+  ['cluster/gitops.cluster.ts', "the ApplicationSet is deleted, or a cluster's label is lost"],
+  ['cluster/gitops.cluster.ts', '`postern suspend` under Argo CD'],
   ['fleet/operations/chart-token.test.ts', 'a suspension through Git during a rotation'],
   ['fleet/operations/join.test.ts', 'the Kustomization is deleted'],
   ['cluster/pod-client.cluster.ts', 'etcd is restored while the sender runs'],

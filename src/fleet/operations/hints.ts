@@ -26,6 +26,9 @@ export function rebuiltFix(name: string, uid: string): string {
   return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;
 }
 
+/** What to tell the user when new webhooks wait for facts. The rights to read these are in the cluster's files. */
+export const CHECK_FILES = 'first check that Flux or Argo CD has applied its newest files';
+
 /** What to tell the user when a cluster needs a sender, and postern deploys none there. */
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 

@@ -29,6 +29,21 @@ export function gitIn(folder: string, io: Io): Git {
   return (...args) => git(...args).catch(() => '');
 }
 
+/**
+ * The default branch of the repository that has this folder, without asking a server. Only a clone knows it. Another repository may be on
+ * a feature branch, so `main` and `master` come before its present branch.
+ */
+export async function defaultBranchOf(folder: string, io: Io): Promise<string> {
+  const repository = repositoryOf(folder);
+  if (repository === undefined) return 'main';
+  const git = gitIn(repository, io);
+  const ofOrigin = await git('symbolic-ref', 'refs/remotes/origin/HEAD');
+  if (ofOrigin) return ofOrigin.replace('refs/remotes/origin/', '');
+  for (const place of ['refs/remotes/origin', 'refs/heads'])
+    for (const name of ['main', 'master']) if (await git('rev-parse', '--verify', `${place}/${name}`)) return name;
+  return (await git('branch', '--show-current')) || 'main';
+}
+
 /** The nearest folder with a `.git`, from this one upwards. It asks the file system, so it also works when Git does not. */
 export function repositoryOf(folder: string): string | undefined {
   for (let root = resolve(folder); ; root = dirname(root)) {

@@ -2,9 +2,10 @@ export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaults } from './cluster-files.ts';
 export { type ClusterCredential, generationIn, tokenVariable } from './credentials.ts';
 export { declareClusters, declareFields, declareTimeout } from './declare.ts';
-export { repositoryOf } from './git.ts';
+export { defaultBranchOf, repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
 export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
+export { namesOf, PROJECT_NAME, PROJECT_NAME_RULE, type ProjectNames } from './names.ts';
 export { type Origin, originOf } from './origin.ts';
 export { portablePath } from './portable-path.ts';
 export {

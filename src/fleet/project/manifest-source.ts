@@ -1,7 +1,7 @@
 /** Where Flux or Argo CD finds the manifests that `sync` exports. */
 import { join, relative, resolve, sep } from 'node:path';
 import type { Io } from '#authoring/output';
-import { gitIn, repositoryOf } from './git.ts';
+import { defaultBranchOf, gitIn, repositoryOf } from './git.ts';
 import type { Project } from './project.ts';
 
 /** A URL with a host, or `host:path` ("GIT URLS" in the manual of git-clone). `C:\repo` is a folder. */
@@ -26,6 +26,5 @@ export async function manifestSourceOf(
   if (out === undefined || repository === undefined || !NETWORK_REMOTE.test(remote)) return undefined;
   // A branch of its own has only the folder `out`, also when the project is a subfolder of the repository.
   const path = relative(branch === undefined ? repository : folder, resolve(join(out, cluster)));
-  const main = (await git('symbolic-ref', '--short', 'refs/remotes/origin/HEAD')).replace(/^origin\//, '') || 'main';
-  return { remote, branch: branch ?? main, path: path.replaceAll(sep, '/') };
+  return { remote, branch: branch ?? (await defaultBranchOf(folder, io)), path: path.replaceAll(sep, '/') };
 }

@@ -9,6 +9,7 @@ import { PROVIDERS } from '#runtime/report-schemas';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import { AFFINITY } from './affinity.ts';
 import { CLUSTER_CREDENTIAL } from './credentials.ts';
+import { PROJECT_NAME, PROJECT_NAME_RULE } from './names.ts';
 
 /** `<namespace>/<name>[:<port>]`. */
 export const SERVICE = /^([a-z0-9-]+)\/([a-z0-9-]+)(?::(\d{1,5}))?$/;
@@ -205,6 +206,12 @@ export type DeclaredCluster = Read<typeof DECLARED_CLUSTER>;
 const PUBLIC_KEY = v.pipe(v.string(), v.regex(/^ed25519:[\w-]{43}$/, 'a key like `ed25519:…`'));
 
 export const PROJECT_SCHEMA = v.strictObject({
+  name: v.exactOptional(
+    described(
+      'Tells this project from others in the same repository or cloud account.',
+      v.pipe(v.string(), v.regex(PROJECT_NAME, PROJECT_NAME_RULE)),
+    ),
+  ),
   store: described(`Where the bundles are: ${STORE_FORMS}.`, v.pipe(v.string(), v.nonEmpty(STORE_FORMS))),
   channel: v.optional(described('The channel that commands use when none is given.', NAME), 'stable'),
   policies: v.nullish(described('Files and folders of policies. By default `policies`.', v.array(v.string())), []),

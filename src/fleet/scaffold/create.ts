@@ -6,19 +6,12 @@ import { dirname, join, resolve } from 'node:path';
 import { reasonOf } from '#authoring/files';
 import { InputError } from '#engine/diagnostics';
 import { newToken, tokenDigest } from '#fleet/operations';
-import { PROJECT_FILE, releasedImage, repositoryOf, SECRETS } from '#fleet/project';
+import { namesOf, PROJECT_FILE, releasedImage, repositoryOf, SECRETS } from '#fleet/project';
 import { createSealingKey, createSigningKey, readSigningKey } from '#runtime/bundle';
 import { BUCKET_FORMS } from '#runtime/settings/schemes.ts';
+import { chooseName } from './choose-name.ts';
 import { copyBuilt, HOOK, renderTemplates } from './files.ts';
-import {
-  BRANCH,
-  CLUSTERS_README,
-  clusterFolderBeside,
-  DENYING_POLICY,
-  FIRST_BINDING,
-  gitOpsSteps,
-  OUT,
-} from './gitops.ts';
+import { CLUSTERS_README, clusterFolderBeside, DENYING_POLICY, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
 import { platformOf } from './platforms.ts';
 import { projectText } from './project-file.ts';
 import { type Step, subfolderOf, type Target, targetOf } from './values.ts';
@@ -29,6 +22,9 @@ export interface CreateOptions {
   /** The address of a bucket. Without one, the store is a folder of the project. */
   readonly store: string | undefined;
   readonly url: string | undefined;
+  /** By default none, unless the repository has a project already. */
+  readonly name?: string | undefined;
+  readonly defaultBranch: string;
   readonly region: string | undefined;
   readonly contexts: readonly string[];
   readonly prefilter?: boolean;
@@ -67,7 +63,10 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     throw new InputError(
       `--gitops is for a function on Lambda or Workers: give --store ${BUCKET_FORMS}, and no --url of a Service`,
     );
-  const branch = store !== undefined && out !== undefined ? BRANCH : undefined;
+  const hasBranch = store !== undefined && out !== undefined;
+  const subfolder = hasBranch ? subfolderOf(folder) : undefined;
+  const name = await chooseName(folder, subfolder, options.name);
+  const branch = hasBranch ? `${namesOf(name).id}-manifests` : undefined;
   const setup = branch === undefined ? undefined : platform.setup;
   const { hasCertificate, defaultUrl } = platform;
   // Clusters that join send snapshots, which need no such key.
@@ -96,7 +95,9 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     region,
     out,
     branch,
-    subfolder: subfolderOf(folder, branch),
+    subfolder,
+    name,
+    defaultBranch: options.defaultBranch,
     unseals,
   };
   const kept: string[] = [];
@@ -104,7 +105,7 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     if ((await writeNew(folder, name, text)) !== text) kept.push(name);
   for (const policy of [FIRST_POLICY, ...(setup ? [DENYING_POLICY] : [])])
     await cp(join(source, policy), join(folder, policy), { recursive: true, force: false });
-  await copyBuilt(source, folder, platform, false);
+  await copyBuilt(source, folder, platform, values, false);
   const hasImage = (await releasedImage(folder)) !== undefined;
   const clusterFolder = setup && out && clusterFolderBeside(out);
   if (clusterFolder) {

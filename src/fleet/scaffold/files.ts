@@ -1,11 +1,11 @@
 /** The files of a project that come from the package: templates, which the user then owns, and copies in `postern/`. */
 import { existsSync } from 'node:fs';
-import { cp, readFile, rm } from 'node:fs/promises';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseJson, stringAt } from '#engine/values';
-import { IMAGE_FILE, SECRETS } from '#fleet/project';
-import type { Platform } from './platforms.ts';
-import { type ProjectValues, workflowPath } from './values.ts';
+import { IMAGE_FILE, namesOf, SECRETS } from '#fleet/project';
+import { APPLICATION_SET, type Platform } from './platforms.ts';
+import { filled, type ProjectValues, workflowPath } from './values.ts';
 import { HOOK_TEXT, workflowText } from './workflow/workflow.ts';
 
 export const HOOK = '.githooks/pre-commit';
@@ -53,12 +53,32 @@ export function copyOf(folder: string, path: string): string {
 }
 
 /** Fills `postern/`. A reserve that is there always stays. */
-export async function copyBuilt(source: string, folder: string, { copies }: Platform, force: boolean): Promise<void> {
+export async function copyBuilt(
+  source: string,
+  folder: string,
+  { copies }: Platform,
+  values: ProjectValues,
+  force: boolean,
+): Promise<void> {
   const filter = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
   for (const path of [...COMMON_COPIES, ...copies])
     await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter });
+  if (copies.includes(APPLICATION_SET)) {
+    const template = await readFile(join(source, APPLICATION_SET), 'utf8');
+    await writeFile(copyOf(folder, APPLICATION_SET), applicationSetText(template, values));
+  }
   const image = join('dist', IMAGE_FILE);
   // The image of an earlier release must not stay beside a build from a clone.
   if (force) await rm(copyOf(folder, image), { force: true });
   if (existsSync(join(source, image))) await cp(join(source, image), copyOf(folder, image), { force });
+}
+
+/** Two projects can share one Argo CD, so each has its own ApplicationSet, Applications and label. */
+function applicationSetText(template: string, { name, branch, out }: ProjectValues): string {
+  const named = filled(template, [[/(?<=\{name: '?)postern|postern(?=\/cluster)/g, namesOf(name).id]]);
+  if (branch === undefined || out === undefined) return named;
+  return filled(named, [
+    [/(?<=targetRevision: ).*/, JSON.stringify(branch)],
+    [/(?<=path: ')[^/]+/, out],
+  ]);
 }

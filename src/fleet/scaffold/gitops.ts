@@ -1,11 +1,11 @@
 /** What a new project for Flux or Argo CD has, and the steps from there to a first denial. */
 import { shellCommand } from '#authoring/output';
+import { namesOf } from '#fleet/project';
 import { clusterName } from './project-file.ts';
 import { type ProjectValues, type Step, workflowPath } from './values.ts';
 
 /** Not `clusters`: that is where `flux bootstrap` usually keeps a team's own manifests. */
 export const OUT = 'postern-clusters';
-export const BRANCH = 'postern-manifests';
 
 /** The folder with one file for each cluster. */
 export function clusterFolderBeside(out: string): string {
@@ -38,10 +38,10 @@ spec:
 export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, context = 'prod'): readonly Step[] {
   const published: readonly Step[] = isInRepository
     ? [
-        ['git push origin HEAD:refs/heads/add-postern', ''],
+        [`git push origin HEAD:refs/heads/add-${namesOf(values.name).id}`, ''],
         [undefined, 'open a pull request for that branch, and merge it: the workflow deploys and syncs'],
       ]
-    : [['git push origin HEAD:main', 'the workflow deploys and syncs']];
+    : [[shellCommand(['git', 'push', 'origin', `HEAD:${values.defaultBranch}`]), 'the workflow deploys and syncs']];
   return [
     [
       shellCommand(['postern', 'join', clusterName(context), '--context', context]),

@@ -1,4 +1,5 @@
 /** Where the function can run. A new platform is an entry point in `functions`, a product of the build, and a row here. */
+import { namesOf } from '#fleet/project';
 import { filled, type ProjectValues, type Step, type Target } from './values.ts';
 
 export interface Platform {
@@ -27,8 +28,10 @@ const SET_URL = 'write the address that it prints into postern.yaml, as `url`';
 const BUILD_IMAGE = 'docker build --file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
 const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx wrangler deploy'] as const;
 
+export const APPLICATION_SET = 'deploy/argo-cd.yaml';
+
 /** The image has the Node server too, for clusters with a local copy. */
-const FOR_GITOPS = ['deploy/Dockerfile', 'dist/node', 'deploy/ci', 'deploy/setup', 'deploy/argo-cd.yaml'];
+const FOR_GITOPS = ['deploy/Dockerfile', 'dist/node', 'deploy/ci', 'deploy/setup', APPLICATION_SET];
 
 const LACKS_IMAGE =
   'this postern is not a release, so it has no image, and this step builds one: set IMAGE to a <registry>/postern:<tag> that clusters can pull';
@@ -121,7 +124,7 @@ export const PLATFORMS: readonly Platform[] = [
   },
   {
     suits: ({ address }) => address.scheme === 's3',
-    copies: ['dist/lambda', 'deploy/aws', ...FOR_GITOPS],
+    copies: ['dist/lambda', 'deploy/aws', 'deploy/terraform', ...FOR_GITOPS],
     tool: 'osls',
     deploy: ['npx osls deploy'],
     setup: (hasImage) => [setupStep('aws.sh', hasImage)],
@@ -160,8 +163,15 @@ function chartValuesText(template: string, { store, publicKeys, statusDigests, r
 }
 
 function wranglerText(template: string, values: ProjectValues): string {
+  const { id, dataset } = namesOf(values.name);
+  const route = `# Clusters call this domain. Its firewall must let them through: docs/deploy/cloudflare.md#the-domain.
+routes = [{pattern = "${values.domain}", custom_domain = true}]
+workers_dev = false`;
   return filled(template, [
     inProject(values),
+    [/(?<=^(?:name|service) = ")postern/gm, id],
+    [/(?<=^dataset = ")postern/m, dataset],
+    ...(values.domain ? [[/^#.*\nworkers_dev = true$/m, route] as const] : []),
     [/^# Cloudflare Workers\..*$/m, '# The function as a Cloudflare Worker: `npx wrangler deploy`.'],
     [/^# The playground .*\n(?:#.*\n)+\n/m, ''],
     [
@@ -179,6 +189,7 @@ function wranglerStoreText(template: string, values: ProjectValues): string {
   const { bucket, jurisdiction } = values.address;
   return filled(template, [
     inProject(values),
+    [/(?<=^name = ")postern/m, namesOf(values.name).id],
     [/^bucket_name = .*$/m, `bucket_name = "${bucket}"${jurisdiction && `\njurisdiction = "${jurisdiction}"`}`],
   ]);
 }
@@ -188,6 +199,7 @@ function serverlessText(template: string, values: ProjectValues): string {
   const { bucket, prefix } = address;
   return filled(template, [
     [/^# AWS Lambda behind.*$/m, '# The function on AWS Lambda behind a function URL: `npx osls deploy`.'],
+    [/(?<=^service: )postern/m, namesOf(values.name).id],
     [/dist\/lambda/g, 'postern/lambda'],
     [/^ {2}bucket: .*$/m, `  bucket: "${bucket}"`],
     [/^ {2}root: .*$/m, `  root: \${self:custom.bucket}${prefix && `/${prefix}`}`],

@@ -4,7 +4,7 @@ import { InputError } from '#engine/diagnostics';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import type { ProjectValues } from './values.ts';
 
-interface Fields extends Pick<ProjectValues, 'store' | 'service' | 'publicKeys' | 'out' | 'branch'> {
+interface Fields extends Pick<ProjectValues, 'name' | 'store' | 'service' | 'publicKeys' | 'out' | 'branch'> {
   readonly url: string | undefined;
   readonly hasCertificate: boolean;
   readonly sealingKey: string | undefined;
@@ -20,6 +20,9 @@ export function projectText(fields: Fields): string {
   const sections = [
     `# yaml-language-server: $schema=postern/schemas/postern.json
 # The project of a fleet. All commands of postern read this file.`,
+    fields.name &&
+      `# Tells this project from others in the repository or account. Its workflow, variables and function are named after it.
+name: "${fields.name}"`,
     `# Where the bundles are: ${STORE_FORMS}.
 store: ${store}`,
     `# The channel that commands use when none is given, and the policies that go there.

@@ -19,12 +19,11 @@ export interface Upgraded {
 }
 
 /** `source` is the folder of the package. Throws `InputError`. */
-export async function upgradeProject(folder: string, source: string): Promise<Upgraded> {
-  const { store, url, publicKeys, out, branch, sealingKey, image } = await loadProject(folder);
+export async function upgradeProject(folder: string, source: string, defaultBranch: string): Promise<Upgraded> {
+  const { name, store, url, publicKeys, out, branch, sealingKey, image } = await loadProject(folder);
   const target = targetOf(store, url);
   const present = PLATFORMS.filter(({ copies }) => existsSync(copyOf(folder, copies[0])));
   const platform = present.find((one) => one.suits(target)) ?? platformOf(target);
-  for (const one of new Set([platform, ...present])) await copyBuilt(source, folder, one, true);
 
   const read = (name: string): Promise<string | undefined> =>
     readFile(join(folder, name), 'utf8').then(
@@ -45,10 +44,13 @@ export async function upgradeProject(folder: string, source: string): Promise<Up
     statusDigests,
     region,
     branch,
-    subfolder: subfolderOf(folder, branch),
+    name,
+    defaultBranch,
+    subfolder: branch && subfolderOf(folder),
     unseals: sealingKey !== undefined,
     out: out && (relative(folder, out) || '.'),
   };
+  for (const one of new Set([platform, ...present])) await copyBuilt(source, folder, one, values, true);
   let patch = '';
   for (const [name, text] of Object.entries(await renderTemplates(source, platform, values))) {
     const before = await read(name);

@@ -1,23 +1,28 @@
 /** What the templates of a project are filled with. */
 import { relative, resolve, sep } from 'node:path';
 import { InputError } from '#engine/diagnostics';
-import { repositoryOf } from '#fleet/project';
+import { namesOf, repositoryOf } from '#fleet/project';
 import { parseStoreAddress, type StoreAddress } from '#runtime/settings/schemes.ts';
-import { WORKFLOW_FILE } from './workflow/steps.ts';
 
 /** Where the bundles and the function are. This decides the platform. */
 export interface Target {
   readonly store: string;
   /** All parts are empty for a folder. */
   readonly address: StoreAddress;
+  /** The host of the function's URL, if a Worker can have it as a custom domain. */
+  readonly domain: string | undefined;
   /** The Kubernetes Service that the URL of the function names. */
   readonly service: { readonly namespace: string; readonly name: string } | undefined;
 }
 
 export interface ProjectValues extends Target {
+  /** As in postern.yaml. */
+  readonly name?: string | undefined;
+  /** The branch whose merges the workflow syncs. */
+  readonly defaultBranch: string;
   /** The folder for the manifests of `sync`, from that of the project. Absent when `sync` applies them itself. */
   readonly out?: string | undefined;
-  /** The branch to which CI pushes them. Absent when it commits them to main. */
+  /** The branch to which CI pushes them. Absent when it commits them to the default branch. */
   readonly branch?: string | undefined;
   /** The path of the project from the root of its repository, if the workflow is written there. */
   readonly subfolder?: string | undefined;
@@ -41,23 +46,25 @@ export function targetOf(store: string, url: string | undefined): Target {
     throw new InputError(`--url must be a URL with https://, not \`${url}\``);
   const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(?:\.|$)/.exec(url ? new URL(url).hostname : '') ?? [];
   const service = name && namespace ? { name, namespace } : undefined;
+  const [, host] = /^https:\/\/((?:[a-z\d-]+\.)+[a-z][a-z\d-]*)\/*$/.exec(url?.toLowerCase() ?? '') ?? [];
+  const domain = host?.endsWith('.workers.dev') ? undefined : host;
   try {
-    return { store, service, address: parseStoreAddress(store) ?? FOLDER };
+    return { store, service, domain, address: parseStoreAddress(store) ?? FOLDER };
   } catch (error) {
     throw new InputError(error instanceof Error ? error.message : String(error));
   }
 }
 
 /** The `subfolder` of a project. Only one with a `branch` has its workflow in the root of a larger repository. */
-export function subfolderOf(folder: string, branch: string | undefined): string | undefined {
-  const root = branch === undefined ? undefined : repositoryOf(folder);
+export function subfolderOf(folder: string): string | undefined {
+  const root = repositoryOf(folder);
   return (root && relative(root, resolve(folder)).replaceAll(sep, '/')) || undefined;
 }
 
 /** From the project. GitHub runs only the workflows in the root of a repository. */
-export function workflowPath({ subfolder }: ProjectValues): string {
+export function workflowPath({ subfolder, name }: Pick<ProjectValues, 'subfolder' | 'name'>): string {
   const root = subfolder === undefined ? '' : `${subfolder.replace(/[^/]+/g, '..')}/`;
-  return `${root}.github/workflows/${WORKFLOW_FILE}`;
+  return `${root}.github/workflows/${namesOf(name).workflow}.yml`;
 }
 
 /** A template of the package with other values. Throws when a pattern no longer fits it. */

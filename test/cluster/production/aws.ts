@@ -9,6 +9,7 @@ import { packageLambda } from '../../fleet/scaffold/packaged.ts';
 import { startGateway } from '../aws-account.ts';
 import { startFunctionUrl } from '../function-url.ts';
 import { startS3Server } from '../s3-server.ts';
+import { awsCli, emptyAccount } from './aws-cli.ts';
 import { byCommand } from './stand-ins.ts';
 
 export async function startAws(folder, programs, tls) {
@@ -16,7 +17,7 @@ export async function startAws(folder, programs, tls) {
   const gateway = await startGateway(Number(new URL(s3.endpoint).port), s3.credentials.accessKeyId);
   const trusts = new Map();
   const packages = new Map();
-  const state = { deployed: undefined, hasProvider: false };
+  const state = { deployed: undefined, ...emptyAccount(`${lambda.url}/`) };
   const network = { AWS_ENDPOINT_URL: gateway.url, AWS_EC2_METADATA_DISABLED: 'true' };
   const as = (role) => ({ AWS_ACCESS_KEY_ID: role, AWS_SECRET_ACCESS_KEY: s3.credentials.secretAccessKey });
 
@@ -43,6 +44,7 @@ export async function startAws(folder, programs, tls) {
     if (env.AWS_ACCESS_KEY_ID !== 'admin' && JSON.stringify(wanted.rights) !== JSON.stringify(state.deployed?.rights))
       throw new Error('the role of the workflow may not change the role of the function');
     state.deployed = wanted;
+    state.functions[wanted.FunctionName] = wanted.Environment.Variables;
     gateway.roles.set('function', wanted.rights);
     await lambda.coldStart(wanted.task, wanted.Handler, {
       ...wanted.Environment.Variables,
@@ -55,10 +57,14 @@ export async function startAws(folder, programs, tls) {
     return 'Service deployed\n';
   }
 
+  function removeFunction() {
+    lambda.isDown = true;
+    delete state.functions[state.deployed.FunctionName];
+  }
+
   /** Each role and each policy of the stack becomes a principal of its logical name. */
-  async function deployStack({ args, cwd, flag }) {
+  async function deployStack({ cwd, flag }, given) {
     const template = parse(await readFile(join(cwd, flag('--template-file')), 'utf8'));
-    const given = Object.fromEntries(args.filter((one) => one.includes('=')).map((one) => one.split('=')));
     const parameters = { ...given, 'AWS::Region': s3.region };
     for (const name of Object.keys(given)) if (!template.Parameters[name]) throw new Error(`no parameter ${name}`);
     for (const [name, { Type }] of Object.entries(template.Resources)) {
@@ -74,11 +80,14 @@ export async function startAws(folder, programs, tls) {
     bucket: s3.bucket,
     region: s3.region,
     lambda,
+    stacks: state.stacks,
+    functions: state.functions,
     refused: gateway.refused,
     /** How every machine finds the bucket. */
     network,
     as,
-    assume(role, claims) {
+    assume(arn, claims) {
+      const role = arn.split('-').at(-1);
       const keys = Object.entries(claims).map(([key, value]) => [`token.actions.githubusercontent.com:${key}`, value]);
       if (
         !(
@@ -89,19 +98,8 @@ export async function startAws(folder, programs, tls) {
         throw new Error(`${claims.sub} may not assume the role \`${role}\``);
       return as(role);
     },
-    npx: byCommand({ 'osls deploy': deployFunction }),
-    cli: byCommand({
-      'cloudformation deploy': deployStack,
-      'cloudformation describe-stacks': ({ flag }) => /OutputKey=='(\w+)'/.exec(flag('--query'))[1],
-      's3api head-bucket': () => '',
-      'lambda list-functions': () => state.deployed?.Environment.Variables.POSTERN_BUCKET,
-      'lambda get-function-url-config': () => `${lambda.url}/\n`,
-      'iam list-open-id-connect-providers': () => (state.hasProvider ? '/token.actions.githubusercontent.com' : ''),
-      'iam create-open-id-connect-provider': () => {
-        if (state.hasProvider) throw new Error('EntityAlreadyExists');
-        state.hasProvider = true;
-      },
-    }),
+    npx: byCommand({ 'osls deploy': deployFunction, 'osls remove': removeFunction }),
+    cli: awsCli(state, deployStack),
     stop: () => Promise.all([lambda.stop(), gateway.stop(), s3.stop()]),
   };
 }

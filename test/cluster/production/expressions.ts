@@ -1,14 +1,21 @@
 /** GitHub's expressions, as far as the generated workflow uses them. Their operators are those of JavaScript. */
 import { runInNewContext } from 'node:vm';
 
+/** `labels.*.name` is the name of each label. */
+function propertyOf(value, key) {
+  if (key === '*') return value;
+  return Array.isArray(value) ? value.map((item) => item[key]) : value?.[key];
+}
+
 /** A property that is not there is the empty string. No run is cancelled. */
 export function evaluate(text, context) {
-  const code = text.replace(/^\$\{\{(.*)\}\}$/, '$1').replace(/'[^']*'|[a-z][\w.-]*(\(\))?/gi, (token) => {
+  const code = text.replace(/^\$\{\{(.*)\}\}$/, '$1').replace(/'[^']*'|[a-z][\w.*-]*(\(\))?/gi, (token) => {
     if (token.startsWith("'")) return token;
     if (token === 'cancelled()') return 'false';
+    if (token === 'contains') return '((list, item) => list.includes(item))';
     const path = token.split('.');
     if (!(path[0] in context)) throw new Error(`\`${token}\` is not known in ${text}`);
-    return JSON.stringify(path.reduce((value, key) => value?.[key], context) ?? '');
+    return JSON.stringify(path.reduce(propertyOf, context) ?? '');
   });
   return runInNewContext(code);
 }

@@ -41,7 +41,7 @@ export const bootstrapped = (name, url) => [
     apiVersion: 'source.toolkit.fluxcd.io/v1',
     kind: 'GitRepository',
     metadata: { name: 'flux-system', namespace: 'flux-system' },
-    spec: { interval: '1m', url, ref: { branch: 'main' }, secretRef: { name: 'flux-system' } },
+    spec: { interval: '1m', url, ref: { branch: 'master' }, secretRef: { name: 'flux-system' } },
   },
   kustomization('flux-system', `./clusters/${name}`),
 ];

@@ -9,6 +9,9 @@ import { runWorkflow } from './workflow.ts';
 
 export const soon = (check, timeout = 100_000) => vi.waitFor(check, { timeout, interval: 1_000 });
 
+/** For checks that start no process. */
+const promptly = (check) => vi.waitFor(check, { timeout: 100_000, interval: 200 });
+
 export const [VIOLATOR, COMPLIANT] = [true, false];
 export const DENIAL = 'privileged containers are not allowed';
 
@@ -21,9 +24,9 @@ const OWN_OBJECTS = [
   '/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system',
 ];
 
-/** The code blocks below a heading of docs/start/production.md. */
-export async function manual(heading) {
-  const page = await readFile('docs/start/production.md', 'utf8');
+/** The code blocks below a heading of the manual. */
+export async function manual(heading, path = 'docs/start/production.md') {
+  const page = await readFile(path, 'utf8');
   const [section] = page.split(`\n## ${heading}\n`)[1].split('\n## ');
   return [...section.matchAll(/^```.*\n([^`]*)^```/gm)].map(([, body]) => body);
 }
@@ -41,8 +44,8 @@ export function createTeam(world) {
   const create = (name, path, object) =>
     callApi(clusters[name].server, `${path}?dryRun=All`, object).then(() => 'admitted', String);
 
-  async function workflow(event, branch, jobs, inputs) {
-    const ran = await runWorkflow(world, event, await github.tip(branch), inputs);
+  async function workflow(event, branch, jobs, options) {
+    const ran = await runWorkflow(world, event, await github.tip(branch), options);
     expect(ran.jobs, ran.log).toEqual(jobs);
     return ran.log;
   }
@@ -72,15 +75,25 @@ export function createTeam(world) {
     /** A pull request with a green plan, and its merge. Without a branch, of all changes in the clone. Resolves to the logs. */
     async merge(pushed, results = {}) {
       const branch = pushed ?? (await push());
-      const plan = await workflow('pull_request', branch, { test: 'success', plan: results.plan ?? 'success' });
+      const plan = await workflow(
+        'pull_request',
+        branch,
+        { test: 'success', plan: 'success' },
+        { labels: results.labels },
+      );
       await github.merge(branch);
       const { deploy = 'success', sync = 'success' } = results;
-      return { plan, sync: await workflow('push', 'main', { test: 'success', deploy, sync }) };
+      return { plan, sync: await workflow('push', 'master', { test: 'success', deploy, sync }) };
+    },
+    /** For a change whose plan would show nothing new. */
+    async mergeWithoutPlan() {
+      await github.merge(await push());
+      await workflow('push', 'master', { test: 'success', deploy: 'success', sync: 'success' });
     },
     /** Runs a script that ends with `gh workflow run`, and then that run. */
     async dispatch(script, jobs = { sync: 'success' }) {
       await run(script);
-      return workflow('workflow_dispatch', 'main', jobs, github.dispatched.shift());
+      return workflow('workflow_dispatch', 'master', jobs, { inputs: github.dispatched.shift() });
     },
     /** `admitted`, or the error. The first policy denies only with this label. */
     pod: (cluster, privileged, name = 'web') =>
@@ -96,8 +109,8 @@ export function createTeam(world) {
     /** Waits for Flux. Then each cluster has the team's objects as they were, and judges Pods. */
     async expectEnforcing(denial = DENIAL) {
       for (const name of Object.keys(clusters)) {
-        await soon(clusters[name].flux.check);
-        await soon(async () => expect(await team.pod(name, VIOLATOR)).toContain(denial));
+        await promptly(clusters[name].flux.check);
+        await promptly(async () => expect(await team.pod(name, VIOLATOR)).toContain(denial));
         expect(await team.pod(name, COMPLIANT)).toBe('admitted');
         expect(await versionsIn(name)).toEqual(own[name]);
       }
@@ -114,9 +127,9 @@ export function createTeam(world) {
     /** All of that, and the Pods are ready, `status` and the hourly `doctor` are green, and IAM has refused nothing. */
     async expectHealthy() {
       await team.expectEnforcing();
-      for (const { pods } of Object.values(clusters)) await soon(pods.check);
+      for (const { pods } of Object.values(clusters)) await promptly(pods.check);
       await team.expectStatus();
-      await workflow('schedule', 'main', { doctor: 'success' });
+      await workflow('schedule', 'master', { doctor: 'success' });
       expect(github.dispatched).toEqual([]);
       expect(Object.values(clusters).flatMap(({ pods }) => pods.crashes)).toEqual([]);
       expect(world.aws.refused).toEqual([]);

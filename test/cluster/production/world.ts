@@ -65,7 +65,7 @@ export async function startWorld(names) {
   const authority = at('authority.crt');
   await writeFile(authority, tls.cert);
   vi.stubEnv('SSL_CERT_FILE', authority);
-  const [aws, github] = await Promise.all([startAws(folder, programs, tls), createGitHub(folder)]);
+  const [aws, github] = await Promise.all([startAws(folder, programs, tls), createGitHub(folder, 'master')]);
   const internet = { ...aws.network, NODE_EXTRA_CA_CERTS: authority };
   const machine = { ...internet, ...GO_SETTINGS, PATH: `${at('bin')}:${programs}:${process.env.PATH}`, NO_COLOR: '1' };
   const world = { folder, programs, aws, github, authority, internet, machine, bubblewrap: tools, images: new Map() };
@@ -101,7 +101,7 @@ export async function startWorld(names) {
     );
     await write(`laptop/gitops/clusters/${name}/apps.yaml`, yamlOf([kustomization('apps', './apps')]));
   }
-  const first = `git init -q -b main; git remote add origin ${github.address}; git add .; git commit -qm 'Add the shop'`;
+  const first = `git init -q -b master; git remote add origin ${github.address}; git add .; git commit -qm 'Add the shop'`;
   await mustBash(`${first}; git push -q origin HEAD:refs/heads/first`, at('laptop/gitops'), laptop);
   await github.merge('first');
 

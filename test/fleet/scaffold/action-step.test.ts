@@ -5,10 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
+import { loadVerbs } from '#apps/cli/commands.ts';
 import { workflowText } from '#fleet/scaffold/workflow/workflow.ts';
 import { interpolate } from '../../cluster/production/expressions.ts';
 
-const { steps } = parse(workflowText({ address: { scheme: 's3' }, out: 'out', branch: 'own' }, [])).jobs.sync;
+const { steps } = parse(
+  workflowText({ address: { scheme: 's3' }, out: 'out', branch: 'own', defaultBranch: 'main' }, []),
+).jobs.sync;
 
 /** Runs a step while the cluster `prod` waits. `commands` has the arguments of each program that it ran. */
 function run(name, inputs, programs = '') {
@@ -53,8 +56,42 @@ it.each([
   [{ action: 'rotate', target: `a ${TEXT}` }, [`${SYNC}|--no-publish|--rotate|--selector=a ${TEXT}`]],
   [{ action: 'disconnect', target: '$HOME;*' }, ['disconnect|--force|--|$HOME;*']],
   [{ action: 'finish' }, []],
+  [{ republish: true, 'allow-any-loss': false, deployed: false }, [`${SYNC}|--allow-deletion|--republish`]],
+  [{ 'no-publish': true, 'forget-previous': true }, [`${SYNC}|--forget-previous|--allow-deletion|--no-publish`]],
+  [
+    { action: 'promote', 'allow-stale': true },
+    ['promote|--allow-stale|--|stable', `${SYNC}|--allow-stale|--no-publish`],
+  ],
+  [
+    { action: 'rollback', to: TEXT, deployed: true },
+    [`rollback|--to=${TEXT}|--deployed|--`, `${SYNC}|--deployed|--no-publish`],
+  ],
 ])('%j runs %j', (inputs, commands) => {
   expect(run('Run postern', inputs)).toEqual({ status: 0, commands, waits: inputs.action !== 'suspend' });
+});
+
+it('each flag that a message names can be given', async () => {
+  const named = String(spawnSync('grep', ['-rhoE', '--', '--[a-z-]+', 'src/fleet/operations']).stdout).split('\n');
+  const verbs = (await loadVerbs()).filter(({ name }) => ['sync', 'promote', 'rollback'].includes(name));
+  const flags = verbs.flatMap((verb) => Object.keys(verb.flags).map((flag) => `--${flag}`));
+  const script = steps.find(({ name }) => name === 'Run postern').run;
+  // These only choose a folder, print, or change files of the project, which takes a pull request.
+  const local = [
+    '--project',
+    '--out',
+    '--adopt',
+    '--roles',
+    '--dry-run',
+    '--impact',
+    '--renew-certificate',
+    '--certificate-applied',
+  ];
+  expect(named).toContain('--republish');
+  expect(flags.filter((flag) => named.includes(flag) && !local.includes(flag) && !script.includes(flag))).toEqual([]);
+});
+
+it('without a deploy key or an App, the job does not fall back to its own token', () => {
+  expect(run('Fail without access', {}).status).toBe(1);
 });
 
 it('a canary without a target is not a sync of all clusters', () => {

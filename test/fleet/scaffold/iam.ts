@@ -3,7 +3,7 @@
 export const ACCOUNT = '123456789012';
 
 /** A part of a template with its functions evaluated. A `Ref` to a resource stays its name. */
-function resolved(value, parameters) {
+export function resolved(value, parameters) {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => resolved(item, parameters));
   const fields = Object.entries(value).map(([key, field]) => [key, resolved(field, parameters)]);

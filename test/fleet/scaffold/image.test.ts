@@ -24,7 +24,13 @@ const MIRROR = NEW.replace('registry.test', 'mirror.test');
 
 async function newProject(source, settings, options = {}) {
   const folder = await mkdtemp(join(parent, 'project-'));
-  const created = await createProject(folder, { source: SOURCES[source], store: 's3://a', contexts: [], ...options });
+  const created = await createProject(folder, {
+    source: SOURCES[source],
+    store: 's3://a',
+    contexts: [],
+    defaultBranch: 'main',
+    ...options,
+  });
   await appendFile(join(folder, 'postern.yaml'), settings);
   return { folder, ...created };
 }
@@ -50,7 +56,7 @@ it.each([
   ['clone', '', undefined, /^$/],
 ])('an upgrade to the %s build with %j gives the image %s', async (source, settings, image, expected) => {
   const { folder } = await newProject('old', settings);
-  const { warning = '' } = await upgradeProject(folder, SOURCES[source]);
+  const { warning = '' } = await upgradeProject(folder, SOURCES[source], 'main');
   expect((await loadProject(folder)).image).toBe(image);
   expect(warning).toMatch(expected);
 });

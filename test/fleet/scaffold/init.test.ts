@@ -66,6 +66,7 @@ it.each([
   ['--store', 's3://bundles/a//b', 'single slashes'],
   ['--store', 's3://bundles/*', 'use letters'],
   ['--url', 'localhost:8443', '--url must be'],
+  ['--name', 'my-team', '--name must have'],
   ['--context', '', '--context is empty'],
 ])('refuses %s "%s"', async (flag, value, why) => {
   expect(await init([flag, value])).toMatchObject({ code: 2, err: expect.stringContaining(why) });
@@ -140,6 +141,70 @@ describe.each(['s3://bundles/fleet', 'r2://abc/bundles'])('--gitops with %s', (s
     await postern(['init', '--upgrade', project], io);
     expect(io.output()).toMatch(/^\S+ is of this version now.*\n$/);
   });
+});
+
+const COMMIT = 'git -c user.name=a -c user.email=a@example.com commit -qm first --allow-empty';
+
+it.each([
+  ['the default branch is `master`', `git init -qb master; ${COMMIT}; git switch -qc feature`, 'master'],
+  [
+    'a clone knows it',
+    `git init -qb main; ${COMMIT}; git symbolic-ref refs/remotes/origin/HEAD refs/remotes/origin/a/b`,
+    'a/b',
+  ],
+  ['the repository is new', 'git init -qb trunk', 'trunk'],
+])('the workflow syncs the right branch if %s', async (_, line, branch) => {
+  inProject(line);
+  const env = { PATH: process.env.PATH };
+  await init(['--gitops', '--store', 's3://bundles'], env);
+  const text = await read('.github/workflows/policies.yml');
+  expect(parse(text).on.push.branches).toEqual([branch]);
+  expect(parse(text).jobs.sync.if).toContain(`'refs/heads/${branch}'`);
+  expect(text).not.toMatch(/\bmain\b/);
+  expect((await init(['--upgrade'], env)).out).toMatch(/^\S+ is of this version now.*\n$/);
+});
+
+it('two projects on Cloudflare share no name, also after an interrupted run and an upgrade', async () => {
+  inProject('git init -q');
+  const make = (path, io = testIo()) =>
+    postern(['init', join(folder, path), '--gitops', '--store=r2://abc/bundles'], io);
+  const namesIn = async (project, file) => {
+    await make(project);
+    await rm(join(folder, project, 'postern.yaml'));
+    await make(project);
+    const io = testIo();
+    await postern(['init', '--upgrade', join(folder, project)], io);
+    expect(io.output()).toMatch(/^\S+ is of this version now.*\n$/);
+    const text = await read(`.github/workflows/${file}`);
+    const { jobs, concurrency } = parse(text);
+    const { metadata, spec } = parse(await read(`${project}/postern/argo-cd.yaml`));
+    const workers = (await read(`${project}/wrangler.toml`)) + (await read(`${project}/wrangler.store.toml`));
+    return [
+      [concurrency.group, jobs.plan.name, jobs.sync.environment],
+      text.match(/secrets\.\w+(STORE|CLOUDFLARE)\w+|FROM \w+|\S+\.yml|\S+-manifests/g),
+      workers.match(/^(name|service|dataset) = .*/gm),
+      [metadata.name, spec.template.metadata.name, spec.template.spec.source.targetRevision],
+      spec.generators[0].clusters.selector.matchExpressions[0].key,
+    ].flat();
+  };
+  const [first, second] = [
+    await namesIn('production', 'policies.yml'),
+    await namesIn('staging', 'policies-staging.yml'),
+  ];
+  expect(first.filter((name) => second.includes(name))).toEqual([]);
+  const io = testIo();
+  expect([await make('eu/staging', io), io.errors()]).toEqual([2, expect.stringContaining('--name')]);
+});
+
+it.each([
+  [
+    'https://Gate.example.com/',
+    ['routes = [{pattern = "gate.example.com", custom_domain = true}]', 'workers_dev = false'],
+  ],
+  ['https://postern.team.workers.dev', ['workers_dev = true']],
+])('the Worker at %s has %j', async (url, lines) => {
+  await init(['--store', 'r2://abc/bundles', '--url', url]);
+  expect((await read('wrangler.toml')).match(/^(routes|workers_dev) .*/gm)).toEqual(lines);
 });
 
 it('--gitops needs a bucket', async () => {

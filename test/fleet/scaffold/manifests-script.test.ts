@@ -52,6 +52,12 @@ it('on main, the manifests go on top of a newer commit, which the job does not r
   ).toEqual(['approved', 'later', 'project/code', 'project/out/new/a', 'newer']);
 });
 
+it('a default branch of another name has the manifests in the project too', () => {
+  expect(run(`human trunk 'put later'; job; put out/a/a; manifests push out trunk trunk; files trunk`)).toContain(
+    'project/out/a/a',
+  );
+});
+
 it('the branch can change no other file of the job, also not through a link', () => {
   expect(
     run(`human own 'put code changed; mkdir -p out/a; ln -s ../../code out/a/link'

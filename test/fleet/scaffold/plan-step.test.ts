@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { workflowText } from '#fleet/scaffold/workflow/workflow.ts';
 
-const { run } = parse(workflowText({ address: { scheme: 's3' } }, [])).jobs.plan.steps.at(-1);
+const { run } = parse(workflowText({ address: { scheme: 's3' }, defaultBranch: 'main' }, [])).jobs.plan.steps.at(-1);
 
 it.each([
   [

@@ -22,6 +22,8 @@ const GROUPS = [
   'Workers Scripts Write',
   'Account Analytics Read',
   'Account Settings Read',
+  'Zone Read',
+  'Workers Routes Read',
 ].map((name) => ({ name, id: name }));
 
 async function newProject() {
@@ -37,7 +39,15 @@ async function newProject() {
     },
     'wrangler r2 bucket lifecycle list': () => cloud.made.join(),
     'wrangler r2 bucket': make,
-    'wrangler deploy --config': () => '',
+    'wrangler deployments status': () => {
+      if (!cloud.bound) throw new Error('This Worker does not exist on your account. [code: 10007]');
+      return '{"versions":[{"version_id":"v1"}]}';
+    },
+    'wrangler versions view v1': () =>
+      JSON.stringify({ resources: { bindings: [{ type: 'r2_bucket', bucket_name: cloud.bound }] } }),
+    'wrangler deploy --config': () => {
+      cloud.bound = 'bundles';
+    },
     'wrangler deploy': ({ env }) =>
       writeFile(
         env.WRANGLER_OUTPUT_FILE_PATH,
@@ -67,7 +77,11 @@ async function newProject() {
   const env = { HOME: folder, PATH: `${join(folder, 'bin')}:${jq}:${process.env.PATH}` };
   // Each stand-in reads its input to the end, so the token is the answer of `read` itself.
   const setUp = (image) =>
-    bash(`read() { token=pasted; }; export -f read; bash postern/setup/cloudflare.sh ${image}`, project, env);
+    bash(
+      `read() { if [ "$1" = -rsp ]; then token=pasted; else builtin read "$@"; fi; }; export -f read; bash postern/setup/cloudflare.sh ${image}`,
+      project,
+      env,
+    );
   return { project, github, cloud, setUp };
 }
 
@@ -95,6 +109,10 @@ it('it makes everything once, and gives jobs of other branches only the right to
       permission_groups: [{ id: `Workers R2 Storage Bucket Item ${right}` }],
     })),
   );
+  expect(cloud.tokens.map(({ policies }) => policies[2]?.permission_groups)).toEqual([
+    undefined,
+    [{ id: 'Zone Read' }, { id: 'Workers Routes Read' }],
+  ]);
   const ofToken = (count) => ({
     POSTERN_STORE_ACCESS_KEY_ID: `id-${count}`,
     POSTERN_STORE_SECRET_ACCESS_KEY: createHash('sha256').update(`value-${count}`).digest('hex'),
@@ -105,15 +123,26 @@ it('it makes everything once, and gives jobs of other branches only the right to
     postern: { ...ofToken(2), POSTERN_SIGNING_KEY: key, POSTERN_DEPLOY_KEY: expect.stringContaining('PRIVATE KEY') },
   });
   const workflow = await readFile(join(project, '.github/workflows/policies.yml'), 'utf8');
-  expect(new Set(workflow.match(/(?<=secrets\.)\w+/g))).toEqual(new Set(Object.keys(github.secrets.postern)));
+  expect(new Set(workflow.match(/(?<=secrets\.)\w+/g))).toEqual(
+    new Set([...Object.keys(github.secrets.postern), 'POSTERN_APP_KEY']),
+  );
   expect(() => github.secretsFor('postern', 'refs/heads/other')).toThrow('may not use');
 });
 
 it.each(['deployment-branch-policies', 'secret list'])('no secret is stored after `%s` has failed', async (failing) => {
   const { github, cloud, setUp } = await newProject();
+  github.settings.environments.postern = [];
+  github.secrets.postern = {};
   cloud.failing = failing;
   expect(await setUp('registry.test/postern:1')).toMatchObject({ code: 1, out: expect.stringContaining('HTTP 502') });
   expect(github.secrets).toEqual({ '': {}, postern: {} });
+});
+
+it('the Workers of another project are not replaced', async () => {
+  const { github, cloud, setUp } = await newProject();
+  cloud.bound = 'other';
+  expect(await setUp('a:1')).toMatchObject({ code: 2, out: expect.stringContaining('serves the bucket "other"') });
+  expect([cloud.bound, cloud.made, github.secrets]).toEqual(['other', [], { '': {} }]);
 });
 
 it.each(['', 'postern', "'a:1 b'"])('the image `%s` is refused before anything is made', async (image) => {

@@ -11,6 +11,7 @@ import { sendFacts } from '#fleet/operations';
 import { prefixesFor } from '#runtime/bundle';
 import { FOLDERS, retiredKey } from '#runtime/bundle/keys.ts';
 import { createAuditor, sendProbe } from '#sender';
+import { TERRAFORM_POLICIES, terraformPolicies } from '../../../scripts/terraform-policies.ts';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { condaPrograms } from '../../conda.ts';
 import { policy } from '../operations/manifests.ts';
@@ -19,6 +20,7 @@ import { ACCOUNT, allows, roleIn } from './iam.ts';
 import { packageLambda, runIn, TEMPLATE } from './packaged.ts';
 
 const linters = await condaPrograms('actionlint=1.7.12', 'shellcheck=0.11.0');
+const zizmor = await condaPrograms('zizmor=1.23.1');
 // From the PATH: the builds of conda-forge (1.46.0, 1.47.1) do not start.
 const hasCfnLint = !spawnSync('cfn-lint', ['--version']).error;
 const parent = await mkdtemp(join(tmpdir(), 'postern-templates-'));
@@ -27,7 +29,7 @@ const read = (path) => readFile(at(path), 'utf8');
 const FLAGS = {
   folder: [],
   aws: ['--store', 's3://bundles/fleet/'],
-  cloudflare: ['--store', 'r2://0123456789abcdef.eu/bundles'],
+  cloudflare: ['--store', 'r2://0123456789abcdef.eu/bundles', '--url', 'https://postern.example.com'],
   gitops: ['--store', 's3://bundles', '--gitops'],
   'gitops-cloudflare': ['--store', 'r2://0123456789abcdef/bundles', '--gitops'],
   chart: ['--store', 's3://bundles', '--url', 'https://postern.postern.svc'],
@@ -41,13 +43,29 @@ beforeAll(async () => {
     await postern(['init', at(name), ...flags], io);
     printed[name] = io.output();
   }
+  await mkdir(at('shared/.git'), { recursive: true });
+  for (const name of ['production', 'staging'])
+    await postern(['init', at(`shared/${name}`), ...FLAGS.gitops], testIo());
 }, 60_000);
 afterAll(() => rm(parent, { recursive: true, force: true }));
 
-it.skipIf(!linters).each(Object.keys(FLAGS))('actionlint accepts the workflow for %s', async (name) => {
+it.skipIf(!linters).each([...Object.keys(FLAGS), 'shared'])('actionlint accepts the workflow for %s', async (name) => {
   // This version is older than `queue`, which GitHub has had since May 2026.
   const flags = ['-ignore=unexpected key "queue"', `-shellcheck=${join(linters, 'shellcheck')}`];
   expect(await runIn(at(name), [join(linters, 'actionlint'), ...flags, WORKFLOW])).toBe('');
+});
+
+it.skipIf(!zizmor)('zizmor finds nothing, also when it is pedantic', async () => {
+  const files = [
+    ...Object.keys(FLAGS).map((name) => `${name}/${WORKFLOW}`),
+    'shared/.github/workflows/policies-staging.yml',
+  ];
+  const command = [join(zizmor, 'zizmor'), '--offline', '--pedantic', '--strict-collection', ...files];
+  expect(await runIn(parent, command)).toContain('No findings');
+});
+
+it('the Terraform module has the policies of the templates; `npm run docs` copies them', async () => {
+  expect(await readFile(TERRAFORM_POLICIES, 'utf8')).toBe(await terraformPolicies());
 });
 
 it.skipIf(!linters)('shellcheck accepts the scripts', async () => {

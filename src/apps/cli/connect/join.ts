@@ -7,7 +7,7 @@ import { shellCommand } from '#authoring/output';
 import type { Joined } from '#fleet/operations';
 import { declaredIn, joinCluster, manifestText } from '#fleet/operations';
 import type { Project } from '#fleet/project';
-import { declareFields, manifestSourceOf, NO_IMAGE, releasedImage, tokenVariable } from '#fleet/project';
+import { declareFields, manifestSourceOf, NO_IMAGE, namesOf, releasedImage, tokenVariable } from '#fleet/project';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '../certificate.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -65,7 +65,7 @@ export const joinFleet: Verb = defineVerb({
         : []),
       ...(joined.isReusing ? [REUSE_HINT] : []),
       isChanged ? `wrote ${file}, which has no secret: ${nextStep(project)}` : `${file} is up to date`,
-      ...(project.out === undefined ? [] : controllerLines(name, context, joined)),
+      ...(project.out === undefined ? [] : controllerLines(project, name, context, joined)),
       ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
       ...(image === undefined ? [NO_IMAGE_HINT] : []),
     ];
@@ -85,6 +85,7 @@ function nextStep({ out }: Project): string {
 }
 
 function controllerLines(
+  project: Project,
   name: string,
   context: string,
   { flux, anonymousUrl, tokenNamespace, fields }: Joined,
@@ -119,7 +120,7 @@ function controllerLines(
     'After the merge, run this where Argo CD runs. CLUSTER_SECRET is the name of its Secret for this cluster (docs/guides/gitops.md):',
     `  TOKEN=$(${readToken} | base64 -d)`,
     '  kubectl -n argocd annotate secret "$CLUSTER_SECRET" --overwrite postern-token="$TOKEN"',
-    `  kubectl -n argocd label secret "$CLUSTER_SECRET" --overwrite postern/cluster=${name}`,
+    `  kubectl -n argocd label secret "$CLUSTER_SECRET" --overwrite ${namesOf(project.name).id}/cluster=${name}`,
     'For the first cluster, also apply the ApplicationSet. REPO_URL is this repository as Argo CD knows it:',
     '  sed "s|repoURL: .*|repoURL: $REPO_URL|" postern/argo-cd.yaml | kubectl apply -f -',
   ];

@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 import { packageFolder } from '#authoring/files';
 import { type ExitCode, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { PROJECT_FILE, SECRETS } from '#fleet/project';
+import { defaultBranchOf, PROJECT_FILE, SECRETS } from '#fleet/project';
 import { type Created, createProject, upgradeProject } from '#fleet/scaffold';
 import { BUCKET_FORMS } from '#runtime/settings/schemes.ts';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '../certificate.ts';
@@ -31,32 +31,43 @@ export const init: Verb = defineVerb({
     gitops: {
       help: 'for production with Flux or Argo CD: --prefilter, and --out with a folder and a branch of its own',
     },
+    name: {
+      value: 'name',
+      help: 'for a further project in a repository or cloud account: a part of all its names there',
+    },
     upgrade: { help: 'bring this version of postern into a project, and show how its templates differ' },
   },
   examples: [
     ['postern init fleet --context prod --prefilter', 'on this machine'],
     ['postern init admission --gitops --store s3://postern-bundles', 'for production on AWS Lambda'],
-    ['postern init admission --gitops --store r2://<account>/postern-bundles', 'on Cloudflare Workers'],
+    [
+      'postern init admission --gitops --store r2://<account>/postern-bundles --url https://postern.example.com',
+      'on Cloudflare Workers',
+    ],
     ['postern init --upgrade fleet', 'after an update of postern'],
   ],
   async run(args, io): Promise<ExitCode> {
     const [folder, ...more] = args.paths;
     if (folder === undefined || more.length > 0) throw new InputError('give one folder');
     const source = await packageFolder(io, 'the templates of a project');
+    const defaultBranch = await defaultBranchOf(folder, io);
     if (args.given('upgrade')) {
+      if (args.given('name')) throw new InputError(`--upgrade changes no setting: write \`name\` into ${PROJECT_FILE}`);
       if (args.given('context')) throw new InputError(`--upgrade adds no clusters: write them into ${PROJECT_FILE}`);
       if (args.given('prefilter'))
         throw new InputError(`--upgrade changes no setting: write \`prefilter: true\` into ${PROJECT_FILE}`);
       if (args.given('gitops'))
         throw new InputError(`--upgrade changes no setting: write \`out\` and \`branch\` into ${PROJECT_FILE}`);
       if (args.given('out')) throw new InputError(`--upgrade changes no setting: write \`out\` into ${PROJECT_FILE}`);
-      const { patch, warning } = await upgradeProject(folder, source);
+      const { patch, warning } = await upgradeProject(folder, source, defaultBranch);
       io.out(upgradedText(folder, patch));
       if (warning) io.err(`warning: ${warning}\n`);
       return 0;
     }
     const created = await createProject(folder, {
       source,
+      defaultBranch,
+      name: args.text('name'),
       store: args.text('store'),
       url: args.text('url'),
       region: io.env['AWS_REGION'] || io.env['AWS_DEFAULT_REGION'] || undefined,

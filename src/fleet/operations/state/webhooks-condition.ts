@@ -4,6 +4,7 @@ import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { CHECK_FILES } from '../hints.ts';
 import { hasAksExemptions } from '../objects/aks.ts';
 import type { Installed } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -68,8 +69,7 @@ function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport
 /** Completes "revision 5 needs …". */
 function missingWebhooks({ name, cluster, wanted, newest, fix }: ClusterState): string {
   const { out, unwritten } = connectionOf(name, cluster).record;
-  if (out !== undefined && unwritten)
-    return `new webhooks: ${fix}. They wait for facts, so first check that Flux or Argo CD has applied its newest files`;
+  if (out !== undefined && unwritten) return `new webhooks: ${fix}. They wait for facts, so ${CHECK_FILES}`;
   const areWritten = out !== undefined && newest && isSameView(newest, wanted);
   return areWritten ? 'its newest files: commit them, and let Flux or Argo CD apply them' : `new webhooks: ${fix}`;
 }

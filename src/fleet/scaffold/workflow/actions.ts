@@ -3,18 +3,37 @@ import { shellCommand } from '#authoring/output';
 import { COMMAND, expression, GH_TOKEN } from './steps.ts';
 
 const NAMES = `"\${words[@]}"`;
-const SYNC = 'postern sync -o markdown';
+
+/** Flags that messages name as a remedy, each with the description of its checkbox. */
+const REMEDIES = {
+  // A merge alone refuses this, because it is usually a typo.
+  'allow-any-loss': 'Let a cluster lose a Deny binding or its folder',
+  republish: 'Publish policies that a rollback took back',
+  'no-publish': 'Only update the clusters, and keep a canary, shadow or rollback',
+  'allow-stale': 'Go on although the branch lacks the commit that was last published',
+  'forget-previous': 'Drop what the webhooks keep for a rollback',
+  deployed: 'The new function is deployed, although the job cannot reach it',
+} as const;
+
+function variableOf(flag: string): string {
+  return flag.toUpperCase().replaceAll('-', '_');
+}
+
+/** Shell text that gives each of these flags if its box was checked. */
+function ifChecked(...flags: readonly (keyof typeof REMEDIES)[]): string {
+  return flags.map((flag) => `\${${variableOf(flag)}:+--${flag}}`).join(' ');
+}
 
 /** The script of each action. `finish` has none: the step for second stages follows every action. */
 const SCRIPTS: Readonly<Record<string, string>> = {
-  sync: `${SYNC} "$allow"`,
-  canary: `${SYNC} "$allow" --selector="\${TARGET:?give the labels of the clusters as the target, like env=dev}"`,
-  shadow: `${SYNC} "$allow" --shadow`,
+  sync: `publish ${ifChecked('no-publish')}`,
+  canary: `publish --selector="\${TARGET:?give the labels of the clusters as the target, like env=dev}"`,
+  shadow: 'publish --shadow',
   // A move of the channel changes no webhook, and an outage is judged by the webhooks.
-  promote: `postern promote "\${removal[@]}" -- "\${words[@]:-stable}"; ${SYNC} --no-publish`,
-  rollback: `postern rollback -- ${NAMES}; ${SYNC} --no-publish`,
+  promote: `postern promote ${ifChecked('allow-any-loss', 'allow-stale', 'deployed')} -- "\${words[@]:-stable}"; sync --no-publish`,
+  rollback: `postern rollback \${TO:+--to="$TO"} ${ifChecked('deployed')} -- ${NAMES}; sync --no-publish`,
   suspend: `if [ "$TARGET" = '*' ]; then postern suspend --all; else postern suspend -- ${NAMES}; fi`,
-  rotate: `${SYNC} --no-publish --rotate \${TARGET:+--selector="$TARGET"}`,
+  rotate: `sync --no-publish --rotate \${TARGET:+--selector="$TARGET"}`,
   disconnect: `postern disconnect --force -- ${NAMES}`,
   finish: ':',
 };
@@ -31,8 +50,10 @@ export const BY_HAND: object = {
       description: 'canary, shadow: the number of an approved pull request, to try its policies',
       type: 'string',
     },
-    // A merge alone refuses this, because it is usually a typo.
-    'allow-any-loss': { description: 'Let a label or selector take a Deny binding from a cluster', type: 'boolean' },
+    to: { description: 'rollback: the revision; by default the one before', type: 'string' },
+    ...Object.fromEntries(
+      Object.entries(REMEDIES).map(([flag, description]) => [flag, { description, type: 'boolean' }]),
+    ),
   },
 };
 
@@ -62,12 +83,16 @@ export function actionStep(env: object, out: string | undefined): object {
       ...env,
       ACTION: expression("inputs.action || 'sync'"),
       TARGET: expression('inputs.target'),
-      ALLOW_REMOVAL: expression('inputs.allow-any-loss'),
+      TO: expression('inputs.to'),
+      ...Object.fromEntries(
+        Object.keys(REMEDIES).map((flag) => [variableOf(flag), expression(`inputs.${flag} || ''`)]),
+      ),
     },
     run: `postern() { ${COMMAND} "$@" | tee -a "$GITHUB_STEP_SUMMARY"; }
 read -ra words <<< "$TARGET"
-allow=--allow-deletion removal=()
-if [ "$ALLOW_REMOVAL" = true ]; then allow=--allow-any-loss removal=(--allow-any-loss); fi
+allow=${ifChecked('allow-any-loss')}
+sync() { postern sync -o markdown ${ifChecked('allow-stale', 'forget-previous', 'deployed')} "$@"; }
+publish() { sync "\${allow:---allow-deletion}" ${ifChecked('republish')} "$@"; }
 case $ACTION in
 ${cases.join('')}esac
 `,

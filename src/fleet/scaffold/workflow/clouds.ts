@@ -1,6 +1,7 @@
 /** How jobs sign in to the cloud of a store. */
+import type { ProjectNames } from '#fleet/project';
 import type { StoreAddress } from '#runtime/settings/schemes.ts';
-import { ACTIONS, expression, secrets } from './steps.ts';
+import { ACTIONS, expression } from './steps.ts';
 
 export interface Cloud {
   readonly permissions?: object;
@@ -13,13 +14,14 @@ export interface Cloud {
   readonly alarm?: object;
 }
 
-/** `prefix` begins the names of variables and secrets that other workflows of the repository could have too. */
-export function cloudOf({ scheme, account }: StoreAddress, prefix: string): Cloud {
-  if (scheme === 's3') return aws(prefix);
-  return scheme === 'r2' ? cloudflare(account, prefix) : {};
+/** `prefix` begins the names with AWS and CLOUDFLARE, which other workflows of the repository could have too. */
+export function cloudOf({ scheme, account }: StoreAddress, names: ProjectNames, prefix: string): Cloud {
+  if (scheme === 's3') return aws(names, prefix);
+  return scheme === 'r2' ? cloudflare(account, names, prefix) : {};
 }
 
-function aws(prefix: string): Cloud {
+function aws(names: ProjectNames, prefix: string): Cloud {
+  const keyName = `vars.${names.prefix}SIGNING_KEY_SECRET`;
   return {
     permissions: { 'id-token': 'write' },
     login: (role) => ({
@@ -31,8 +33,8 @@ function aws(prefix: string): Cloud {
     }),
     signingKey: {
       name: 'Fetch the signing key from Secrets Manager',
-      if: "vars.POSTERN_SIGNING_KEY_SECRET && inputs.action != 'suspend'",
-      env: { NAME: expression('vars.POSTERN_SIGNING_KEY_SECRET') },
+      if: `${keyName} && inputs.action != 'suspend'`,
+      env: { NAME: expression(keyName) },
       run: `umask 077
 mkdir -p .postern
 aws secretsmanager get-secret-value --secret-id "$NAME" --query SecretString --output text > .postern/signing-key.pem
@@ -41,10 +43,13 @@ aws secretsmanager get-secret-value --secret-id "$NAME" --query SecretString --o
   };
 }
 
-function cloudflare(account: string, prefix: string): Cloud {
+function cloudflare(account: string, names: ProjectNames, prefix: string): Cloud {
   const env = { CLOUDFLARE_API_TOKEN: expression(`secrets.${prefix}CLOUDFLARE_API_TOKEN`) };
   return {
-    storeEnv: secrets('POSTERN_STORE_ACCESS_KEY_ID', 'POSTERN_STORE_SECRET_ACCESS_KEY'),
+    storeEnv: {
+      POSTERN_STORE_ACCESS_KEY_ID: expression(`secrets.${names.prefix}STORE_ACCESS_KEY_ID`),
+      POSTERN_STORE_SECRET_ACCESS_KEY: expression(`secrets.${names.prefix}STORE_SECRET_ACCESS_KEY`),
+    },
     deployEnv: env,
     // Two hours: GitHub starts scheduled runs late.
     alarm: {
@@ -52,7 +57,7 @@ function cloudflare(account: string, prefix: string): Cloud {
       env,
       run: `found=$(curl --silent --show-error --fail --header "Authorization: Bearer $CLOUDFLARE_API_TOKEN" \\
   https://api.cloudflare.com/client/v4/accounts/${account}/analytics_engine/sql --data-binary "
-  SELECT blob1 AS metric, blob2 AS cluster_name, SUM(_sample_interval * double1) AS total FROM postern
+  SELECT blob1 AS metric, blob2 AS cluster_name, SUM(_sample_interval * double1) AS total FROM ${names.dataset}
   WHERE timestamp > NOW() - INTERVAL '2' HOUR AND (blob1 = 'Undecided' OR blob1 = 'Errors' OR blob1 = 'StoreFailures')
   GROUP BY metric, cluster_name FORMAT JSONEachRow")
 echo "$found"
