@@ -85,8 +85,8 @@ describe('with the examples of the manual', () => {
   });
 });
 
-it('it admits no object that has no Pod, such as a PersistentVolume', () => {
-  const spec = { policies: ['host-path-volumes'], checks: ['host-path'], allow: { hostPaths: [{ path: '/data' }] } };
+it.each([{ hostPaths: [{ path: '/data' }] }, { sysctls: [] }])('%j admits no object without a Pod', (allow) => {
+  const spec = { policies: ['host-path-volumes'], checks: ['host-path'], allow };
   const set = loadPolicies(viewOf(compile([shippedDenying(spec.policies), excepting(spec)]), { now: 0 }));
   const { verdict } = decide(set, 'validate', requestFor({ hostPath: { path: '/' } }, 'PersistentVolume', ''));
   expect(verdict.status.message).toContain('hostPath.path is /');
