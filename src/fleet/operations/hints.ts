@@ -64,7 +64,7 @@ export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRol
 
 /** For a cluster that got its manifests through Git, and is no longer declared. */
 export function leavingFix(name: string): string {
-  return `end its token with \`postern disconnect ${name} --force\` once Flux or Argo CD has deleted its webhooks`;
+  return `end its token with \`postern disconnect ${name} --force\` once you have deleted its webhooks (docs/operate/teardown.md)`;
 }
 
 /** What `status` and `doctor` say of such a cluster. */

@@ -22,7 +22,7 @@ export const disconnect: Verb = defineVerb({
     context: CONTEXT_FLAG,
     uninstall: { help: 'first delete what postern made in the cluster' },
     force: {
-      help: 'do not look at the cluster: it does not exist any more, or Flux or Argo CD has deleted its webhooks',
+      help: 'do not look at the cluster: it does not exist any more, or you have deleted its webhooks',
     },
   },
   examples: [['postern disconnect staging --uninstall', 'remove postern from a cluster']],
