@@ -1,10 +1,12 @@
 /** Each pass of the prefilter's compiler, as CEL before and after. */
+
 import { expect, it } from 'vitest';
 import { wholeLanguage } from '#compiler/compile/language-features.ts';
 import { evaluatorIn } from '#compiler/prefilter/binding-filter.ts';
 import { joinLoops } from '#compiler/prefilter/join-loops.ts';
 import { CLAUSE_PASSES, CONDITION_PASSES, FAMILY_PASSES } from '#compiler/prefilter/passes/index.ts';
 import { BOOL, listOf, NOTHING, optional, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
+import { translator } from '#compiler/prefilter/translate/translate.ts';
 import { and, not, or } from '#compiler/prefilter/tree/logic.ts';
 import { constant, isCall, mapArgs, unknown } from '#compiler/prefilter/tree/node.ts';
 import { readTree } from '#compiler/prefilter/tree/read.ts';
@@ -96,10 +98,18 @@ it('each pass has a row', () => {
   expect([...new Set(ROWS.map(([pass]) => pass))]).toEqual(Object.keys(PASSES));
 });
 
-it('a size test leaves room for the cost that does not grow with the object', () => {
-  // The room is rounded down to 10,000, so the constant part shows only at a limit just above a multiple of that.
-  const tree = treeOf(`${LONG}.exists(i, b && i == 'a') && object.items.exists(i, i == 'b')`);
-  expect(PASSES.guardSizes(tree, { ...CONTEXT, limit: 1_000_100 }).text).toMatch(/ > 9900000\b/);
+it('a size test leaves room for its cheap question', () => {
+  // The room is rounded down to 10,000. Asking costs about 500 here, and all else that is constant less than 300.
+  const tree = treeOf("object.items.exists(i, i.endsWith('b'))");
+  expect(PASSES.guardSizes(tree, { ...CONTEXT, limit: 1_000_300 }).text).toContain('spent > 9900000 ');
+});
+
+it('a translation is used again only where the names that it read have the same shapes', () => {
+  const [tree, earlier] = [treeOf('size(object.items) > 1'), new Map()];
+  const translated = (shape) => translator(new Map([['object', shape]]), new Map(), CONTEXT.evaluator, earlier)(tree);
+  const mayLackItems = withFields(NOTHING, { items: optional(listOf(() => STRING)) });
+  expect(translated(ITEMS)).toBe(translated(ITEMS));
+  expect([ITEMS, mayLackItems].map((shape) => translated(shape).ok.text)).toEqual(['true', 'has(object.items)']);
 });
 
 const badIn = (item) => `${item}.matches('a long pattern, which is well worth writing only once, and not twice')`;
