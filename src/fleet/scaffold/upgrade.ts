@@ -1,9 +1,9 @@
 /** Brings this version of postern into a project. It replaces the files in `postern/`, and changes no others. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join, posix, relative } from 'node:path';
+import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
-import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
+import { loadProject, NO_IMAGE, PROJECT_FILE, portablePath, releasedImage } from '#fleet/project';
 import { copyBuilt, copyOf, renderTemplates } from './files.ts';
 import { PLATFORMS, platformOf } from './platforms.ts';
 import { subfolderOf, targetOf } from './values.ts';
@@ -48,7 +48,7 @@ export async function upgradeProject(folder: string, source: string, defaultBran
     defaultBranch,
     subfolder: branch && subfolderOf(folder),
     unseals: sealingKey !== undefined,
-    out: out && (relative(folder, out) || '.'),
+    out: out && portablePath(folder, out),
   };
   for (const one of new Set([platform, ...present])) await copyBuilt(source, folder, one, values, true);
   let patch = '';

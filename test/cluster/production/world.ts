@@ -1,4 +1,5 @@
 /** All that a team has: an AWS account, a repository with its Flux files and workloads, clusters that apply them, and a laptop. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,6 +9,7 @@ import { vi } from 'vitest';
 import { stringify } from 'yaml';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { condaPrograms } from '../../conda.ts';
+import { missing } from '../../missing.ts';
 import { imageOf, releasedPackage } from '../../released-package.ts';
 import { startCluster } from '../cluster.ts';
 import { GO_SETTINGS } from '../go-settings.ts';
@@ -27,7 +29,7 @@ const installed = await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2');
 const canSandbox =
   installed && spawnSync(join(installed, 'bwrap'), ['--unshare-user', '--ro-bind', '/', '/', 'true']).status === 0;
 /** Absent without micromamba, and where the system allows no user namespaces: the tests are then skipped. */
-export const tools = canSandbox ? installed : undefined;
+export const tools = canSandbox ? installed : missing('bubblewrap with user namespaces');
 
 const labels = { app: 'shop' };
 const WORKLOADS = [

@@ -1,5 +1,5 @@
 /** What `postern init` writes, as the tools of the platforms read it. */
-import { spawnSync } from 'node:child_process';
+
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import { createAuditor, sendProbe } from '#sender';
 import { TERRAFORM_POLICIES, terraformPolicies } from '../../../scripts/terraform-policies.ts';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { condaPrograms } from '../../conda.ts';
+import { onPath } from '../../missing.ts';
 import { policy } from '../operations/manifests.ts';
 import { createWorld } from '../operations/world.ts';
 import { ACCOUNT, allows, roleIn } from './iam.ts';
@@ -22,7 +23,7 @@ import { packageLambda, runIn, TEMPLATE } from './packaged.ts';
 const linters = await condaPrograms('actionlint=1.7.12', 'shellcheck=0.11.0');
 const zizmor = await condaPrograms('zizmor=1.23.1');
 // From the PATH: the builds of conda-forge (1.46.0, 1.47.1) do not start.
-const hasCfnLint = !spawnSync('cfn-lint', ['--version']).error;
+const hasCfnLint = onPath('cfn-lint');
 const parent = await mkdtemp(join(tmpdir(), 'postern-templates-'));
 const at = (path) => join(parent, path);
 const read = (path) => readFile(at(path), 'utf8');
