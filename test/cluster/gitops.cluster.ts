@@ -165,7 +165,7 @@ describe('the ApplicationSet', async () => {
     expect(generators).toEqual([{ clusters: { selector: { matchExpressions } } }]);
   });
 
-  // What these fields do was seen with the real controllers: docs/guides/gitops.md#what-is-tested.
+  // What these fields do was seen with the real controllers: docs/reference/tested.md.
   it("keeps the webhooks if the ApplicationSet is deleted, or a cluster's label is lost", () => {
     expect([syncPolicy.preserveResourcesOnDeletion, template.metadata.finalizers]).toEqual([true, undefined]);
   });

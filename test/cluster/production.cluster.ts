@@ -1,5 +1,5 @@
 /**
- * A team's life by docs/start/production.md: the test runs the commands of that page. docs/guides/gitops.md says which parts are real.
+ * A team's life by docs/start/production.md: the test runs the commands of that page. docs/reference/tested.md says which parts are real.
  * Each test goes on from the one before. `production-upgrade.cluster.ts` has a team that began with 0.3.0.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';

@@ -75,7 +75,7 @@ export const joinFleet: Verb = defineVerb({
 });
 
 const REUSE_HINT =
-  'kept the token and the key that the cluster had; if they may have leaked, remove them first (docs/guides/join.md#join-again)';
+  'kept the token and the key that the cluster had; if they may have leaked, remove them first (docs/guides/fleet.md#add-a-cluster)';
 const AKS_HINT =
   'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
 const NO_IMAGE_HINT = `warning: the cluster gets no sender, so nothing reports what it enforces: ${NO_IMAGE}`;

@@ -75,7 +75,7 @@ function howToDelete(policy: JsonObject, excluded: readonly string[], isSkippedI
   const gaps = [
     ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
     ...(hasWildcard
-      ? ['for what its wildcard does not send, such as nodes and leases (docs/deploy/clusters.md#what-is-never-sent)']
+      ? ['for what its wildcard does not send, such as nodes and leases (docs/reference/limits.md#what-is-never-sent)']
       : []),
     ...(isSkippedInOutage ? ['while the function is down (docs/guides/fail-modes.md)'] : []),
   ];
