@@ -341,7 +341,7 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
     const run = (line) => node.run(`mkdir -p gate; cd gate; export IMAGE=${POSTERN_IMAGE} ${store.join(' ')}; ${line}`);
     const printed = await run(`postern init . --store s3://${s3.bucket} --url https://gate.infra.svc --context prod`);
     const [ofNamespace, ofTls, ofSecret, install] = printed.match(/^ {2}(kubectl|helm) .*/gm);
-    await edit('gate/postern.yaml', { timeoutSeconds: 30 });
+    await edit('gate/postern.yaml', { timeoutSeconds: 30, help: { contact: '#platform' } });
     await writePolicies('gate', [policy('no-bad', NOT_BAD, { resources: ['pods'] })]);
     await run(`${ofNamespace}; ${ofTls}; ${ofSecret} ${store.map((pair) => `--from-literal=${pair}`).join(' ')}`);
     await node.api('PATCH', '/api/v1/namespaces/infra', { metadata: { labels: RESTRICTED } });
@@ -368,6 +368,9 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
     const [good, bad] = [await deploy('good', 1), await deploy('bad', 1)];
     await soon(async () => expect((await node.get(good)).status.readyReplicas).toBe(1));
     await soon(async () => expect(JSON.stringify((await node.get(bad)).status)).toMatch(/FailedCreate.*'no-bad'/));
+    await soon(async () =>
+      expect(JSON.stringify(await node.get('/api/v1/namespaces/closed/events'))).toContain('(ask #platform)'),
+    );
     await run('helm uninstall -n infra gate');
     expect(await run('kubectl -n infra get deployments,services,pdb,quota,networkpolicies -o name')).toBe('');
   });

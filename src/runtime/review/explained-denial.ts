@@ -44,7 +44,11 @@ export function explainedDenial({ verdict, decisions }: Outcome, { helpOf, mayBe
   return {
     ...verdict,
     status: { ...status, message: status.message + suffix, details: { ...status.details, causes } },
-    rawWarnings: withinLimit(rawWarnings, mayBeHidden ? reasons : reasons.slice(1), warningOf),
+    rawWarnings: withinLimit(
+      [...rawWarnings, ...costAdvice(reasons)],
+      mayBeHidden ? reasons : reasons.slice(1),
+      warningOf,
+    ),
   };
 }
 
@@ -63,6 +67,17 @@ function reasonsAmong(decisions: readonly Decision[]): readonly Decision[] {
     reasons.set(`${policy} ${check} ${message}`, decision);
   }
   return [...reasons.values()];
+}
+
+/** How the API server says that one expression, or all of a policy, has cost too much. */
+const COST_ERROR = /actual cost limit exceeded|running out of cost budget/;
+
+/** A policy cannot give this error a message of its own, and the API server's text does not say what to do. */
+function costAdvice(reasons: readonly Decision[]): readonly string[] {
+  const costly = reasons.find(({ action, message }) => action === 'Error' && COST_ERROR.test(message));
+  const advice =
+    "the object is too large to be checked. Split it, or ask for an exception or for shorter lists in the policy's params";
+  return costly ? [`Denied by '${costly.policy}': ${advice}`] : [];
 }
 
 /** The warnings of the policies, and then as many reasons as fit. */

@@ -53,6 +53,16 @@ it("a denial keeps the API server's status, and lists each other reason once", a
   ]);
 });
 
+it('a denial for the cost limit says what to do', async () => {
+  const list = JSON.stringify(Array(100).fill('a'.repeat(200)));
+  const compiled = compile([policy('a', `[${list}].all(l, l.all(a, l.all(b, a.contains(b))))`)]);
+  const { status, warnings } = await responseOf(compiled);
+  expect([status.message, warnings]).toEqual([
+    expect.stringMatching(/actual cost limit exceeded$/),
+    [expect.stringMatching(/^Denied by 'a': the object is too large to be checked. Split it/)],
+  ]);
+});
+
 it('the API server cuts none of many long reasons, and the last warning counts the rest', async () => {
   const validations = Array.from({ length: 30 }, (_, at) => ({ expression: 'false', message: `${at} `.repeat(900) }));
   const { warnings } = await responseOf(compile([policy('a', '', { spec: { validations } })]));
