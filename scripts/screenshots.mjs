@@ -29,7 +29,7 @@ for (const colorScheme of ['light', 'dark']) {
   await playground.locator('.result summary').first().click();
   await save(playground, 'playground', colorScheme);
 
-  const fleet = await open(colorScheme, { width: 1440, height: 900 });
+  const fleet = await open(colorScheme, { width: 1440, height: 640 });
   await fleet.goto(`${audited.url}console.html#${audited.token}`);
   await fleet.getByText('What to do next').waitFor();
   await save(fleet, 'console', colorScheme);
