@@ -230,6 +230,7 @@ const DOCUMENTS = {
       prefilter: true,
       timeoutSeconds: 5,
       out: 'clusters',
+      name: 'staging',
       branch: 'manifests',
       clusterFolder: 'fleet',
       ownerLabel: 'team',
@@ -287,7 +288,7 @@ const DOCUMENTS = {
         },
       },
     },
-    free: /^(store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|help|s\w+Key)|context|inventoryFields|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
+    free: /^(name|store|policies|url|branch|certificate|image|out|clusterFolder|ownerLabel|help|s\w+Key)|context|inventoryFields|labels\.|pod\.(annotations|resources\.\w+\.|imagePullSecrets.*name|tolerations.*(key|value)|affinity.*([kK]ey|values\.\d)$|env.*(name|key|value|fieldPath|resource|divisor)$)|localCertificate|credentials.*key|auditExcludes.*(kind|name)$/,
     names:
       /credentials.*token|channel|prod$|service|excludedNamespaces|auditExcludes.*namespace|sourceRanges|kubernetes|uid|priorityClassName|caConfigMap/,
     patterns: /excludedNamespaces|auditExcludes.*namespace/,

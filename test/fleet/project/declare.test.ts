@@ -70,12 +70,12 @@ it('a public key may be in PEM, and a token that is not a digest is refused', as
 
 it.each([
   ['branch: manifests', { branch: 'manifests', path: 'out/prod' }],
-  ['', { branch: 'main', path: 'policies/out/prod' }],
+  ['', { branch: 'trunk', path: 'policies/out/prod' }],
 ])('the manifests of a project in a subfolder, with `%s`', async (line, expected) => {
   const root = await folderWith({ 'policies/postern.yaml': `store: s\nout: out\n${line}\n` });
   const source = async () =>
     manifestSourceOf(await loadProject(join(root, 'policies')), 'prod', { ...testIo(), env: process.env });
-  execFileSync('git', ['init', '--quiet', root]);
+  execFileSync('git', ['init', '--quiet', '--initial-branch=trunk', root]);
   expect(await source()).toBeUndefined();
   for (const folder of ['/srv/fleet.git', '../a:b', 'file:///srv/fleet.git', 'C:\\fleet']) {
     execFileSync('git', ['-C', root, 'config', 'remote.origin.url', folder]);

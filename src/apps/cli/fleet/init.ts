@@ -41,7 +41,7 @@ export const init: Verb = defineVerb({
     ['postern init fleet --context prod --prefilter', 'on this machine'],
     ['postern init admission --gitops --store s3://postern-bundles', 'for production on AWS Lambda'],
     [
-      'postern init admission --gitops --store r2://<account>/postern-bundles --url https://postern.example.com',
+      'postern init admission --gitops --store r2://<account>/bundles --url https://postern.example.com',
       'on Cloudflare Workers',
     ],
     ['postern init --upgrade fleet', 'after an update of postern'],
