@@ -64,6 +64,7 @@ export function createSite(scheduler, random, skewMs, broken) {
       archive: createArchive(own),
       signer: { sign: async (bytes) => bytes },
       statusToken: '',
+      lacksContext: async () => false,
       cluster(name) {
         if (site.hasSenders && !isInCluster) return NO_ACCESS;
         const client = through(name, clusters[name].client);
