@@ -201,3 +201,12 @@ it('it and the server pass the shipped policies', async () => {
   );
   expect([JSON.parse(io.output()).length > 8, findings]).toEqual([true, []]);
 });
+
+it.each([
+  [{ limits: { memory: '512MB' } }, '`pod.resources.limits.memory` is `512MB`'],
+  [{ requests: { cpu: -1 } }, '`pod.resources.requests.cpu` is `-1`'],
+  [{ limits: { memory: '512m' } }, 'the limit of memory, 512m, is below its request, 128Mi'],
+  [{ requests: { memory: '1Gi' } }, 'the limit of memory, 512Mi, is below its request, 1Gi'],
+])('refuses the resources %j, as the API server would', (resources, message) => {
+  expect(() => templateOf({ pod: { resources } })).toThrow(message);
+});

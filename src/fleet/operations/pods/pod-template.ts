@@ -2,6 +2,7 @@
 import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { OWN_NAMESPACE } from '../documents/connection.ts';
+import { mergeResources, type Resources } from './resources.ts';
 
 export type PodSettings = NonNullable<DeclaredCluster['pod']>;
 
@@ -13,7 +14,7 @@ export interface OwnPod {
   readonly container: JsonObject & {
     readonly env: readonly JsonObject[];
     readonly volumeMounts: readonly JsonObject[];
-    readonly resources: Required<NonNullable<PodSettings['resources']>>;
+    readonly resources: Resources;
   };
 }
 
@@ -56,16 +57,13 @@ export function priorityQuota({ priorityClassName = PRIORITY_CLASS }: PodSetting
   ];
 }
 
-/** The `template` of a Deployment. postern's own labels and annotations win, because its selector needs them. In all else the setting wins. */
+/** The `template` of a Deployment. postern's own labels and annotations win, because its selector needs them. In all else the setting wins. Throws `InputError`. */
 export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
   const { tolerations, imagePullSecrets, caConfigMap, priorityClassName = PRIORITY_CLASS } = pod;
   const { labels, annotations, spec, container } = caConfigMap === undefined ? own : withAuthorities(own, caConfigMap);
   const allAnnotations = { ...pod.annotations, ...annotations };
   const affinity = { ...spec.affinity, ...pod.affinity };
-  const resources = {
-    requests: { ...container.resources.requests, ...pod.resources?.requests },
-    limits: { ...container.resources.limits, ...pod.resources?.limits },
-  };
+  const resources = mergeResources(container.resources, pod.resources);
   // Server-side apply refuses a name that occurs twice.
   const env = [...new Map([...container.env, ...(pod.env ?? [])].map((one) => [one['name'], one])).values()];
   return {
