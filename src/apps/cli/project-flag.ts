@@ -1,4 +1,5 @@
 /** The flag `--project`. */
+import { type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { findProject, loadProject, PROJECT_FILE, type Project } from '#fleet/project';
 import type { Arguments, Flag } from './arguments.ts';
@@ -13,6 +14,19 @@ export const PROJECT_FLAG: Flag = {
 /** Reads the project. Throws `InputError`. */
 export function readProject(args: Arguments<'project'>): Promise<Project> {
   return loadProject(args.text('project'));
+}
+
+/** For an emergency: a cluster's file with an error gets a warning, and does not stop the command. `skipped` has its name. Throws `InputError`. */
+export async function readUsableProject(
+  args: Arguments<'project'>,
+  io: Io,
+): Promise<{ readonly project: Project; readonly skipped: readonly string[] }> {
+  const skipped: string[] = [];
+  const project = await loadProject(args.text('project'), (name, message) => {
+    skipped.push(name);
+    io.err(`warning: skipped ${oneLine(message)}\n`);
+  });
+  return { project, skipped: skipped.filter((name) => !Object.hasOwn(project.clusters, name)) };
 }
 
 /** The paths that a verb was given, or else the policies of the project. Throws `InputError`. */

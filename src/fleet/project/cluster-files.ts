@@ -1,4 +1,5 @@
 /** The clusters of a project: those in `postern.yaml`, and one for each file of `clusterFolder`, which a program such as Terraform can write. */
+import type { Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, parse } from 'node:path';
 import { decodeText, readBytes, readSettingsDocument, reasonOf } from '#authoring/files';
@@ -11,6 +12,9 @@ import { DECLARED_CLUSTER, type DeclaredCluster } from './schema.ts';
 
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
 
+/** Hears of a file that cannot be used. `name` is that of the file without its extension. */
+export type SkipFile = (name: string, message: string) => void;
+
 const EXTENSIONS = ['.yaml', '.yml', '.json'];
 /** Files that belong in any folder of a repository. */
 const DOCUMENTATION = /^(?:README|OWNERS|CODEOWNERS|LICENSE)(?:\.txt)?$|\.md$/i;
@@ -18,9 +22,9 @@ const DOCUMENTATION = /^(?:README|OWNERS|CODEOWNERS|LICENSE)(?:\.txt)?$|\.md$/i;
 /**
  * Adds the clusters of a folder to those that are `declared`. A cluster that is overlooked counts as removed, so anything in doubt is an
  * error: a missing folder, a subfolder, an empty file, an unknown extension. Hidden files, documentation and backups of a cluster's file
- * are skipped. Throws `InputError`.
+ * are skipped. With `skip`, so is a file with an error: only a command that removes nothing may give it. Throws `InputError`.
  */
-export async function withClusterFiles(declared: Clusters, folder: string): Promise<Clusters> {
+export async function withClusterFiles(declared: Clusters, folder: string, skip?: SkipFile): Promise<Clusters> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
     throw new InputError(
       `cannot read \`${folder}\`, the \`clusterFolder\` of postern.yaml: ${reasonOf(error)}. Git keeps no empty folder, so give it a README`,
@@ -28,24 +32,35 @@ export async function withClusterFiles(declared: Clusters, folder: string): Prom
   });
   const clusters = new Map(Object.entries(declared));
   for (const entry of entries.filter(({ name }) => !name.startsWith('.')).sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    if (!entry.isDirectory() && (DOCUMENTATION.test(entry.name) || isBackup(entry.name, entries))) continue;
     const path = join(folder, entry.name);
-    const { name, ext } = parse(entry.name);
-    if (entry.isDirectory())
-      throw new InputError(`\`${path}\` is a folder, and \`clusterFolder\` takes only files: move it`);
-    if (DOCUMENTATION.test(entry.name) || isBackup(entry.name, entries)) continue;
-    if (!EXTENSIONS.includes(ext.toLowerCase()))
-      throw new InputError(
-        `\`${path}\`: the file of a cluster ends with ${EXTENSIONS.join(', ')}: rename it, or move it out of \`clusterFolder\``,
-      );
-    if (!isName(name))
-      throw new InputError(
-        `\`${path}\`: the file name is that of the cluster, so use lower-case letters, digits, dots and dashes`,
-      );
-    if (clusters.has(name))
-      throw new InputError(`\`${path}\`: the cluster \`${name}\` is declared twice: remove one of them`);
-    clusters.set(name, await readClusterFile(path));
+    const { name } = parse(entry.name);
+    try {
+      requireClusterFile(entry, path);
+      if (clusters.has(name))
+        throw new InputError(`\`${path}\`: the cluster \`${name}\` is declared twice: remove one of them`);
+      clusters.set(name, await readClusterFile(path));
+    } catch (error) {
+      if (!skip || !(error instanceof InputError)) throw error;
+      skip(name, error.message);
+    }
   }
   return Object.fromEntries(clusters);
+}
+
+/** Throws `InputError`. */
+function requireClusterFile(entry: Dirent, path: string): void {
+  const { name, ext } = parse(entry.name);
+  if (entry.isDirectory())
+    throw new InputError(`\`${path}\` is a folder, and \`clusterFolder\` takes only files: move it`);
+  if (!EXTENSIONS.includes(ext.toLowerCase()))
+    throw new InputError(
+      `\`${path}\`: the file of a cluster ends with ${EXTENSIONS.join(', ')}: rename it, or move it out of \`clusterFolder\``,
+    );
+  if (!isName(name))
+    throw new InputError(
+      `\`${path}\`: the file name is that of the cluster, so use lower-case letters, digits, dots and dashes`,
+    );
 }
 
 /** As editors, sed and Git leave them beside the original: `prod.yaml~`, `prod.yaml.bak`, `prod.yaml.orig`. */

@@ -10,7 +10,7 @@ import { InputError } from '#engine/diagnostics';
 import { type Read, readBy } from '#engine/schema';
 import { type BundleStore, readSigningKey, type Signer, StoreError, signedStore, withHead } from '#runtime/bundle';
 import { openStore } from '#runtime/settings/open-store.ts';
-import { withClusterFiles, withDefaults } from './cluster-files.ts';
+import { type SkipFile, withClusterFiles, withDefaults } from './cluster-files.ts';
 import { releasedImage } from './released-image.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
 
@@ -25,7 +25,7 @@ export const PROJECT_FILE = 'postern.yaml';
 export const SECRETS = '.postern';
 
 /** Reads the project of a folder; without one, of the working folder or the next above it. Throws `InputError`. */
-export async function loadProject(given: string | undefined): Promise<Project> {
+export async function loadProject(given: string | undefined, skip?: SkipFile): Promise<Project> {
   const path = await findProject(given);
   if (path === undefined) {
     const where = given === undefined ? 'here or in a folder above' : `in \`${given}\``;
@@ -39,7 +39,8 @@ export async function loadProject(given: string | undefined): Promise<Project> {
   const folder = dirname(path);
   const { store, url, certificate, policies, signingKey, out, clusters, clusterDefaults } = read.value;
   const clusterFolder = read.value.clusterFolder && resolve(folder, read.value.clusterFolder);
-  const all = withDefaults(clusterFolder ? await withClusterFiles(clusters, clusterFolder) : clusters, clusterDefaults);
+  const declared = clusterFolder ? await withClusterFiles(clusters, clusterFolder, skip) : clusters;
+  const all = withDefaults(declared, clusterDefaults);
   // With an image, `sync` deploys Pods and needs more rights. So that of the release counts only once a cluster asks for a Pod.
   const wantsPod = Object.values(all).some(({ sender, localCopy }) => sender || localCopy);
   const image = read.value.image ?? (wantsPod ? await releasedImage(folder) : undefined);
@@ -87,7 +88,8 @@ export async function trustOf({ certificate }: Project): Promise<{ readonly cert
       `${message}. It is public: whoever ran \`postern init\` can commit it with \`git add --force\``,
     );
   });
-  return { certificate: bytes.toString('utf8') };
+  // The webhooks hold these bytes, so a checkout with CRLF must come to the same ones.
+  return { certificate: decodeText(bytes, certificate).replaceAll('\r\n', '\n') };
 }
 
 /** The token for `/status` and `/metrics`; empty when there is none. */

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { loadProject } from '#fleet/project';
+import { loadProject, trustOf } from '#fleet/project';
 
 const PROJECT = `store: store
 clusterFolder: fleet
@@ -68,4 +68,11 @@ it.each([
   ['a context for all', { 'postern.yaml': 'store: s\nclusterDefaults: {context: a}' }, 'context'],
 ])('%s is an error', async (_, files, message) => {
   await expect(clustersOf(files)).rejects.toThrow(message);
+});
+
+it("the function's certificate is the same in a checkout with CRLF", async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-clusters-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, 'tls.crt'), 'a\r\nb\r\n');
+  expect(await trustOf({ certificate: join(folder, 'tls.crt') })).toEqual({ certificate: 'a\nb\n' });
 });

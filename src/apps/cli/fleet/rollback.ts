@@ -2,7 +2,8 @@
 
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { fleetOf } from '../fleet-flags.ts';
+import { openFleet } from '#fleet/operations';
+import { readUsableProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { MOVE_FLAGS, runMove } from './run-move.ts';
 
@@ -24,7 +25,8 @@ export const rollback: Verb = defineVerb({
     ['postern rollback stable --to 12', 'to a known revision'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const fleet = await fleetOf(args, io);
+    const { project } = await readUsableProject(args, io);
+    const fleet = await openFleet(project, io, { isDeployed: args.given('deployed') });
     const [name = fleet.project.channel, ...more] = args.paths;
     if (more.length > 0) throw new InputError('give one channel');
     const to = args.text('to');

@@ -4,8 +4,10 @@ import { parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { declaredIn, type Suspension, suspendClusters, suspendExports, syncCommand } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 import { type Arguments, didYouMean } from '../arguments.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { PROJECT_FLAG, readUsableProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+
+const SKIPPED = 'its file has an error: fix that, or give its name with --context or --out';
 
 export const suspend: Verb = defineVerb({
   name: 'suspend',
@@ -32,15 +34,21 @@ export const suspend: Verb = defineVerb({
     ['postern suspend --all', 'the function is down, and clusters fail closed'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const project = await readProject(args);
-    const names = chosen(project, args);
+    const { project, skipped } = await readUsableProject(args, io);
     // The cluster itself is the faster way, so --context wins over `out` of postern.yaml.
     const out = args.text('out') ?? (args.given('context') ? undefined : project.out);
     if (args.given('out') && args.given('context')) throw new InputError('give only one of --out and --context');
+    // A skipped cluster has no known labels and no known context.
+    const needsContext = out === undefined && !args.given('context');
+    const unknown = skipped.filter((name) => args.paths.length === 0 || (needsContext && args.paths.includes(name)));
+    const names = chosen(project, args).filter((name) => !unknown.includes(name));
     const contexts = names.map(
       (name) => [name, args.text('context') ?? declaredIn(project, name)?.context ?? name] as const,
     );
-    const clusters = await (out === undefined ? suspendClusters(new Map(contexts), io) : suspendExports(names, out));
+    const clusters = [
+      ...(await (out === undefined ? suspendClusters(new Map(contexts), io) : suspendExports(names, out))),
+      ...unknown.map((name) => ({ name, actions: [], failure: SKIPPED })),
+    ];
     const next =
       out === undefined
         ? '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out'
@@ -51,7 +59,7 @@ export const suspend: Verb = defineVerb({
       const isAnyDone = clusters.some(({ failure }) => failure === undefined);
       io.out(`${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next] : [])].join('\n')}\n`);
       for (const { name, failure } of clusters) {
-        const isUnknown = failure !== undefined && !declaredIn(project, name);
+        const isUnknown = failure !== undefined && !declaredIn(project, name) && !skipped.includes(name);
         const similar = isUnknown && didYouMean(name, Object.keys(project.clusters));
         if (similar) io.err(`postern.yaml has no cluster \`${oneLine(name)}\`: ${similar}\n`);
       }
