@@ -105,6 +105,21 @@ async function restoreBucket({ world, sync, own, start: startFunction }) {
   await own.run();
 }
 
+/** The sender starts again too, so nobody remembers the lost revision. */
+async function restoreBeforeWebhooks({ world, sync, sender, start: startFunction }) {
+  const { bucket } = world;
+  const keys = [...(await bucket.list('channels/')), ...(await bucket.list('clusters/')), 'head.json'];
+  const backup = await Promise.all(keys.map(async (key) => [key, (await bucket.get(key)).bytes]));
+  const routings = await bucket.list('routings/');
+  await sync([...POLICIES, policy('more', 'true', { clusters: 'env=prod', resources: ['secrets'] })]);
+  for (const [key, bytes] of backup) await putDocument(bucket, key, bytes);
+  const lost = (await bucket.list('routings/')).filter((key) => !routings.includes(key));
+  const { get } = bucket;
+  bucket.get = async (key, options) => (lost.includes(key) ? { kind: 'missing' } : get(key, options));
+  world.app = startFunction();
+  await (await sender()).run();
+}
+
 const revertRotation = (hasEnded) => async (fleet) => {
   const { credentials } = fleet.world.project.clusters.prod;
   const deliver = () => fleet.sync().then(async () => (await fleet.sender()).run());
@@ -112,6 +127,8 @@ const revertRotation = (hasEnded) => async (fleet) => {
   await deliver();
   if (hasEnded) await deliver();
   fleet.declare({ credentials });
+  const { diagnostics } = await fleet.syncFiles(POLICIES, { isDryRun: true }, {}, 'prod');
+  expect(diagnostics.map(({ message }) => message).join()).toMatch(/undo a rotation.*join prod --rotate/);
   await deliver();
 };
 
@@ -124,6 +141,7 @@ const undeclare = (renamed) => async (fleet) => {
     const request = { allowRemoval: false, allowDeletion: true, isDryRun };
     expect((await fleet.syncFiles(POLICIES, request, {}, 'prod')).failure).toMatch(/folder stays.*--allow-any-loss/);
   }
+  expect((await fleet.world.store.get(`clusters/${renamed}.json`)).bytes).toBeUndefined();
   await fleet.apply();
 };
 
@@ -217,6 +235,12 @@ const MISHAPS = [
     violator: 'late',
     gets: 'admitted',
     says: /the store has lost revision 2/,
+  },
+  {
+    mishap: 'the bucket is restored to before the present webhooks',
+    steps: [restoreBeforeWebhooks],
+    gets: 'admitted',
+    says: /the store does not know its webhooks, as after a restore/,
   },
   { mishap: "a cluster's file is deleted", steps: [undeclare()], gets: 'denied', isWell: true },
   { mishap: "a cluster's file is renamed", steps: [undeclare('shop')], gets: 'denied', says: /disconnect prod/ },

@@ -69,5 +69,5 @@ export function leavingFix(name: string): string {
 
 /** What `status` and `doctor` say of such a cluster. */
 export function removedText(name: string): string {
-  return `it was removed from the project; ${leavingFix(name)}`;
+  return `it was removed from the project; declare it again, or ${leavingFix(name)}`;
 }

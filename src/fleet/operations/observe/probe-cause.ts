@@ -1,6 +1,7 @@
 /** The API server hides the message of a function that refuses it. This finds out more. */
 
 import type { Cluster } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
@@ -17,6 +18,8 @@ export async function explainFailure(
 ): Promise<string> {
   if (code === 'not-found' && cluster.sources)
     return `${reason}, or the API server is outside \`sourceRanges\`: then the function logs its address as \`rejected-source\``;
+  if (await isRoutingLost(fleet, cluster, caller.routing))
+    return `${reason}; the store does not know its webhooks, as after a restore of the bucket (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`;
   if (code !== 'unavailable') return reason;
   // A function that cannot read the store knows no tokens, and says why to anybody.
   const { token = 'doctor', routing = '0' } = caller;
@@ -25,4 +28,13 @@ export async function explainFailure(
   if (probed.kind === 'answered')
     return `${reason}; the function answers this machine, so check the network of the API server`;
   return probed.code === 'server-error' ? `the API server cannot use the function: ${probed.reason}` : reason;
+}
+
+/** False also when the store does not answer. */
+async function isRoutingLost({ archive }: Fleet, { routings }: Cluster, id: string | undefined): Promise<boolean> {
+  if (id === undefined || !routings || routings.some(({ routing }) => routing === id)) return false;
+  return unlessLost(archive.routing(id)).then(
+    (routing) => routing === undefined,
+    () => false,
+  );
 }

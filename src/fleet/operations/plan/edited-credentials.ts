@@ -1,12 +1,15 @@
-/** Refuses an edit of a joined cluster's `credentials` that would give its webhooks a token which the function does not accept. */
+/** Checks an edit of a joined cluster's `credentials`. */
 
-import { InputError } from '#engine/diagnostics';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import { generationIn } from '#fleet/project';
 import { connectionOf } from '../documents/connection.ts';
 import { usesOnly } from '../render/credentials.ts';
 import type { RenderInput } from '../render/input.ts';
 
-/** A sync with access reads the token from the cluster, and so needs no such guard. Throws `InputError`. */
+/**
+ * Refuses what would give the webhooks a token that the function does not accept. A sync with access reads the token from the cluster, and
+ * so needs no such guard. Throws `InputError`.
+ */
 export function refuseEditedCredentials({ request, published: { before }, observed, given }: RenderInput): void {
   const { name, settings } = request;
   const fix = `restore it from Git, or run \`postern join ${name}\``;
@@ -16,8 +19,19 @@ export function refuseEditedCredentials({ request, published: { before }, observ
       `it has joined, and its field \`credentials\` is gone: ${fix}. To go back to derived credentials, write \`credentials: []\``,
     );
   const newest = settings.credentials?.at(-1);
-  const [placeholder = ''] = given.lastRendered?.installed.tokens ?? [];
-  const inFiles = generationIn(placeholder);
+  const inFiles = generationInFiles(given);
   if (newest && usesOnly(observed, newest.token) && (newest.generation ?? 1) < inFiles)
     throw new InputError(`the last entry of its \`credentials\` needs \`generation: ${inFiles}\`: ${fix}`);
+}
+
+/** A rotation that is reverted in Git brings back a token which may have leaked. */
+export function revertWarnings({ request: { name, settings }, given }: RenderInput): readonly Diagnostic[] {
+  const newest = settings.credentials?.at(-1);
+  if (!newest || (newest.generation ?? 1) >= generationInFiles(given)) return [];
+  const message = `its \`credentials\` undo a rotation, so the older token and key are valid again. If they have leaked, run \`postern join ${name} --rotate\``;
+  return [{ severity: 'warning', code: 'reverted-rotation', message }];
+}
+
+function generationInFiles({ lastRendered }: RenderInput['given']): number {
+  return generationIn(lastRendered?.installed.tokens[0] ?? '');
 }

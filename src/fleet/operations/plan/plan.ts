@@ -24,7 +24,7 @@ import { refuseForeign } from '../objects/objects.ts';
 import type { ClusterRequest, Published, RenderInput } from '../render/input.ts';
 import { without } from '../without.ts';
 import { conditionWarnings } from './condition-warnings.ts';
-import { refuseEditedCredentials } from './edited-credentials.ts';
+import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
 import { type Known, observeWithAccess, observeWithoutAccess } from './observation.ts';
 import { platformWarnings } from './platform-namespaces.ts';
 import { missingRights, readPresent } from './present.ts';
@@ -148,6 +148,7 @@ async function planExport(
   return planOf(input, renderTarget(input), { document: before, ...known.given.lastRendered, exported }, [
     ...advice,
     ...unmet,
+    ...revertWarnings(input),
   ]);
 }
 

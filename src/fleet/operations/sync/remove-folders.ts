@@ -11,11 +11,13 @@ import { isRecent } from '../observe/by-sender.ts';
 import type { SyncRequest } from './plan-channels.ts';
 import type { ClusterResult } from './sync-clusters.ts';
 
-export interface RemovedFolders {
+interface Removals {
   /** Names of clusters. */
   readonly removed: readonly string[];
   /** A failure for each cluster that keeps its folder, because it still applies it. */
   readonly kept: readonly ClusterResult[];
+  /** What the files of those clusters were renamed to. These are not connected, so that a revert leaves nothing behind. */
+  readonly newNames: readonly string[];
 }
 
 /** The undeclared clusters that have a folder in `out`. Only those that this store knows: another project may write to the same place. */
@@ -27,32 +29,44 @@ export async function undeclaredFolders(fleet: Fleet, out: string): Promise<read
 }
 
 /** A sync of selected clusters removes nothing. `stored` has the connected clusters. Rejects with `StoreError`. */
-export async function removeFolders(
+export async function planRemovals(
   fleet: Fleet,
-  { out, selector, allowRemoval, isDryRun }: SyncRequest,
+  { out, selector, allowRemoval }: SyncRequest,
   stored: ReadonlyMap<string, Cluster>,
-): Promise<RemovedFolders> {
+): Promise<Removals> {
   const removed: string[] = [];
   const kept: ClusterResult[] = [];
-  if (out === undefined || selector) return { removed, kept };
-  for (const name of await undeclaredFolders(fleet, out)) {
+  const newNames: string[] = [];
+  for (const name of out === undefined || selector ? [] : await undeclaredFolders(fleet, out)) {
     const cluster = stored.get(name);
-    const reason = cluster && !allowRemoval && (await reasonToKeep(fleet, name, cluster));
-    if (reason) {
-      const failure = `it is no longer declared, but ${reason}, so its folder stays. Declare \`${name}\` again, or remove the folder with --allow-any-loss`;
-      kept.push({ name, actions: [], diagnostics: [], failure });
-    } else if (await removeExport(fleet, join(out, name), isDryRun)) removed.push(name);
+    const found = cluster && !allowRemoval && (await reasonToKeep(fleet, name, cluster));
+    if (!found) {
+      removed.push(name);
+      continue;
+    }
+    const failure = `it is no longer declared, but ${found.reason}, so its folder stays. Declare \`${name}\` again, or remove the folder with --allow-any-loss`;
+    kept.push({ name, actions: [], diagnostics: [], failure });
+    if (found.newName !== undefined && !stored.has(found.newName)) newNames.push(found.newName);
   }
-  return { removed, kept };
+  return { removed, kept, newNames };
+}
+
+export async function removeFolders(fleet: Fleet, out: string, names: readonly string[]): Promise<void> {
+  for (const name of names) await removeExport(fleet, join(out, name), false);
 }
 
 /** A renamed file counts also while the sender is silent, as it is in each outage of the function. */
-async function reasonToKeep(fleet: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
+async function reasonToKeep(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+): Promise<{ readonly reason: string; readonly newName?: string } | undefined> {
   const report = await readReport(fleet.store, name, cluster);
-  if (report instanceof Error) return 'the report of its sender cannot be read';
+  if (report instanceof Error) return { reason: 'the report of its sender cannot be read' };
   const time = report.sender?.time ?? report.proof?.time;
   if (time === undefined) return undefined;
-  for (const [other, { credentials = [] }] of Object.entries(fleet.project.clusters))
-    if (credentials.some(({ key }) => cluster.keys?.includes(key))) return `\`${other}\` has its credentials`;
-  return isRecent(time, fleet.now()) ? 'its sender has reported in the last five minutes' : undefined;
+  for (const [newName, { credentials = [] }] of Object.entries(fleet.project.clusters))
+    if (credentials.some(({ key }) => cluster.keys?.includes(key)))
+      return { reason: `\`${newName}\` has its credentials`, newName };
+  return isRecent(time, fleet.now()) ? { reason: 'its sender has reported in the last five minutes' } : undefined;
 }

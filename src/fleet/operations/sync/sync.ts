@@ -23,7 +23,7 @@ import { refuseConflicts } from '../rollout/views.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannels } from './new-channels.ts';
 import { planChannels, type SyncRequest } from './plan-channels.ts';
-import { removeFolders, undeclaredFolders } from './remove-folders.ts';
+import { planRemovals, removeFolders, undeclaredFolders } from './remove-folders.ts';
 import { requireSourceAddress } from './source-address.ts';
 import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
 import { refuseIdleBindings, refuseSharedCredentials, unmatched } from './unmatched.ts';
@@ -102,7 +102,10 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   ];
   const hasStoreRoutes =
     out === undefined && project.image !== undefined && Number(await formatOfFunction(fleet)) >= KEYS_FORMAT;
-  const requests = selected.map(([name, settings]) => ({ name, settings, out, rotates, forgets, hasStoreRoutes }));
+  const { removed, kept, newNames } = await planRemovals(fleet, request, stored);
+  const requests = selected
+    .filter(([name]) => !newNames.includes(name))
+    .map(([name, settings]) => ({ name, settings, out, rotates, forgets, hasStoreRoutes }));
   // INVARIANT: `planChannels` has the channel of each selected cluster
   const channelOf = ({ settings }: ClusterRequest): Channel =>
     channels.get(settings.channel ?? project.channel) as Channel;
@@ -128,7 +131,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   }
   const results = await deliverClusters(fleet, planned, channelOf, isDryRun);
   const clusters = results.map((result) => ({ ...result, ...gains.get(result.name) }));
-  const { removed, kept } = await removeFolders(fleet, request, stored);
+  if (out !== undefined && !isDryRun) await removeFolders(fleet, out, removed);
   await requireUnmoved(fleet, isDryRun ? new Map() : channels);
   warnings.push(...(await reserveWarnings(store)));
   return {
