@@ -1,10 +1,12 @@
 /** A real project for benchmarks: the shipped policies with `Deny`, and joined clusters that get their manifests from `sync --out`. */
+
 import { execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import pMap from 'p-map';
 import { terminal } from '#apps/cli/terminal.ts';
 import { sendFacts } from '#fleet/operations/facts/send.ts';
 import { openFleet } from '#fleet/operations/fleet.ts';
@@ -69,14 +71,16 @@ export async function serve(command: string, cwd: string): Promise<() => void> {
 /** Each cluster, which is one in memory, applies its webhooks. The real sender's code then stores its snapshot and its probe. */
 export async function runSenders(folder: string): Promise<void> {
   const fleet = await openFleet(await loadProject(folder), terminal());
-  for (const name of Object.keys(fleet.project.clusters)) {
+  const run = async (name: string) => {
     const cluster = fakeCluster(name, (url, { body }) => callFunction(fleet, url, body), KUBERNETES);
     const webhooks = JSON.stringify(webhooksIn(readFileSync(join(folder, 'out', name, 'webhooks.yaml'), 'utf8')));
     cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder({}), tokenOf(name))));
     const inCluster = { ...fleet, cluster: () => cluster.client };
     await sendFacts(inCluster, name);
     await sendProbe(inCluster, name);
-  }
+  };
+  // A sender mostly waits. One after the other, the first reports would be too old for `status`.
+  await pMap(Object.keys(fleet.project.clusters), run, { concurrency: 16 });
 }
 
 function callFunction(fleet, url: string, body: string) {
