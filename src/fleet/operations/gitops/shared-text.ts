@@ -1,5 +1,5 @@
 /**
- * The webhooks of most clusters are the same 200 kB but for their address, and reading or writing so much YAML takes longer than the rest
+ * The webhooks of most clusters are the same 200 kB except for their address, and reading or writing so much YAML takes longer than the rest
  * of a cluster's plan. So the text is converted once, with placeholders for what differs.
  */
 import { memo } from '#engine/values';
