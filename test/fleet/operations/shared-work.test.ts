@@ -46,6 +46,20 @@ it('labels that select the same bindings share one prefilter, and a recipe with 
   expect(make(archive, CLUSTERS.selected, last).id).toBe(make(createArchive(), CLUSTERS.selected).id);
 });
 
+it('a sync that changes nothing compiles no prefilter for a joined cluster', async () => {
+  const fleet = await exportedFleet({ prod: USUAL });
+  await fleet.join();
+  await fleet.sync(POLICIES);
+  const archive = createArchive(fleet.world.store);
+  const makeRouting = vi.spyOn(archive, 'makeRouting');
+  await fleet.sync(POLICIES, {}, { archive });
+  const { calls, results } = makeRouting.mock;
+  const reused = calls.flatMap(([, , { prefilter }, last], index) =>
+    prefilter ? [results[index].value.routing.entries === last.entries] : [],
+  );
+  expect(new Set(reused)).toEqual(new Set([true]));
+});
+
 it('texts that differ only in their address are converted once', () => {
   const convert = vi.fn((text) => `<${text}>`);
   const shared = sharedByClusters(convert);

@@ -8,7 +8,7 @@ import { viewOf } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
-import { connectionOf, isAudited, isJoined, storedConnection } from '../documents/connection.ts';
+import { canDeploySender, connectionOf, isAudited, isJoined, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
 import { backstopAt } from '../objects/backstop.ts';
@@ -40,7 +40,14 @@ export function render(input: RenderInput): Wanted {
   const kubernetes = observed.kubernetes ?? settings.kubernetes ?? published.before?.kubernetes;
   refuseUnworkable(input, kubernetes);
   const credentials = credentialsOf(input);
-  const design = designOf(input, nextConnection(input, credentials), credentials, kubernetes ?? ASSUMED_VERSION);
+  const next = nextConnection(input, credentials);
+  const hasDeclaredSender = settings.sender && canDeploySender(input.project, credentials.keys !== undefined);
+  const design = designOf(
+    input,
+    hasDeclaredSender ? withSender(next) : next,
+    credentials,
+    kubernetes ?? ASSUMED_VERSION,
+  );
   const { made, retired } = design;
   const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
@@ -78,7 +85,7 @@ interface Design extends Routed {
 
 /**
  * The routings and the source of their facts depend on each other: a routing may need a sender, and the sender's namespace must then be
- * left out of the routing. So a cluster that gets a sender is routed a second time.
+ * left out of the routing. So a cluster that gets a sender only for its facts is routed a second time.
  */
 function designOf(
   input: RenderInput,
@@ -106,14 +113,17 @@ function designOf(
   };
   if (connection.record.hasSender || !dependsOnSender(input, installation, routed))
     return { ...routed, connection, installation };
-  return designOf(input, { ...connection, record: { ...connection.record, hasSender: true } }, credentials, kubernetes);
+  return designOf(input, withSender(connection), credentials, kubernetes);
 }
 
-/** Whether a sender in the cluster probes, or sends the facts of the newest routing. */
+function withSender(connection: Connection): Connection {
+  return { ...connection, record: { ...connection.record, hasSender: true } };
+}
+
+/** Whether a sender in the cluster sends the facts of the newest routing. */
 function dependsOnSender({ request, project }: RenderInput, installation: Installation, { routings }: Routed): boolean {
   if (!hasSenderManifests(installation)) return false;
   const hasImage = project.image !== undefined;
-  if (request.settings.sender && hasImage) return true;
   return (hasImage || request.isByHand === true) && routings.at(-1)?.facts !== undefined;
 }
 
