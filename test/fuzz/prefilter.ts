@@ -1,5 +1,5 @@
 /**
- * Random policies, exceptions and requests against the table of docs/reference/limits.md, in both directions: the function is called
+ * Random policies, exceptions and requests against the table of docs/guides/fail-modes.md, in both directions: the function is called
  * whenever some revision does anything, the webhook that fails closed gets the violators and nothing else, and no condition fails.
  */
 import { NO_FACTS } from '#engine/policy';

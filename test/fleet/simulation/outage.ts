@@ -1,4 +1,4 @@
-/** The table of docs/reference/limits.md, in both directions: what a cluster with a prefilter refuses while the function is down. */
+/** The table of docs/guides/fail-modes.md, in both directions: what a cluster with a prefilter refuses while the function is down. */
 import { ok } from 'node:assert';
 import { REQUESTS } from '../operations/model-steps.ts';
 import { expected } from './oracle.ts';
