@@ -20,7 +20,7 @@ export function keptBy(
   };
 }
 
-/** As for a webhook, a Namespace is in itself. */
+/** A Namespace object is matched by its own name, as a webhook's namespace selector does. */
 function isIn(namespaces: readonly string[], { kind, namespace, name }: Workload): boolean {
   return namespaces.some((one) => matchesName(one, kind === 'Namespace' ? name : namespace));
 }

@@ -39,7 +39,7 @@ export function cachedStore(store: BundleStore, cluster: string, now: () => numb
     // A write without an answer may have been stored or not.
     written.delete(key);
     const put = await putting;
-    // The other writer can be the sender of a rebuilt cluster, which only its report tells.
+    // The other writer can be the sender of a rebuilt cluster, and only its report shows that. So drop the whole cache.
     if (put.kind === 'conflict') written.clear();
     else if (ownKeys.includes(key)) written.set(key, { kind: 'object', bytes, etag: put.etag });
     return put;

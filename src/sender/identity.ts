@@ -17,7 +17,7 @@ import { replaceReport } from './replace-report.ts';
 
 /** The sender runs in another cluster than the one that has its name. */
 export class OtherCluster extends InputError {
-  /** That of the cluster in which it runs. */
+  /** The uid of `kube-system` in the cluster where the sender runs. */
   readonly uid: string;
   constructor(name: string, uid: string, known: string) {
     super(

@@ -55,7 +55,7 @@ interface Copy {
   readonly path: string;
   /** JSON by `<namespace>/<name>`. Text takes a fraction of the memory of objects, and is easy to compare. */
   readonly objects: Map<string, string>;
-  /** Characters of all objects. */
+  /** The total length of the texts in `objects`, in characters. */
   length: number;
   resourceVersion: string;
 }
@@ -66,7 +66,7 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
   const cut = cutterFor(query);
   let state: 'waiting' | Copy | Error = 'waiting';
   let confirmedAt = now();
-  /** Listings in a row after which no watch has lasted its time. */
+  /** The number of listings since a watch last ran until its timeout. */
   let listings = 0;
   const readers: (() => void)[] = [];
 

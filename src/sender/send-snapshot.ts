@@ -13,7 +13,7 @@ import { OtherCluster, requireOwnCluster } from './identity.ts';
 export const LEAST_PAUSE_MS = 1_000;
 /** Sends must fail for so long before the snapshot is withdrawn. That is two retries, so that one lost connection withdraws nothing. */
 const WITHDRAW_AFTER_MS = 4_000;
-/** Characters of a cause in the store. The log has all of it. */
+/** The stored cause of a failure is cut to this many characters. The log has the whole text. */
 export const MAX_CAUSE = 1_000;
 
 export interface SnapshotOptions {

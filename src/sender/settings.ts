@@ -22,11 +22,11 @@ export interface SenderTarget {
 }
 
 export interface SenderSettings {
-  /** Equal for equal settings. */
+  /** A fingerprint of the settings, by which the sender notices a change. */
   readonly id: string;
   /** The public key that signs. */
   readonly key: string | undefined;
-  /** Present in a Pod. */
+  /** The access to the API server through the Pod's service account; `undefined` outside a Pod. */
   readonly api: PodApi | undefined;
   /** Throws `InputError`. */
   open(): Promise<Fleet>;

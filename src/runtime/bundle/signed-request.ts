@@ -19,7 +19,7 @@ export const STORE_PATH = '/v1/store';
 export const ANSWER_HEADER = 'postern-store';
 /** Keys of retired routings, separated by spaces, of which one may name the bundle that is asked for. */
 export const RETIRED_HEADER = 'postern-retired';
-/** The most keys in that header. */
+/** The maximum number of keys in `RETIRED_HEADER`. */
 export const MAX_RETIRED_KEYS = 8;
 /** The largest document that the routes carry. Lambda takes 6 MB for a request and for an answer, in base64. */
 export const MAX_ROUTED_DOCUMENT_BYTES = 4 * 1024 * 1024;
@@ -32,7 +32,7 @@ const SIGNATURE_INPUT = /^([a-z][a-z0-9_-]*)=(\(((?:"[a-z@-]+" ?)+)\)(;.*))$/;
 
 export interface SignedParts {
   readonly method: string;
-  /** From `STORE_PATH` on. */
+  /** The URL's path, without anything in front of `STORE_PATH`. */
   readonly path: string;
   readonly headers: Pick<Headers, 'get'>;
 }

@@ -14,7 +14,7 @@ import { FactError } from './fact-source.ts';
 
 export interface ListLimits {
   readonly objects: number;
-  /** Characters of JSON, after the cut. */
+  /** Characters of JSON, counting only the fields that policies read. */
   readonly length: number;
 }
 

@@ -37,7 +37,7 @@ export interface Reply {
 const RETRIES: RetryRule<Reply> = {
   // Few, because a review can have 64 images, and a registry that is in trouble should not get many times its load.
   pausesMs: [50, 200, 500],
-  // Registries without the referrers API can answer 501, which lasts.
+  // Registries without the referrers API can answer 501, and a retry would get the same.
   isTransientReply: ({ status }) => isOutageStatus(status) && status !== 501,
   isTransientError: (error) => error instanceof Unavailable,
   retryAfterMs: ({ headers }) => 1_000 * (Number(headers.get('retry-after')) || 0),

@@ -61,7 +61,7 @@ const AUDIT = v.object({
   time: SENDER_TIME,
   revision: COUNT,
   view: VIEW,
-  /** The setting `auditExcludes` that the findings are without. Older commands ignore it. */
+  /** The setting `auditExcludes` that was applied to the findings. Older commands ignore it. */
   excludes: v.exactOptional(EXCLUDES),
   /** As in `Scan`. */
   objects: COUNT,

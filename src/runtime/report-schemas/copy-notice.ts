@@ -9,7 +9,7 @@ const COPY_NOTICE = v.object({
   /** When the other cluster was last and first heard of. */
   time: SENDER_TIME,
   since: SENDER_TIME,
-  /** That of the other cluster. */
+  /** The uid of `kube-system` in the other cluster. */
   uid: UID,
   /** Its sender is older than format 6, and so stores its snapshots all the same. */
   replacesFacts: v.exactOptional(v.literal(true)),
@@ -21,7 +21,7 @@ export function copyNoticeIn(document: JsonObject): CopyNotice {
   return readFields(COPY_NOTICE, fieldsOfDocument(document, 'copy', DOCUMENT_FORMAT), 'copy');
 }
 
-/** The reverse. The store routes need the format and the time first. */
+/** Serializes a notice. The format and the time come first, where the store routes look for them. */
 export function copyNoticeText({ time, ...rest }: CopyNotice): string {
   return JSON.stringify({ copy: 6, time, ...rest });
 }

@@ -67,7 +67,7 @@ const ANSWER = v.object({
   digest: v.string(),
   facts: v.exactOptional(v.string()),
   store: v.exactOptional(v.string()),
-  /** Format 6. */
+  /** Format 6: the revision that the function took from its reserve, if it lately started without its store. */
   reserve: v.exactOptional(v.number()),
 });
 
@@ -96,7 +96,7 @@ const SENDER_STATUS = v.object({
   format: v.number(),
   /** The public key that it signs with. */
   key: v.exactOptional(v.string()),
-  /** Format 6: that of the cluster in which it runs. */
+  /** Format 6: the uid of `kube-system` in the cluster where the sender runs. */
   uid: v.exactOptional(UID),
   /** Format 6: a revision of its channel that it has seen, and that is newer than what the store has now. */
   lostRevision: v.exactOptional(v.number()),
@@ -129,7 +129,7 @@ export function senderReportIn(document: JsonObject): SenderReport {
   return { proof: proof as Proof, sender };
 }
 
-/** The reverse. The store routes need the format and the time first. */
+/** Serializes a report. The format and the time come first, where the store routes look for them. */
 export function senderReportText({ proof, sender }: SenderReport): string {
   return JSON.stringify({ probe: 4, time: sender?.time, ...proof, sender });
 }

@@ -18,7 +18,7 @@ export interface DenialContext {
  * (apiserver/pkg/endpoints/filters/warning.go). This leaves room for the last line, and for other admission plugins.
  */
 const TOTAL_LENGTH = 3_500;
-/** So that one long message does not hide the others. */
+/** The limit for one message, in characters, so that a long one does not hide the others. */
 const MESSAGE_LENGTH = 400;
 
 /** For an outcome of the validating phase that denies. */

@@ -38,7 +38,7 @@ export interface ReviewQuestion {
   readonly failsOpen?: boolean;
   /** Set if another call can get the same request. Each then reports only its own decisions. */
   readonly pair?: Pair | undefined;
-  /** Without it, a denial says only what that of an API server says. */
+  /** Lets a denial list its other reasons and its help. If absent, a denial has only the API server's message. */
   readonly denialContext?: (request: AdmissionRequest) => DenialContext;
 }
 

@@ -17,7 +17,7 @@ export function denialContexts(
   });
 }
 
-/** Of the policies that can deny in another webhook. */
+/** The resource rules of the policies that can deny in another webhook. */
 function rulesOfOtherEntries(view: CompiledPolicies, ofEntry: CompiledPolicies): readonly NamedRule[] {
   const own = new Set(ofEntry.validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
   return view.validating
@@ -25,7 +25,7 @@ function rulesOfOtherEntries(view: CompiledPolicies, ofEntry: CompiledPolicies):
     .flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? []);
 }
 
-/** It ignores versions and subresources. A wrong yes only repeats a message. */
+/** Whether a rule can match a request. It ignores versions and subresources, because a false positive only repeats a message. */
 function mayMatch({ operations, apiGroups, resources }: NamedRule, { operation, resource }: AdmissionRequest): boolean {
   const has = (wanted: string, names: readonly string[] = []): boolean =>
     names.some((name) => [wanted, '*'].includes(name.replace(/\/.*/, '')));

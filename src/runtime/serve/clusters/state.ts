@@ -20,7 +20,7 @@ export interface ClusterState {
   readonly confirmedAt?: number;
   /** When the last read or listing of the snapshot alone began. */
   readonly factsReadAt?: number;
-  /** Present when it began with the reserve: the revision that this had. */
+  /** The reserve's revision, if this state was first loaded from the reserve. */
   readonly reserveRevision?: number;
   /** The last failure. It stays beside the last success. */
   readonly failure?: { readonly at: number; readonly message: string; readonly count: number };

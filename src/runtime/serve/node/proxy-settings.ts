@@ -40,7 +40,7 @@ function matches(entry: string, host: string, port: number): boolean {
   return host === name || host.endsWith(`.${name.replace(/^\*?\./, '')}`);
 }
 
-/** `range` is an address or a CIDR range. Any other text holds nothing. */
+/** `range` is an address or a CIDR range. For any other text, the result is false. */
 function isInRange(host: string, range: string): boolean {
   const [family, allBits] = isIP(host) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
   const [, network = '', bits = allBits] = /^([^/]+)(?:\/(\d+))?$/.exec(range) ?? [];

@@ -10,7 +10,7 @@ export interface RequestOptions {
   readonly body?: string;
   /** PEM. Absent: the authorities that Node trusts. */
   readonly certificate?: string;
-  /** With one, the request takes no proxy. */
+  /** A request with its own agent bypasses the proxy. */
   readonly agent?: Agent;
   readonly timeoutMs: number;
   /** Gets the size of each part of the response as it arrives, in bytes. */

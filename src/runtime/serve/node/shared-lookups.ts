@@ -16,7 +16,7 @@ const MOST_PAUSES = 20;
 
 /** The reviews that one read answers. */
 interface Batch {
-  /** By their keys. */
+  /** The look-ups that these reviews wait for, by the key of each need. */
   readonly needs: Map<string, ObjectNeed>;
   reviews: number;
   /** The latest of its reviews, in milliseconds since the epoch. */

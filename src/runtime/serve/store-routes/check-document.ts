@@ -27,7 +27,7 @@ import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
 export const MAX_SKEW_MS = 5 * 60_000;
 
 interface SignedKind {
-  /** Its kind and format, and its time. */
+  /** Matches the start of the document, which has its kind, format and time. */
   readonly beginning: RegExp;
   /** Throws `BundleError` or `FactError`. */
   read(document: JsonObject): unknown;
@@ -47,7 +47,7 @@ const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
 };
 /** Unpacked bytes of a document that is read whole. The prefilter of all shipped policies, which fills most of a report, has about half as many. */
 const MAX_PARSED_BYTES = 256 * 1024;
-/** Characters that hold any of these beginnings. */
+/** Enough characters of a document to match the `beginning` of any kind. */
 const BEGINNING_LENGTH = 100;
 
 export interface Upload {
