@@ -18,6 +18,11 @@ function example(page, text) {
   return blocks.filter((one) => one.includes(text)).flatMap((one) => parseAllDocuments(one).map((each) => each.toJS()));
 }
 
+/** The policy, the binding and the exception that the tutorial writes with here-documents. */
+const TUTORIAL = readFileSync('docs/start/tutorial.md', 'utf8')
+  .match(/^apiVersion.*?(?=^EOF)/gms)
+  .flatMap((text) => parseAllDocuments(text).map((one) => one.toJS()));
+
 const APP = { name: 'app', image: 'app:1' };
 const PRIVILEGED = { containers: [{ ...APP, securityContext: { privileged: true } }] };
 const HOST = { hostNetwork: true };
@@ -25,6 +30,14 @@ const named = (path) => ({ namespace: path.split('/')[0], name: path.split('/')[
 const pod = (path, spec) => ({
   object: { apiVersion: 'v1', kind: 'Pod', metadata: named(path), spec: { containers: [APP], ...spec } },
 });
+const adding = (...add) => ({ containers: [{ ...APP, securityContext: { capabilities: { add } } }] });
+const allowing = (capability, index) =>
+  exception(`allows-${index}`, {
+    policies: ['pod-security-baseline'],
+    checks: ['added-capabilities'],
+    allow: { capabilities: [capability] },
+    expires: '2099-01-01',
+  });
 const init = (name, more) => ({
   initContainers: [{ ...APP, name, securityContext: { capabilities: { add: ['NET_ADMIN'] }, ...more } }],
 });
@@ -75,6 +88,18 @@ it.each([
       pod('shop/a', init('istio-init', { privileged: true })),
       pod('shop/a', init('istio-init', { capabilities: { add: ['SYS_ADMIN'] } })),
     ],
+  },
+  {
+    promise: "the tutorial's exception is for one Pod",
+    manifests: TUTORIAL,
+    admits: pod('default/agent', HOST),
+    denies: [pod('default/agent-2', HOST), pod('shop/agent', HOST)],
+  },
+  {
+    promise: 'the lists of two exceptions do not add up',
+    manifests: [shippedDenying(['pod-security-baseline']), ['NET_ADMIN', 'NET_RAW'].map(allowing)],
+    admits: pod('shop/a', adding('NET_RAW')),
+    denies: [pod('shop/a', adding('NET_ADMIN', 'NET_RAW'))],
   },
   {
     promise: 'a pattern matches whole names',

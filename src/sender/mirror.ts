@@ -66,7 +66,7 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
   const cut = cutterFor(query);
   let state: 'waiting' | Copy | Error = 'waiting';
   let confirmedAt = now();
-  /** The number of listings since a watch last ran until its timeout. */
+  /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
   let listings = 0;
   const readers: (() => void)[] = [];
 
