@@ -19,6 +19,7 @@ import {
   makeRouting,
   type RoutingRequest,
   storeRouting,
+  withLabels,
 } from './routings.ts';
 
 /** A bundle as one cluster sees it: bindings and params can select clusters by their labels. */
@@ -88,7 +89,20 @@ export function createArchive(store: BundleStore): Archive {
   );
   const byInputs = new Map<string, MadeRouting>();
   // Labels reach the entries only through what they select. So `region: eu` and `region: us` mostly share one prefilter.
-  const entriesByContent = new Map<string, FleetRouting['entries']>();
+  const byContent = new Map<string, MadeRouting>();
+  const sharedRouting = (...[main, others, request, known]: Parameters<MakeRouting>): MadeRouting => {
+    const selected = [{ ...main, labels: request.labels }, ...others].map((one) => [
+      one.digest,
+      viewKey(one.compiled, one),
+    ]);
+    const content = JSON.stringify([selected, without(request, 'labels')]);
+    const same = byContent.get(content);
+    if (same) return withLabels(same, request.labels);
+    const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
+    const one = makeRouting(main.compiled, views, { ...request, knownEntries: known?.entries });
+    byContent.set(content, one);
+    return one;
+  };
   return {
     policies,
     routing,
@@ -101,16 +115,9 @@ export function createArchive(store: BundleStore): Archive {
         request,
       ]);
       const inputs = `sha256-${createHash('sha256').update(text).digest('hex')}`;
-      const selected = [{ ...main, labels: request.labels }, ...others].map((one) => [
-        one.digest,
-        viewKey(one.compiled, one),
-      ]);
-      const content = JSON.stringify([selected, without(request, 'labels')]);
-      const knownEntries = last?.inputs === inputs ? last.entries : entriesByContent.get(content);
-      const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
-      const one = byInputs.get(inputs) ?? makeRouting(main.compiled, views, { ...request, knownEntries });
+      const one =
+        byInputs.get(inputs) ?? sharedRouting(main, others, request, last?.inputs === inputs ? last : undefined);
       byInputs.set(inputs, one);
-      entriesByContent.set(content, one.routing.entries);
       made.set(one.id, one);
       return { ...one, recipe: { routing: one.id, inputs } };
     },

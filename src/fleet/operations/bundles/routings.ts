@@ -50,15 +50,20 @@ export function makeRouting(
   others: readonly CompiledPolicies[],
   request: RoutingRequest,
 ): MadeRouting {
-  const labels = Object.fromEntries(Object.entries(request.labels).sort());
+  const { labels } = request;
   const names = new Set(request.exceptions);
   const activeExceptions = main.exceptions?.filter(({ name }) => names.has(name)) ?? [];
   const view = viewOf(main, { labels });
   const views = [activeExceptions.length > 0 ? { ...view, activeExceptions } : view, ...others] as const;
   const { routing: planned, diagnostics } = planRouting(views, request);
   const facts = joinScopes(request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one)));
-  const routing = { ...planned, labels, facts };
-  return { id: idOf(encode(routing)), routing, diagnostics };
+  return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
+}
+
+/** The routing for labels that select the same bindings and params as its own. */
+export function withLabels(made: Omit<MadeRouting, 'id'>, labels: Labels): MadeRouting {
+  const routing = { ...made.routing, labels: Object.fromEntries(Object.entries(labels).sort()) };
+  return { id: idOf(encode(routing)), routing, diagnostics: made.diagnostics };
 }
 
 /** Whether every request that the bundle matches would reach the right entry, with the facts that it needs. */

@@ -25,7 +25,7 @@ import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import type { Routed } from './routings.ts';
-import { coveredPrevious, routingsOf } from './routings.ts';
+import { coveredPrevious, routingsOf, withoutPrefilter } from './routings.ts';
 import type { Stage } from './stages.ts';
 import { stageOf } from './stages.ts';
 import type { Wanted, WantedFacts } from './wanted.ts';
@@ -41,13 +41,9 @@ export function render(input: RenderInput): Wanted {
   refuseUnworkable(input, kubernetes);
   const credentials = credentialsOf(input);
   const next = nextConnection(input, credentials);
-  const hasDeclaredSender = settings.sender && canDeploySender(input.project, credentials.keys !== undefined);
-  const design = designOf(
-    input,
-    hasDeclaredSender ? withSender(next) : next,
-    credentials,
-    kubernetes ?? ASSUMED_VERSION,
-  );
+  const version = kubernetes ?? ASSUMED_VERSION;
+  const hasSender = getsSender(input, next, credentials, version);
+  const design = designOf(input, hasSender ? withSender(next) : next, credentials, version);
   const { made, retired } = design;
   const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
@@ -83,10 +79,6 @@ interface Design extends Routed {
   readonly installation: Installation;
 }
 
-/**
- * The routings and the source of their facts depend on each other: a routing may need a sender, and the sender's namespace must then be
- * left out of the routing. So a cluster that gets a sender only for its facts is routed a second time.
- */
 function designOf(
   input: RenderInput,
   connection: Connection,
@@ -111,20 +103,28 @@ function designOf(
     hasCopy: copyStageOf(input).hasCopy,
     lacksPodRights: given.lacksPodRights,
   };
-  if (connection.record.hasSender || !dependsOnSender(input, installation, routed))
-    return { ...routed, connection, installation };
-  return designOf(input, withSender(connection), credentials, kubernetes);
+  return { ...routed, connection, installation };
 }
 
 function withSender(connection: Connection): Connection {
   return { ...connection, record: { ...connection.record, hasSender: true } };
 }
 
-/** Whether a sender in the cluster sends the facts of the newest routing. */
-function dependsOnSender({ request, project }: RenderInput, installation: Installation, { routings }: Routed): boolean {
-  if (!hasSenderManifests(installation)) return false;
-  const hasImage = project.image !== undefined;
-  return (hasImage || request.isByHand === true) && routings.at(-1)?.facts !== undefined;
+/**
+ * Whether a sender is declared, or must send the facts of the newest routing. That routing leaves out the sender's namespace, so this
+ * must be known before its prefilter is compiled.
+ */
+function getsSender(
+  input: RenderInput,
+  connection: Connection,
+  credentials: AcceptedCredentials,
+  kubernetes: string,
+): boolean {
+  const { request, project } = input;
+  if (request.settings.sender && canDeploySender(project, credentials.keys !== undefined)) return true;
+  if (project.image === undefined && !request.isByHand) return false;
+  const { installation, routings } = designOf(input, withoutPrefilter(connection), credentials, kubernetes);
+  return hasSenderManifests(installation) && routings.at(-1)?.facts !== undefined;
 }
 
 /** Adds to the record what later commands must know of the routing, the sender and the objects. */

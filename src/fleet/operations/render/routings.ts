@@ -3,7 +3,7 @@
 import { activeExceptions, viewOf } from '#engine/policy';
 import type { ClusterRouting } from '#runtime/bundle';
 import { urlRoutingOf } from '#runtime/bundle';
-import { holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
+import { type FactsScope, holdsScope, isEmptyScope, isSecret, joinScopes, scopeOf } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
 import type { MadeRouting } from '../bundles/routings.ts';
 import { covers } from '../bundles/routings.ts';
@@ -26,7 +26,7 @@ export interface Routed {
 const EXPORTED_MS = 30 * 86_400_000;
 
 export function routingsOf(input: RenderInput, connection: Connection, kubernetes: string): Routed {
-  const made = newestRouting(input, connection, kubernetes);
+  const made = routingCovering(input, connection, kubernetes, previousWithFacts(input, connection, kubernetes));
   const { pins, restored } = input.published;
   const isNewest = (pin: ClusterRouting): boolean => urlRoutingOf(pin) === made.id;
   const newest = withExportTime(input, newestPin(input, made, pins.find(isNewest)));
@@ -43,22 +43,28 @@ export function coveredPrevious({ previous }: Published, { record }: Connection)
   return previous?.digest === record.forgotten ? undefined : previous;
 }
 
-/**
- * It also covers the canary or shadow and the previous revision, so that neither a promotion nor one rollback waits for the cluster.
- *
- * It leaves out a previous revision whose facts the function never got. Otherwise the sync that withdraws a look-up
- * would wait for the very facts whose lack was the reason to withdraw it.
- */
-function newestRouting(input: RenderInput, connection: Connection, kubernetes: string): Routed['made'] {
-  const { published, given } = input;
-  const wide = routingCovering(input, connection, kubernetes, coveredPrevious(published, connection));
-  if (given.facts === 'any') return wide;
-  const provided = given.facts?.scope ?? joinScopes([]);
-  if (holdsScope(provided, wide.routing.facts)) return wide;
-  const narrow = routingCovering(input, connection, kubernetes, undefined);
-  return holdsScope(joinScopes([provided, narrow.routing.facts]), wide.routing.facts) ? wide : narrow;
+/** For asking which facts a routing needs. A prefilter does not change those, and takes seconds to compile. */
+export function withoutPrefilter(connection: Connection): Connection {
+  return connection.prefilter ? { ...connection, prefilter: false } : connection;
 }
 
+/**
+ * The previous revision, unless the function never got the facts that only it needs. Otherwise the sync that withdraws a look-up would
+ * wait for the very facts whose lack was the reason to withdraw it.
+ */
+function previousWithFacts(input: RenderInput, connection: Connection, kubernetes: string): LoadedView | undefined {
+  const { published, given } = input;
+  const previous = coveredPrevious(published, connection);
+  if (!previous || given.facts === 'any') return previous;
+  const factsWith = (view: LoadedView | undefined): FactsScope =>
+    routingCovering(input, withoutPrefilter(connection), kubernetes, view).routing.facts;
+  const provided = given.facts?.scope ?? joinScopes([]);
+  const needed = factsWith(previous);
+  if (holdsScope(provided, needed)) return previous;
+  return holdsScope(joinScopes([provided, factsWith(undefined)]), needed) ? previous : undefined;
+}
+
+/** It also covers the canary or shadow and `previous`, so that neither a promotion nor one rollback waits for the cluster. */
 function routingCovering(
   { request: { name }, published, now, makeRouting }: RenderInput,
   connection: Connection,
