@@ -12,14 +12,21 @@ import {
 } from '#engine/kubernetes';
 import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { mutatedKinds } from './mutated-kinds.ts';
 import { dropsField } from './recorded-versions.ts';
+
+const warningsByVersion = memoFor<readonly Diagnostic[]>();
 
 /**
  * A warning for each field that a bound policy writes and that a minor version such as `1.25` lacks. Only names that stand in the
  * expressions are found, not those that come from params. And one for `containsCIDR` where the version gets it wrong.
  */
 export function clusterWarnings(compiled: CompiledPolicies, kubernetes: string): readonly Diagnostic[] {
+  return warningsByVersion(compiled, kubernetes, () => findWarnings(compiled, kubernetes));
+}
+
+function findWarnings(compiled: CompiledPolicies, kubernetes: string): readonly Diagnostic[] {
   const types = linkNative(compiled.nativeTypes);
   const bound = [...compiled.validating, ...compiled.mutating].filter(({ bindings }) => bindings.length > 0);
   const { sameStartCidrs } = rulesOf({ kubernetes: knownVersion(kubernetes) });

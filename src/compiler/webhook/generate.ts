@@ -2,7 +2,7 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
-import { encodeBase64, encodeUtf8, memoFor } from '#engine/values';
+import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, WebhookConfiguration } from '#engine/webhook';
 import { type Caller, callerText, policiesOfEntry } from '#engine/webhook';
 import { NO_AKS_EXEMPTIONS } from './providers.ts';
@@ -86,12 +86,15 @@ export function configurationsOf(
   return [...PHASES.map((phase) => configuration(phase, name)), ...late];
 }
 
+/** All webhooks of a fleet have one certificate, or one for each local copy. */
+const encoded = memo<string>(8);
+
 /** How the API server calls one entry. */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
   const { caBundle, routing } = address;
   const last = callerText({ ...caller, ...(routing === undefined ? {} : { routing }) });
   const path = last === '' ? phase : `${phase}/${last}`;
-  const trust = caBundle === undefined ? {} : { caBundle: encodeBase64(encodeUtf8(caBundle)) };
+  const trust = caBundle === undefined ? {} : { caBundle: encoded(caBundle, () => encodeBase64(encodeUtf8(caBundle))) };
   if ('url' in address) return { url: `${address.url.replace(/\/$/, '')}/${path}`, ...trust };
   const { service } = address;
   return { service: { ...service, path: `${(service.path ?? '').replace(/\/$/, '')}/${path}` }, ...trust };

@@ -17,7 +17,7 @@ export function readBy<Schema extends v.GenericSchema>(
   schema: Schema,
   value: unknown,
 ): { readonly value: Read<Schema> } | { readonly faults: readonly SchemaFault[] } {
-  const lists = listsForMaps(schema as Nesting, value, []);
+  const lists = listsForMaps(schema as Nesting, value);
   if (lists.length > 0)
     return { faults: lists.map((path) => ({ path, message: `\`${fieldText(path)}\` must be an object, not a list` })) };
   const result = v.safeParse(schema, value, {
@@ -72,16 +72,16 @@ function fieldsAt({ wrapped, entries = {}, item, value }: Nesting, path: FieldPa
 }
 
 /** The paths of lists where the schema has a record. Valibot would read `[prod, eu]` as `{0: prod, 1: eu}`. */
-function listsForMaps(
-  { wrapped, entries, item, value }: Nesting,
-  given: unknown,
-  path: FieldPath,
-): readonly FieldPath[] {
-  if (wrapped) return listsForMaps(wrapped, given, path);
+function listsForMaps({ wrapped, entries, item, value }: Nesting, given: unknown): readonly FieldPath[] {
+  if (wrapped) return listsForMaps(wrapped, given);
   if (typeof given !== 'object' || given === null) return [];
-  if (value && Array.isArray(given) && given.length > 0) return [path];
-  return Object.entries(given).flatMap(([key, field]) => {
+  if (value && Array.isArray(given) && given.length > 0) return [[]];
+  const paths: FieldPath[] = [];
+  for (const key of Object.keys(given)) {
     const inner = item ?? value ?? entries?.[key];
-    return inner ? listsForMaps(inner, field, [...path, item ? Number(key) : key]) : [];
-  });
+    const field: unknown = Reflect.get(given, key);
+    if (!inner || typeof field !== 'object') continue;
+    for (const path of listsForMaps(inner, field)) paths.push([item ? Number(key) : key, ...path]);
+  }
+  return paths;
 }

@@ -1,5 +1,6 @@
 /** What operations on a fleet work with: a store, clusters, the function and a clock. Tests give their own. */
-import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#authoring/cluster';
@@ -41,7 +42,7 @@ export interface Fleet {
   call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
   /** The certificate that clusters trust, in PEM; `undefined` for one of a public authority. */
   certificate(): Promise<string | undefined>;
-  /** Whether a document has the signature of today's key, not only of one that is being replaced. */
+  /** Whether a document that was read from `store` has the signature of today's key, not only of one that is being replaced. */
   hasPresentSignature(key: string): Promise<boolean>;
   origin(): Promise<Origin>;
   /** `undefined` for a project without Git. Rejects with `InputError` when Git fails. */
@@ -82,18 +83,23 @@ const CALL_TIMEOUT_MS = 10_000;
 
 export type Disk = Pick<Fleet, 'readFile' | 'listFolder' | 'writeFile' | 'removeFile'>;
 
+/** It reads synchronously. An export has thousands of small files, and an asynchronous read takes four turns in the thread pool. */
 export const DISK: Disk = {
-  readFile: (path) =>
-    readFile(path, 'utf8').then(
-      (text) => text.replaceAll('\r\n', '\n'),
-      () => undefined,
-    ),
+  async readFile(path) {
+    try {
+      return readFileSync(path, 'utf8').replaceAll('\r\n', '\n');
+    } catch {
+      return undefined;
+    }
+  },
   async listFolder(path) {
-    const entries = await readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
+    try {
+      const entries = readdirSync(path, { withFileTypes: true });
+      return entries.map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
       throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`);
-    });
-    return entries.map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }));
+    }
   },
   async writeFile(path, text, options) {
     await mkdir(dirname(path), { recursive: true });
@@ -112,14 +118,15 @@ export async function openFleet(
   { isDeployed = false, anyKey = false, store: given }: FleetOptions = {},
 ): Promise<Fleet> {
   const store = given ?? (await openProjectStore(project, io, anyKey));
+  const signer = project.publicKeys.length === 0 ? undefined : await findSigner(project, io, anyKey);
   const trust = once(() => trustOf(project));
-  const toolIo = (): Io => ({ ...io, env: toolEnvironment(io.env, project.store) });
+  const toolIo = once((): Io => ({ ...io, env: toolEnvironment(io.env, project.store) }));
   const contexts = once(() => contextNames(toolIo()));
   return {
     project,
     store,
     archive: createArchive(store),
-    signer: project.publicKeys.length === 0 ? undefined : await findSigner(project, io, anyKey),
+    signer,
     statusToken: await readStatusToken(project, io),
     isDeployed,
     cluster: (context) => kubectlClient(toolIo(), context),
@@ -127,7 +134,7 @@ export async function openFleet(
     call: async (path, options) =>
       sendRequest(`${urlOf(project)}${path}`, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
     certificate: async () => (await trust()).certificate,
-    hasPresentSignature: (key) => hasPresentSignature(project, io, key),
+    hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
     origin: once(() => originOf(project, io)),
     checkout: () => checkoutOf(project, io),
     requireLease: async () => undefined,

@@ -5,7 +5,7 @@
 import { relative, resolve } from 'node:path';
 import { shellCommand } from '#authoring/output';
 import type { Project } from '#fleet/project';
-import { type Cluster, readChannel } from '#runtime/bundle';
+import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { connectionOf, declaredIn } from './documents/connection.ts';
 import type { Fleet } from './fleet.ts';
 
@@ -45,11 +45,22 @@ export function syncCommand(project: Project, out: string | undefined, ...flags:
   return `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
 }
 
+interface FixOptions {
+  readonly isRolledBack?: boolean;
+  /** The channel of the clusters, if the caller has read it. */
+  readonly followed?: Channel | undefined;
+}
+
 /** Like "run `postern sync`", for a sync that gives these clusters what is published. Never rejects. */
-export async function syncFix({ project, store }: Fleet, clusters: Clusters, isRolledBack = false): Promise<string> {
-  const found = await readChannel(store, project.channel).catch(() => undefined);
+export async function syncFix(
+  { project, store }: Fleet,
+  clusters: Clusters,
+  { isRolledBack, followed }: FixOptions = {},
+): Promise<string> {
+  const isOwn = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);
+  const channel = isOwn ? followed : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
   const out = exportFolder(project, clusters);
-  const keepsChannel = found?.channel.candidate !== undefined || isRolledBack;
+  const keepsChannel = channel?.candidate !== undefined || isRolledBack;
   // Only the workflow has the signing key, and may write that branch.
   if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';
   const command = syncCommand(project, out, ...(keepsChannel ? ['--no-publish'] : []));
@@ -57,8 +68,8 @@ export async function syncFix({ project, store }: Fleet, clusters: Clusters, isR
 }
 
 /** The command that updates one cluster's webhooks. After a rollback it has `--no-publish`, because Git may still have the bad change. */
-export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, isRolledBack = false): Promise<string> {
-  if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], isRolledBack);
+export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, options?: FixOptions): Promise<string> {
+  if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], options);
   return connectionOf(name, cluster).record.out === undefined ? ADOPT_FIX : `declare it again, or ${leavingFix(name)}`;
 }
 

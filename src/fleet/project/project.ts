@@ -128,10 +128,14 @@ export async function openProjectStore(project: Project, io: Io, anyKey = false)
   return signedStore(store, { trusted: project.publicKeys, ...(signer ? { signer } : {}) });
 }
 
-/** Whether the signing key of today signed a document, not only one from before a change of the key. */
-export async function hasPresentSignature(project: Project, io: Io, key: string): Promise<boolean> {
-  const signer = project.publicKeys.length === 0 ? undefined : await findSigner(project, io, false);
-  if (!signer) return true;
+/** Whether today's key signed a document that the project's store has accepted, and not only a key that is being replaced. */
+export async function hasPresentSignature(
+  project: Project,
+  io: Io,
+  signer: Signer | undefined,
+  key: string,
+): Promise<boolean> {
+  if (!signer || project.publicKeys.every((trusted) => trusted === signer.publicKey)) return true;
   const store = signedStore(await openRawStore(project, io), { trusted: [signer.publicKey] });
   return store.get(key).then(
     () => true,

@@ -40,7 +40,8 @@ export function fileStore(folder: string): BundleStore {
         const path = pathOf(key);
         if (options.maxBytes !== undefined) {
           const found = await unlessMissing(stat(path));
-          if (found) checkSize(key, found.size, options.maxBytes);
+          if (!found) return { kind: 'missing' };
+          checkSize(key, found.size, options.maxBytes);
         }
         const object = await read(path, options.signal);
         if (!object) return { kind: 'missing' };

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { fleetStatus } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { objectsIn, webhooksIn, webhooksText } from '#fleet/operations/gitops/folder.ts';
-import { sharedByClusters } from '#fleet/operations/gitops/shared-text.ts';
+import { objectsIn, webhooksIn, webhooksText, yamlOf } from '#fleet/operations/gitops/folder.ts';
+import { ADDRESS_PARTS, sharedByClusters } from '#fleet/operations/gitops/shared-text.ts';
 import { manifestText } from '#fleet/operations/objects/manifest-text.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
@@ -46,31 +46,70 @@ it('labels that select the same bindings share one prefilter, and a recipe with 
   expect(make(archive, CLUSTERS.selected, last).id).toBe(make(createArchive(), CLUSTERS.selected).id);
 });
 
-it('a sync that changes nothing compiles no prefilter for a joined cluster', async () => {
-  const fleet = await exportedFleet({ prod: USUAL });
-  await fleet.join();
-  await fleet.sync(POLICIES);
-  const archive = createArchive(fleet.world.store);
-  const makeRouting = vi.spyOn(archive, 'makeRouting');
-  await fleet.sync(POLICIES, {}, { archive });
-  const { calls, results } = makeRouting.mock;
-  const reused = calls.flatMap(([, , { prefilter }, last], index) =>
-    prefilter ? [results[index].value.routing.entries === last.entries] : [],
-  );
-  expect(new Set(reused)).toEqual(new Set([true]));
+const WITH_FACTS = [policy('all'), policy('teams', 'has(namespaceObject.metadata.labels.team)')];
+
+it.each([
+  ['a declared sender', { sender: true }, [POLICIES], true],
+  ['a sender only for its facts', {}, [WITH_FACTS], true],
+  ['facts that are lacking', {}, [POLICIES, WITH_FACTS], true],
+  ['a previous revision whose facts never came', {}, [WITH_FACTS, POLICIES], undefined],
+])('a sync compiles one prefilter, and none if it changes nothing, with %s', async (_, more, revisions, hasSender) => {
+  const fleet = await exportedFleet({ prod: { ...USUAL, ...more } });
+  const compilationsOf = async (policies) => {
+    const archive = createArchive(fleet.world.store);
+    const { mock } = vi.spyOn(archive, 'makeRouting');
+    expect((await fleet.sync(policies, {}, { archive })).failure).toBeUndefined();
+    const stored = mock.calls.map(([, , , last]) => last?.entries);
+    const filtered = mock.results.flatMap(({ value: { routing } }) => (routing.prefilter ? [routing.entries] : []));
+    return new Set(filtered.filter((entries) => !stored.includes(entries))).size;
+  };
+  for (const policies of revisions)
+    expect([await compilationsOf(policies), await compilationsOf(policies)]).toEqual([1, 0]);
+  expect((await fleet.document()).connection.record.hasSender).toBe(hasSender);
+});
+
+it('a plan and a status read the channel and its history equally often for 2 and 4 clusters', async () => {
+  const readsFor = async (count) => {
+    const fleet = await exportedFleet(Object.fromEntries(Array.from({ length: count }, (_, at) => [`c${at}`, {}])));
+    await fleet.sync([policy('all')]);
+    const get = vi.fn(fleet.world.store.get);
+    const store = { ...fleet.world.store, get };
+    await fleet.sync(POLICIES, { isDryRun: true }, { store });
+    await fleetStatus(fleet.ci({ store }), true);
+    return get.mock.calls.filter(([key]) => key.startsWith('channels/')).length;
+  };
+  expect(await readsFor(4)).toBe(await readsFor(2));
+});
+
+it.each([
+  'cluster-1',
+  'cluster-2',
+  'no',
+  'false',
+  '123456',
+  '12e345',
+  'e-12345',
+  '0x1f2a',
+  '0b1fac',
+  '2027-01-01',
+  '1a2345',
+  'a.b-cde',
+])('a Deployment with the cluster and the digest %s is written as without the cache', (word) => {
+  const object = { kind: 'Deployment', annotations: { 'postern/digest': word }, command: ['watch', word] };
+  expect(yamlOf([object])).toBe(manifestText([{ object, comments: [] }]));
 });
 
 it('texts that differ only in their address are converted once', () => {
   const convert = vi.fn((text) => `<${text}>`);
-  const shared = sharedByClusters(convert);
-  for (const name of ['a', 'b-2']) {
+  const shared = sharedByClusters(ADDRESS_PARTS);
+  for (const name of ['a', 'b-2', 'c.example']) {
     const text = `https://f/v1/clusters/${name}/\${T}/validate/routing-${name}0.open LS0tLS1CRUdJ${name}==`;
-    expect(shared(text)).toBe(`<${text}>`);
+    expect(shared(text, convert)).toBe(`<${text}>`);
   }
   expect(convert).toHaveBeenCalledOnce();
 });
 
-it.each(["'posternOwnPart0' == a", "a == '/v1/clusters/x: #y' ||\n b == '$&'", 'LS0tLS1CRUdJ1 "/routing-2\t3"'])(
+it.each(["'$$a' == a", "a == '/v1/clusters/x: #y' ||\n b == '$&'", 'LS0tLS1CRUdJ1 "/routing-2\t3"'])(
   'webhooks with the expression %j are written and read as without the cache',
   (expression) => {
     const webhook = { clientConfig: { url: 'https://f/v1/clusters/a/b/c' }, matchConditions: [{ expression }] };

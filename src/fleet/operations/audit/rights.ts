@@ -3,7 +3,7 @@ import { matchesDependents, PLUGIN_RESOURCES, storedRules } from '#authoring/che
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { groupBy, type JsonObject, order } from '#engine/values';
+import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
 import { RBAC_GROUP, RBAC_RESOURCES } from '../facts/read.ts';
 import { readingRoles, rule } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
@@ -30,21 +30,37 @@ export function auditRights(
   subjects: readonly JsonObject[],
   withWorkloads = false,
 ): readonly JsonObject[] {
-  const [rules, scope] = [views.flatMap(storedRules), auditScope(views)];
-  const known = [...BUILTIN_RESOURCES, ...views.flatMap(({ customResources }) => customResources)];
+  const scope = auditScope(views);
+  const custom = views.flatMap(({ customResources }) => customResources);
+  // A rule of one view can match a custom resource that only another one defines.
+  const rules = custom.length > 0 ? views.flatMap(storedRules) : [];
   const resources = [
     { group: '', resource: 'namespaces' },
     ...PLUGIN_RESOURCES,
-    ...(withWorkloads || matchesDependents(rules) ? WORKLOADS : []),
-    ...(withWorkloads ? [{ group: '', resource: 'podtemplates' }] : []),
+    ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
     ...(scope.access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
-    ...known.filter(({ group, resource }) => couldMatch(rules, group, resource)),
-    ...rules.flatMap(namedBy),
+    ...views.flatMap(matchedBy),
+    ...custom.filter(({ group, resource }) => couldMatch(rules, group, resource)),
   ].filter((one) => !includesSecrets(one));
   const listing = [...groupBy(resources, ({ group }) => group)]
     .sort(([a], [b]) => order(a, b))
     .map(([group, some]) => rule(group, [...new Set(some.map(({ resource }) => resource))].sort(), ['list']));
   return readingRoles(name, listing, scope, () => ['list'], subjects);
+}
+
+const matched = memoFor<readonly Resource[]>();
+
+/** The built-in resources that an audit of a view reads, and all that its rules name. Each is there once. */
+function matchedBy(view: CompiledPolicies): readonly Resource[] {
+  return matched(view, '', () => {
+    const rules = storedRules(view);
+    const all = [
+      ...(matchesDependents(rules) ? WORKLOADS : []),
+      ...BUILTIN_RESOURCES.filter(({ group, resource }) => couldMatch(rules, group, resource)),
+      ...rules.flatMap(namedBy),
+    ];
+    return [...new Map(all.map((one) => [`${one.group}/${one.resource}`, one])).values()];
+  });
 }
 
 /** Without subresources, which are not stored. */

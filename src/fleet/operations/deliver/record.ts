@@ -1,5 +1,6 @@
 /** Writes a cluster's document. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Cluster } from '#runtime/bundle';
 import { canonicalJson, clusterKey } from '#runtime/bundle';
 import { changeCluster } from '../documents/clusters.ts';
@@ -18,7 +19,9 @@ export function record(fleet: Fleet, name: string, cluster: Cluster, changes: Cl
 /** Whether the store has this content already, with the signature of today's key. */
 export async function isSaved(fleet: Fleet, name: string, before: Cluster, next: Cluster): Promise<boolean> {
   const content = ({ revision: _, createdAt: __, ...rest }: Cluster): string => canonicalJson(rest);
-  return content(before) === content(next) && fleet.hasPresentSignature(clusterKey(name));
+  // The first test is the fast one, but it tells an absent field from an undefined one.
+  const isSame = isDeepStrictEqual(before, next) || content(before) === content(next);
+  return isSame && fleet.hasPresentSignature(clusterKey(name));
 }
 
 /** Writes nothing when the store has this content already. */

@@ -4,12 +4,12 @@ import { join, relative } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import { isObject, type JsonObject, memo, stringifyJson } from '#engine/values';
+import { isObject, type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Project, SECRETS, tokenVariable } from '#fleet/project';
 import type { Disk } from '../fleet.ts';
 import { manifestText } from '../objects/manifest-text.ts';
-import { sharedByClusters } from './shared-text.ts';
+import { ADDRESS_PARTS, SENDER_PARTS, sharedByClusters, textDigest } from './shared-text.ts';
 
 const MARK = '# Made by `postern sync --out`';
 export const FACTS = 'facts.yaml';
@@ -52,10 +52,10 @@ export async function readExport(disk: Disk, folder: string, secrets: string): P
   }
   return {
     files,
-    chart: objectsIn(files[CHART])[0],
+    chart: sharedObjectsIn(files[CHART])[0],
     secrets: objectsIn(await disk.readFile(secrets)),
     webhooks: webhooksIn(files[WEBHOOKS]),
-    native: objectsIn(files[NATIVE]),
+    native: sharedObjectsIn(files[NATIVE]),
   };
 }
 
@@ -94,16 +94,25 @@ export async function removeExport(disk: Disk, folder: string, isDryRun = false)
   return wasThere;
 }
 
-const webhooksAsJson = sharedByClusters((yaml) => JSON.stringify(objectsIn(yaml)));
-const webhooksAsYaml = sharedByClusters((json) => manifestText(JSON.parse(json)));
+const webhooksAsJson = sharedByClusters(ADDRESS_PARTS);
+const webhooksAsYaml = sharedByClusters(ADDRESS_PARTS);
 
 export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
   // INVARIANT: an earlier export wrote them
-  return JSON.parse(webhooksAsJson(text));
+  return JSON.parse(webhooksAsJson(text, (yaml) => JSON.stringify(objectsIn(yaml))));
 }
 
+/** The expressions are nearly all of the text, so the cache gets only their digests. */
 export function webhooksText(configurations: readonly CommentedDocument[]): string {
-  return webhooksAsYaml(JSON.stringify(configurations));
+  const expressions = new Map<unknown, string>();
+  const json = JSON.stringify(configurations, (key, value) => {
+    if (key !== 'expression') return value;
+    const digest = textDigest(value);
+    expressions.set(digest, value);
+    return digest;
+  });
+  const restored = (key: string, value: unknown): unknown => (key === 'expression' ? expressions.get(value) : value);
+  return webhooksAsYaml(json, (common) => manifestText(JSON.parse(common, restored)));
 }
 
 /** The objects of a file; none if it is missing or damaged. */
@@ -113,11 +122,25 @@ export function objectsIn(text = ''): readonly JsonObject[] {
     .filter(isObject);
 }
 
+const parsed = memo<readonly JsonObject[]>(64);
+
+/** The same for a text that many clusters have in common. */
+export function sharedObjectsIn(text = ''): readonly JsonObject[] {
+  return parsed(text, () => objectsIn(text));
+}
+
 /** Most objects, such as roles and native policies, are the same in all clusters. A cluster has about twenty. */
 const documents = memo<string>(500);
+const deploymentAsYaml = sharedByClusters(SENDER_PARTS);
 
 export function yamlOf(objects: readonly JsonObject[]): string {
-  return objects
-    .map((object) => documents(stringifyJson(object), () => manifestText([{ object, comments: [] }])))
-    .join('---\n');
+  return objects.map(documentOf).join('---\n');
+}
+
+function documentOf(object: JsonObject): string {
+  const written = (one: JsonObject): string => manifestText([{ object: one, comments: [] }]);
+  const json = stringifyJson(object);
+  return object['kind'] === 'Deployment'
+    ? deploymentAsYaml(json, (common) => written(parseJson(common) as JsonObject))
+    : documents(json, () => written(object));
 }

@@ -26,7 +26,9 @@ export async function checkExportFolder(
   last: Exported,
 ): Promise<readonly Diagnostic[]> {
   const folder = join(out, name);
-  const hidden = await foreignManifestBelow(disk, folder);
+  const known = new Map(Object.entries(last.files).map(([file, text]) => [join(folder, file), text]));
+  const readFile: Disk['readFile'] = async (path) => known.get(path) ?? disk.readFile(path);
+  const hidden = await foreignManifestBelow({ ...disk, readFile }, folder);
   if (last.files[KUSTOMIZATION] !== undefined) {
     const message = `\`${shown(hidden ?? '')}\` is not applied, because postern's ${KUSTOMIZATION} lists only postern's files`;
     return hidden === undefined

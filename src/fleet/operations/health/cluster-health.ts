@@ -58,7 +58,9 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
     ...summaryOf(unmet),
     ...(probed?.kind === 'answered' && { revision: probed.report.revision, reserve: probed.report.reserve }),
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),
-    ...(needsSync && { fix: await fixFor(fleet, name, cluster, channel.restored !== undefined) }),
+    ...(needsSync && {
+      fix: await fixFor(fleet, name, cluster, { followed: channel, isRolledBack: channel.restored !== undefined }),
+    }),
   };
 }
 

@@ -37,7 +37,7 @@ const TEXTS = /`[^`]*`|\/\/.*|[rR]('''|"""|'|")([\s\S]*?)\1|('''|"""|'|")(?:\\[\
 
 /** A CEL expression of the same meaning in which Flux substitutes nothing. */
 export function withoutVariables(expression: string): string {
-  if (expression.search(SUBSTITUTED) < 0) return expression;
+  if (!expression.includes('${') && !expression.includes('$$')) return expression;
   return expression.replace(TEXTS, (text, quote?: string, raw?: string) => {
     if (text.search(SUBSTITUTED) < 0) return text;
     const escapable = raw === undefined ? text : `${quote}${raw.replaceAll('\\', '\\\\')}${quote}`;

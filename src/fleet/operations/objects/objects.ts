@@ -3,7 +3,17 @@ import { createHash } from 'node:crypto';
 import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#authoring/cluster';
 import { NO_AKS_EXEMPTIONS, type Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
+import {
+  isList,
+  isObject,
+  type Json,
+  type JsonObject,
+  memo,
+  objectAt,
+  objectsAt,
+  stringAt,
+  stringifyJson,
+} from '#engine/values';
 import { CLUSTER_KEY_FILES, canonicalJson } from '#runtime/bundle';
 import { withoutManagedNamespaces } from './managed-namespaces.ts';
 import { withoutVariables } from './manifest-text.ts';
@@ -22,9 +32,14 @@ export interface ObjectChanges {
   readonly prune: readonly ObjectReference[];
 }
 
+/** Most objects are the same in all clusters, and their canonical JSON is slow to write. A cluster has about twenty. */
+const digests = memo<string>(500);
+
 /** An object with the mark by which postern knows it again. */
 export function marked(object: JsonObject): JsonObject {
-  const digest = createHash('sha256').update(canonicalJson(object)).digest('hex').slice(0, 16);
+  const digest = digests(stringifyJson(object), () =>
+    createHash('sha256').update(canonicalJson(object)).digest('hex').slice(0, 16),
+  );
   const annotations = { ...objectAt(object, 'metadata', 'annotations'), [DIGEST]: digest };
   return { ...object, metadata: { ...objectAt(object, 'metadata'), annotations } };
 }
@@ -151,13 +166,14 @@ function keyOf(object: JsonObject): string {
 }
 
 function contains(actual: Json | undefined, wanted: Json | undefined): boolean {
+  if (actual === wanted) return true;
   if (isList(wanted))
     return (
       isList(actual) && actual.length === wanted.length && wanted.every((item, index) => contains(actual[index], item))
     );
   if (isObject(wanted))
-    return isObject(actual) && Object.entries(wanted).every(([key, value]) => contains(actual[key], value));
-  return actual === wanted || canonicalJson(actual ?? null) === canonicalJson(wanted ?? null);
+    return isObject(actual) && Object.keys(wanted).every((key) => contains(actual[key], wanted[key]));
+  return canonicalJson(actual ?? null) === canonicalJson(wanted ?? null);
 }
 
 /** What the API server fills in where the generator writes nothing. */
@@ -166,11 +182,16 @@ const DEFAULTS: JsonObject = { scope: '*', port: 443, matchPolicy: 'Equivalent' 
 function withoutDefaults(value: Json | undefined): Json | undefined {
   if (isList(value)) return value.length === 0 ? undefined : value.map((item) => withoutDefaults(item) ?? item);
   if (!isObject(value)) return value;
-  const fields = Object.entries(value).flatMap(([key, field]): (readonly [string, Json])[] => {
-    // A file for Flux spells some characters differently.
-    if (key === 'expression' && typeof field === 'string') return [[key, withoutVariables(field)] as const];
-    const kept = field === '' || DEFAULTS[key] === field ? undefined : withoutDefaults(field);
-    return kept === undefined ? [] : [[key, kept] as const];
-  });
+  const fields: (readonly [string, Json])[] = [];
+  for (const key of Object.keys(value)) {
+    const kept = comparedField(key, value[key]);
+    if (kept !== undefined) fields.push([key, kept]);
+  }
   return fields.length === 0 ? undefined : Object.fromEntries(fields);
+}
+
+function comparedField(key: string, field: Json | undefined): Json | undefined {
+  // A file for Flux spells some characters differently.
+  if (key === 'expression' && typeof field === 'string') return withoutVariables(field);
+  return field === '' || DEFAULTS[key] === field ? undefined : withoutDefaults(field);
 }

@@ -14,8 +14,10 @@ export async function conditionWarnings(
   observed: Observation,
 ): Promise<readonly Diagnostic[]> {
   if (observed.reported?.time === undefined) return [];
-  const fix = await fixFor(fleet, name, cluster);
-  return unmetBeforeSync({ name, cluster, observed, now: fleet.now(), fix }).map(({ type, state, reason }) => ({
+  const seen = { name, cluster, observed, now: fleet.now() };
+  // Naming the fix reads the channel, which grows with the fleet.
+  if (unmetBeforeSync({ ...seen, fix: '' }).length === 0) return [];
+  return unmetBeforeSync({ ...seen, fix: await fixFor(fleet, name, cluster) }).map(({ type, state, reason }) => ({
     severity: 'warning',
     code: `${type}-condition`,
     message: `before this sync it is ${state}: ${reason}`,

@@ -1,7 +1,7 @@
 /** Finds a cluster's local copy by its ConfigMap. */
 import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#authoring/cluster';
 import { type ClusterRecord, OWN_NAMESPACE } from '../documents/connection.ts';
-import { type Exported, FACTS, objectsIn } from '../gitops/folder.ts';
+import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
 import { type CopyReserve, reserveIn } from '../pods/copy-reserve.ts';
 import { COPY_NAME } from '../pods/local-copy.ts';
 
@@ -23,7 +23,7 @@ export function copyInFiles({ files }: Exported): CopyReserve | undefined {
   const found = (files[FACTS] ?? '')
     .split(/^---$/m)
     .filter((text) => text.includes(CONFIG_MAP.kind))
-    .flatMap((text) => objectsIn(text))
+    .flatMap((text) => sharedObjectsIn(text))
     .find((one) => isConfigMap(referenceOf(one)));
   return found && reserveIn(found);
 }

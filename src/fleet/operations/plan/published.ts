@@ -49,12 +49,23 @@ export async function readPublished(
     wanted,
     stable: await load(channel),
     candidate: await load(channel.candidate),
-    previous: await load(await rollbackTarget(fleet, channelName, channel)),
+    previous: await load(await previousOf(fleet, channelName, channel)),
     pins,
     restored,
     running: running && viewOf(running, answering),
     recipe: ofRecipe && { ...recipe, entries: ofRecipe.entries },
   };
+}
+
+/** A command plans all clusters of a channel with one `Channel` object, so it reads the history once for them. */
+const rollbackTargets = new WeakMap<Channel, Promise<Channel | undefined>>();
+
+/** A failure is not kept, so the next cluster asks the store again. */
+function previousOf(fleet: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
+  const target = rollbackTargets.get(channel) ?? rollbackTarget(fleet, name, channel);
+  rollbackTargets.set(channel, target);
+  target.catch(() => rollbackTargets.delete(channel));
+  return target;
 }
 
 const NO_PINS: Pick<Published, 'pins' | 'restored'> = { pins: [], restored: [] };

@@ -39,7 +39,7 @@ export async function secretsFor(
   return {
     ...chosen,
     probeToken: await derivedProbeToken(fleet.signer, name, chosen.salt),
-    ...(await senderKeyFor(fleet, request, last, chosen.salt)),
+    ...(credential ? { senderKey: credential.key } : await senderKeyFor(fleet, request, last, chosen.salt)),
   };
 }
 

@@ -75,6 +75,15 @@ export function hasSenderManifests({ project, settings, source, credentials: { k
 
 /** In the order in which to apply them. Their roles allow reading `scope`, and nothing else of the facts. */
 export function installedObjects(installation: Installation, scope: FactsScope): readonly JsonObject[] {
+  return unmarkedObjects(installation, scope).map(marked);
+}
+
+/** The names of those objects. */
+export function installedReferences(installation: Installation, scope: FactsScope): readonly ObjectReference[] {
+  return unmarkedObjects(installation, scope).map(referenceOf);
+}
+
+function unmarkedObjects(installation: Installation, scope: FactsScope): readonly JsonObject[] {
   const { project, name, settings, source, credentials, certificate, made, audited, hasPriority } = installation;
   const hasKeys = credentials.keys !== undefined;
   const account = senderAccount({ hasKeys, isLive: source === 'live', installed: made });
@@ -104,9 +113,7 @@ export function installedObjects(installation: Installation, scope: FactsScope):
     ...(source === 'live' ? [...liveRights(scope), ...priority(FACTS_ACCOUNT.name)] : []),
     ...(workloads.length > 0 ? priorityQuota(pod) : []),
     ...workloads,
-  ]
-    .filter((one) => !(installation.lacksPodRights && needsPodRights(one)))
-    .map(marked);
+  ].filter((one) => !(installation.lacksPodRights && needsPodRights(one)));
 }
 
 /** Whether an object is one that the roles of 0.4.0 and before do not allow. */

@@ -105,8 +105,8 @@ export interface Secrets {
   readonly salt: string;
   /** The bearer token that lets a probe come from outside `sourceRanges`. */
   readonly probeToken: string;
-  /** The public key of a sender that has not made its own. */
+  /** The public key of the sender. */
   readonly senderKey: string;
-  /** Absent when only the cluster has the private key, because an earlier signing key derived it. */
+  /** Absent when only the cluster has the private key, because it has made that itself or an earlier signing key derived it. */
   readonly derivedKey?: { readonly salt: string; readonly pem: string } | undefined;
 }

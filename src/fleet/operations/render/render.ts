@@ -20,7 +20,14 @@ import { nextConnection } from './connection.ts';
 import type { AcceptedCredentials } from './credentials.ts';
 import { credentialsOf } from './credentials.ts';
 import type { Installation } from './facts.ts';
-import { factsField, factsSource, hasSenderManifests, installedObjects, installedSecrets } from './facts.ts';
+import {
+  factsField,
+  factsSource,
+  hasSenderManifests,
+  installedObjects,
+  installedReferences,
+  installedSecrets,
+} from './facts.ts';
 import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
@@ -137,7 +144,7 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
   const isInNoFile =
     connectionOf(request.name, before).record.unwritten === made.id ||
     !before?.routings?.some(({ routing }) => routing === made.id);
-  const objects = installedObjects(installation, providedScope(routings, connection.secretParams));
+  const objects = installedReferences(installation, providedScope(routings, connection.secretParams));
   const usesKey = source === 'snapshot' || connection.sender;
   return {
     ...connection.record,
@@ -146,7 +153,7 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
     ...(usesKey && credentials.derivedKey && { factsSalt: credentials.derivedKey.salt }),
     ...(connection.sender && { senderKey: credentials.senderKey }),
     ...(given.mayLag && isInNoFile && routings.at(-1)?.facts && { unwritten: made.id }),
-    rights: joinReferences(objects.map(referenceOf), connection.record.rights),
+    rights: joinReferences(objects, connection.record.rights),
   };
 }
 

@@ -39,8 +39,12 @@ export async function gainsOf(
   const seen = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
     viewOf(await archive.policies(digest), { cluster, labels, now: now() });
   const [old, current] = [before && (await unlessLost(seen(before))), await unlessLost(seen(after))];
-  return gainsBetween(old && boundIn(old), current && boundIn(current));
+  const compare = (): Gains => gainsBetween(old && boundIn(old), current && boundIn(current));
+  return old && current ? gainsByOld(old, '', () => memoFor<Gains>())(current, '', compare) : compare();
 }
+
+/** By the view before, and then by the view after. Most clusters of a fleet share both. */
+const gainsByOld = memoFor<ReturnType<typeof memoFor<Gains>>>();
 
 const boundViews = memoFor<CompiledPolicies>();
 

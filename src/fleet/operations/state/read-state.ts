@@ -49,7 +49,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     channel,
     observed,
     now: fleet.now(),
-    fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster),
+    fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster, { followed: channel }),
     functionProblem: functionFailure ?? (isBehindService ? undefined : functionOutage),
     wanted: wantedView(channel, name, firstLabels(name, cluster)),
     outage: await installedOutage(fleet, request, observed.installed),
