@@ -11,6 +11,7 @@ import { canonicalJson } from '#runtime/bundle';
 export function checkPatch(original: JsonObject, { patch, object, verdict }: Outcome): void {
   // fast-json-patch refuses every path through `__proto__`.
   if (!verdict.allowed || !object || patch.some(({ path }) => path.includes('__proto__'))) return;
+  if (patch.length === 0 && object === original) return;
   const operations = structuredClone(patch.map((operation) => withBareNumbers({ ...operation })));
   const document = structuredClone(withBareNumbers(original));
   const { newDocument } = fastJsonPatch.applyPatch(document, operations as unknown as Operation[], true);

@@ -1,6 +1,5 @@
 /** Reads files and standard input, whole or in chunks, up to a limit. */
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
+import { closeSync, createReadStream, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { unreadable } from './file-fault.ts';
@@ -14,12 +13,13 @@ export async function readText(path: string, io: Io): Promise<string> {
   return decodeText(path === '-' ? await io.stdin() : await readBytes(path), path);
 }
 
-/** Throws `InputError`. */
+/** A regular file is read synchronously: a project has hundreds of small ones, and that takes far less CPU time. Throws `InputError`. */
 export async function readBytes(path: string): Promise<Buffer> {
-  const reading = (await isRegularFile(path)) ? readFile(path) : readStream(createReadStream(path), path);
-  return reading.catch((error: unknown) => {
+  try {
+    return isRegularFile(path) ? readFileSync(path) : await readStream(createReadStream(path), path);
+  } catch (error) {
     throw error instanceof InputError ? error : unreadable(path, error);
-  });
+  }
 }
 
 /** All bytes of a stream. Throws `InputError` as soon as it passes the limit. */
@@ -40,7 +40,7 @@ export async function readStream(stream: AsyncIterable<Uint8Array>, name: string
  */
 export async function openText(path: string, io: Io): Promise<Iterable<string>> {
   if (path === '-') return textChunks(await io.stdin(), path);
-  if (!(await isRegularFile(path))) return textChunks(await readBytes(path), path);
+  if (!isRegularFile(path)) return textChunks(await readBytes(path), path);
   return { [Symbol.iterator]: () => decodeChunks((position) => readChunk(path, position), path) };
 }
 
@@ -74,12 +74,14 @@ function readChunk(path: string, position: number): Uint8Array {
 }
 
 /** Throws `InputError` for a file that is missing or too large. */
-async function isRegularFile(path: string): Promise<boolean> {
-  const found = await stat(path).catch((error: unknown) => {
-    throw unreadable(path, error);
-  });
-  checkSize(found.size, path);
-  return found.isFile();
+function isRegularFile(path: string): boolean {
+  try {
+    const found = statSync(path);
+    checkSize(found.size, path);
+    return found.isFile();
+  } catch (error) {
+    throw error instanceof InputError ? error : unreadable(path, error);
+  }
 }
 
 function checkSize(bytes: number, name: string): void {

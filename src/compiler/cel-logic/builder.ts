@@ -20,9 +20,17 @@ export interface Builder<T> {
   either(test: T, yes: T, no: T): T;
 }
 
-export function builderFor<T extends Tree<T>>(nodes: Nodes<T>): Builder<T> {
+/** Where a builder keeps the negation of each condition. */
+export interface Negations<T> {
+  get(condition: T): T | undefined;
+  set(condition: T, negation: T): unknown;
+}
+
+export function builderFor<T extends Tree<T>>(
+  nodes: Nodes<T>,
+  negations: Negations<T> = new WeakMap<T, T>(),
+): Builder<T> {
   const { bool, operatorOf, operation } = nodes;
-  const negations = new WeakMap<T, T>();
 
   function junctionOf(tree: T): Junction | undefined {
     const symbol = operatorOf(tree);
@@ -50,9 +58,7 @@ export function builderFor<T extends Tree<T>>(nodes: Nodes<T>): Builder<T> {
     for (const one of given) {
       if (one.value === !decisive) continue;
       for (const term of operands(junction, one)) {
-        if (seen.get(term)) continue;
-        seen.set(term, true);
-        terms.push(term);
+        if (!seen.set(term, true)) terms.push(term);
       }
     }
     const isContradicted = (term: T): boolean => isNegative(term) && !nodes.isOpaque?.(term) && !!seen.get(not(term));
@@ -70,7 +76,8 @@ export function builderFor<T extends Tree<T>>(nodes: Nodes<T>): Builder<T> {
     const known = negations.get(condition);
     if (known) return known;
     const negation = negated(condition);
-    negations.set(condition, negation).set(negation, condition);
+    negations.set(condition, negation);
+    negations.set(negation, condition);
     return negation;
   }
 

@@ -49,8 +49,7 @@ export class Facts<T extends Tree<T>> {
   }
 
   #set<V>(map: TreeMap<T, V>, key: T, value: V): void {
-    const before = map.get(key);
-    map.set(key, value);
+    const before = map.set(key, value);
     this.#undo.push(() => map.set(key, before));
   }
 }

@@ -28,6 +28,7 @@ export interface Nodes<T extends Tree<T>> {
 
 interface Entry<T, V> {
   readonly key: T;
+  readonly hash: string;
   value: V | undefined;
 }
 
@@ -45,25 +46,26 @@ export class TreeMap<T extends Tree<T>, V> {
   }
 
   get(key: T): V | undefined {
-    return this.#entryOf(key)?.value;
+    return this.#entryOf(key, this.#nodes.hashOf(key))?.value;
   }
 
-  /** `undefined` removes the value. */
-  set(key: T, value: V | undefined): void {
-    const entry = this.#entryOf(key);
+  /** Returns the value that it replaces. `undefined` removes the value. */
+  set(key: T, value: V | undefined): V | undefined {
+    const hash = this.#nodes.hashOf(key);
+    const entry = this.#entryOf(key, hash);
+    const before = entry?.value;
     if (entry) entry.value = value;
-    else if (this.#first.length < MOST_UNHASHED) this.#first.push({ key, value });
+    else if (this.#first.length < MOST_UNHASHED) this.#first.push({ key, hash, value });
     else {
-      const hash = this.#nodes.hashOf(key);
       this.#buckets ??= new Map();
-      this.#buckets.set(hash, [...(this.#buckets.get(hash) ?? []), { key, value }]);
+      this.#buckets.set(hash, [...(this.#buckets.get(hash) ?? []), { key, hash, value }]);
     }
+    return before;
   }
 
-  #entryOf(key: T): Entry<T, V> | undefined {
+  #entryOf(key: T, hash: string): Entry<T, V> | undefined {
     const nodes = this.#nodes;
-    const hash = nodes.hashOf(key);
-    for (const one of this.#first) if (nodes.hashOf(one.key) === hash && nodes.isSame(one.key, key)) return one;
+    for (const one of this.#first) if (one.hash === hash && nodes.isSame(one.key, key)) return one;
     return this.#buckets?.get(hash)?.find((one) => nodes.isSame(one.key, key));
   }
 }

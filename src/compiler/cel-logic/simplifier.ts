@@ -19,6 +19,7 @@ export interface Rules<T> {
 
 export function simplifierFor<T extends Tree<T>>(nodes: Nodes<T>, builder: Builder<T>, rules: Rules<T>): Simplifier<T> {
   return (whole, given) => {
+    if (whole.value !== undefined) return whole;
     const facts = new Facts(nodes, builder);
 
     const simplify: Simplifier<T> = (tree, fact) => {
@@ -38,13 +39,15 @@ export function simplifierFor<T extends Tree<T>>(nodes: Nodes<T>, builder: Build
 
     const chain = (junction: Junction, terms: readonly T[]): T => {
       const results = [...terms];
+      let left = terms.length;
       facts.temporarily(() => {
         for (const isFirst of [true, false])
           for (const [index, term] of terms.entries()) {
             if ((rules.goesFirst?.(term) ?? false) !== isFirst) continue;
             const result = simplify(term);
             results[index] = result;
-            facts.learn(junction === '&&' ? result : builder.not(result));
+            // The last operand decides no other, and is often the largest to negate.
+            if (--left > 0) facts.learn(junction === '&&' ? result : builder.not(result));
           }
       });
       return builder.joined(junction, results);

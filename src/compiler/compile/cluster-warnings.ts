@@ -1,5 +1,5 @@
 /** Fields that mutations write and a cluster lacks. Its API server drops them from a webhook's patch without a word. */
-import { children, type Expr, parse } from '#engine/cel';
+import { children, type Expr } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   knownVersion,
@@ -14,6 +14,7 @@ import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { mutatedKinds } from './mutated-kinds.ts';
+import { parseExpression } from './parse-expression.ts';
 import { dropsField } from './recorded-versions.ts';
 
 const warningsByVersion = memoFor<readonly Diagnostic[]>();
@@ -114,7 +115,7 @@ function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): R
 }
 
 function treeOf(source: string): Expr | undefined {
-  const result = parse(source, { quotedNames: true });
+  const result = parseExpression(source, { quotedNames: true });
   return 'parsed' in result ? result.parsed.expr : undefined;
 }
 

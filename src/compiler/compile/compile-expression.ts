@@ -8,7 +8,6 @@ import {
   type Env,
   encode,
   type Issue,
-  parse,
   sameType,
   types,
   validate,
@@ -35,6 +34,7 @@ import {
   VARIABLES,
   variableType,
 } from './declared-types.ts';
+import { parseExpression } from './parse-expression.ts';
 
 /** The field of a policy that an expression is for. It decides which names are declared and which types the result can have. */
 export type ExpressionUse =
@@ -184,7 +184,7 @@ export function compileIn(
   results: readonly CelType[],
   slots: readonly string[],
 ): CompiledExpressionResult {
-  const parsed = parse(source, env.dialect);
+  const parsed = parseExpression(source, env.dialect);
   if ('issues' in parsed) return refused(source, 'parse', parsed.issues);
   const result = check(parsed.parsed, env);
   if ('issues' in result) return refused(source, 'check', result.issues);

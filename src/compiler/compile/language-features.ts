@@ -1,7 +1,8 @@
 /** The parts of CEL that an expression uses, by the names under which `recorded-versions.json` has their first versions. */
-import { type Expr, parse, partsOf, qualifiedName } from '#engine/cel';
+import { type Expr, partsOf, qualifiedName } from '#engine/cel';
 import { once } from '#engine/values';
 import { environment } from './compile-expression.ts';
+import { parseExpression } from './parse-expression.ts';
 
 export interface Feature {
   /** A call by its shape, such as `_.slice(_, _)` or `lists.range(_)`; the name of a type; or a member of `SYNTAX`. */
@@ -30,8 +31,8 @@ export function callFeature(name: string, isMethod: boolean, arity: number): Fea
 
 /** None for a text that is not CEL. */
 export function featuresOf(source: string): readonly Feature[] {
-  const plain = parse(source);
-  const result = 'issues' in plain ? parse(source, { quotedNames: true }) : plain;
+  const plain = parseExpression(source);
+  const result = 'issues' in plain ? parseExpression(source, { quotedNames: true }) : plain;
   if ('issues' in result) return [];
   return [...(result === plain ? [] : [SYNTAX.quotedName]), ...partsOf(result.parsed.expr).flatMap(ownFeatures)];
 }

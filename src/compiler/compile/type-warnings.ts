@@ -3,12 +3,14 @@
  * `status.typeChecking` (API server: pkg/admission/plugin/policy/validating/typechecking.go). Nothing is reported that
  * is correct when the policy runs, where objects are maps.
  */
-import { type CelType, check, displayIssues, type Env, type Issue, type ParsedExpr, parse } from '#engine/cel';
+import { type CelType, check, displayIssues, type Env, type Issue, type ParsedExpr } from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
 import { type ExactVersion, fieldText, nearest, type ObjectKind, objectKindText } from '#engine/kubernetes';
 import { environment, type VariableDeclaration } from './compile-expression.ts';
+import { variableType } from './declared-types.ts';
 import { explain } from './explain.ts';
 import type { ObjectTypes } from './object-types.ts';
+import { parseExpression } from './parse-expression.ts';
 import type { PolicyDocument } from './policy-document.ts';
 import type { WrittenExpression } from './policy-expressions.ts';
 
@@ -36,11 +38,12 @@ interface Parsed extends WrittenExpression {
 
 export function typeWarnings(policy: TypeCheck, types: ObjectTypes): readonly Diagnostic[] {
   const expressions = policy.expressions.flatMap((expression): readonly Parsed[] => {
-    const result = parse(expression.source, { quotedNames: true });
+    const result = parseExpression(expression.source, { quotedNames: true });
     return 'parsed' in result ? [{ ...expression, parsed: result.parsed }] : [];
   });
   const params = policy.paramKind && types.typeOf(policy.paramKind);
   const findings = new Map<string, Finding>();
+  const passed: Passed = new Map();
   for (const kind of policy.kinds) {
     const object = types.typeOf(kind);
     if (!object) continue;
@@ -48,6 +51,7 @@ export function typeWarnings(policy: TypeCheck, types: ObjectTypes): readonly Di
       expressions,
       { object, params, kubernetes: policy.kubernetes },
       types,
+      passed,
     )) {
       const key = `${fieldText(expression.path)} ${issue.offset} ${displayIssues(expression.source, [issue])}`;
       const kinds = [...(findings.get(key)?.kinds ?? []), kind];
@@ -67,18 +71,39 @@ export interface KindTypes {
   readonly kubernetes: ExactVersion;
 }
 
+/**
+ * The types of the expressions that have no issue and name neither `object` nor `oldObject`. Such an expression depends on the kind only
+ * through the variables before it. So the key has its index and their types, and most are checked once for all workloads.
+ */
+type Passed = Map<string, CelType>;
+
+const NAMES_OBJECT = /object|oldObject/;
+
 /** The issues of all expressions with the types of one kind. Variables get the types of their expressions. */
 function checkKind(
   expressions: readonly Parsed[],
   kind: KindTypes,
   types: ObjectTypes,
+  passed: Passed,
 ): readonly Pick<Finding, 'expression' | 'issue' | 'env'>[] {
   const variables: VariableDeclaration[] = [];
-  return expressions.flatMap((expression) => {
+  let variableTypes = '';
+  const declare = ({ variable: name }: Parsed, type: CelType | undefined): void => {
+    if (name === undefined) return;
+    variables.push(type ? { name, type } : { name });
+    variableTypes += JSON.stringify(type ? variableType(type) : null);
+  };
+  return expressions.flatMap((expression, index) => {
+    const key = `${index} ${variableTypes}`;
+    if (passed.has(key)) {
+      declare(expression, passed.get(key));
+      return [];
+    }
     const env = typedEnvironment(expression, kind, variables, types);
     const result = check(expression.parsed, env);
-    const { variable: name } = expression;
-    if (name !== undefined) variables.push('checked' in result ? { name, type: result.checked.type } : { name });
+    const type = 'checked' in result ? result.checked.type : undefined;
+    if (type && !NAMES_OBJECT.test(expression.source)) passed.set(key, type);
+    declare(expression, type);
     const issues = 'issues' in result ? result.issues : [];
     return issues.filter((issue) => failsAtRunTime(issue, types)).map((issue) => ({ expression, issue, env }));
   });

@@ -6,7 +6,7 @@ import { parseQuantity } from '#engine/kubernetes';
 import type { NativeField, NativeType, ScalarKind } from '#engine/kubernetes/types/go-types.ts';
 import { memo, once } from '#engine/values';
 import { and, or } from './tree/logic.ts';
-import { call, dyn, ident, type Node, NULL } from './tree/node.ts';
+import { call, dyn, FALSE, ident, type Node, NULL, TRUE } from './tree/node.ts';
 
 /** The keys of a map are always strings. */
 export interface Shape {
@@ -85,8 +85,10 @@ function byName(field: Shape['field']): Shape['field'] {
   return (name) => fields(name, () => field(name));
 }
 
+const NO_ENTRIES: ReadonlyMap<Value, Value> = new Map();
+
 export function shapeOfValue(value: Value): Shape {
-  const entries = new Map(entriesOf(value));
+  const entries = typeof value === 'object' ? new Map(entriesOf(value)) : NO_ENTRIES;
   return {
     types: [typeName(value)],
     field: (name) => (entries.has(name) ? required(shapeOfValue(entries.get(name) ?? null)) : optional(NOTHING)),
@@ -151,6 +153,7 @@ export function orNull(shape: Shape): Shape {
 
 /** The condition that a value has one of the wanted types. */
 export function hasType(value: Node, { types }: Shape, ...wanted: readonly string[]): Node {
+  if (types.length === 1) return wanted.includes(types[0] as string) ? TRUE : FALSE;
   const test = (operator: string, type: string): Node =>
     type === 'null_type' ? call(operator, dyn(value), NULL) : call(operator, call('type', dyn(value)), ident(type));
   const [fitting = [], others = []] = [true, false].map((fits) => types.filter((one) => wanted.includes(one) === fits));

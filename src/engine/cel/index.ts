@@ -3,7 +3,7 @@
 export { check, qualifiedName } from './check/checker.ts';
 export { encode } from './check/encode.ts';
 export { createEnv, type Env, type StructTypes } from './check/env.ts';
-export { validate } from './check/validators.ts';
+export { isValidPattern, validate } from './check/validators.ts';
 export { wellKnown } from './check/well-known-types.ts';
 export { type Outline, outlineOf } from './explain/outline.ts';
 export { type Part, partEvaluator, type Turn } from './explain/parts.ts';

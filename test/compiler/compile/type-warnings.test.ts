@@ -63,3 +63,11 @@ it('a warning has the text of the API server, and the place of the field', () =>
   const { source, start, end } = warning?.span ?? {};
   expect(source?.text.slice(start, end)).toBe('hostNetwrk');
 });
+
+it('an expression that passes for one kind is checked again for the next one, if it reads an object', () => {
+  const rule = PODS.replace('[pods]', '[pods, services]');
+  for (const root of ['object', 'oldObject'])
+    expect(warnings(validating({ rule, spec: validation(`${root}.spec.hostPID == true`) }))).toMatchObject([
+      { message: 'Service has no field `spec.hostPID`' },
+    ]);
+});

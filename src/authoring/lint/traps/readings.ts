@@ -4,7 +4,8 @@
  */
 
 import type { WrittenExpression } from '#compiler/compile';
-import { type Expr, parse } from '#engine/cel';
+import { parseExpression } from '#compiler/compile/parse-expression.ts';
+import type { Expr } from '#engine/cel';
 
 export interface ParsedExpression extends WrittenExpression {
   readonly expr: Expr;
@@ -32,7 +33,7 @@ export interface Readings {
 /** Reads expressions in the order of their evaluation. What does not parse is left out. */
 export function readingsOf(written: readonly WrittenExpression[]): Readings {
   const expressions = written.flatMap((expression): readonly ParsedExpression[] => {
-    const result = parse(expression.source, { quotedNames: true });
+    const result = parseExpression(expression.source, { quotedNames: true });
     return 'parsed' in result ? [{ ...expression, expr: result.parsed.expr, offsets: result.parsed.offsets }] : [];
   });
   const walker = new Walker();

@@ -59,7 +59,7 @@ function keyOf(factors: readonly Factor[]): string {
 
 /** Throws `TooComplex`. */
 export function polynomialOf(terms: readonly Term[]): Polynomial {
-  return plus(...terms.map((term) => new Map([[keyOf(term.factors), term]])));
+  return merged([terms.map((term) => [keyOf(term.factors), term] as const)], (a, b) => a + b);
 }
 
 const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
@@ -72,7 +72,10 @@ export function whereTrue(test: Node): Polynomial {
   return only({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
 }
 
-function merged(operands: readonly Operand[], merge: (a: number, b: number) => number): Polynomial {
+function merged(
+  operands: readonly (number | Iterable<readonly [string, Term]>)[],
+  merge: (a: number, b: number) => number,
+): Polynomial {
   const result = new Map<string, Term>();
   const add = (key: string, term: Term): void => {
     const known = result.get(key);

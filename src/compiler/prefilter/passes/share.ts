@@ -57,7 +57,7 @@ export function containerListsIn(tree: Node): readonly ContainerList[] | undefin
   if (tree.kind === 'method' && tree.name === 'orValue')
     return isFallback(tree.args[1]) ? containerListsIn(withoutOptionals(arg(tree))) : undefined;
   if (tree.kind !== 'select' || !CONTAINER_LISTS.includes(tree.name)) return undefined;
-  const root = TEMPLATE_NAMES.find(([, name]) => select(ident(name), 'spec').text === arg(tree).text)?.[1];
+  const root = TEMPLATE_NAMES.find(([, name]) => `${name}.spec` === arg(tree).text)?.[1];
   return root && [{ root, list: tree.name }];
 }
 

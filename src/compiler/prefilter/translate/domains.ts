@@ -4,9 +4,9 @@
  * INVARIANT: a condition is exact, or it is marked by `roughly`. Where it is false the filter counts the policy as failed, and the webhook
  * that fails closed would refuse the request in an outage.
  */
-import { compileRegexp } from '#engine/cel/runtime.ts';
+import { isValidPattern } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
-import { Double, double, MAX_INT64, MIN_INT64, normalizeInt, unbounded } from '#engine/values';
+import { Double, double, MAX_INT64, MIN_INT64, normalizeInt } from '#engine/values';
 import { and, not, or } from '../tree/logic.ts';
 import { arg, call, constant, isCall, method, type Node, TRUE, unknown } from '../tree/node.ts';
 import { type Computed, Unsupported } from './values.ts';
@@ -146,7 +146,7 @@ const constantPattern: Domain = ([, { node }]) => {
   if (isQuotedWildcard(node)) return TRUE;
   if (typeof value !== 'string') throw new Unsupported('a pattern depends on the request');
   if (/\\[pP]\{\w{3}|\(\?</.test(value)) throw new Unsupported('older API servers do not know the syntax of a pattern');
-  return constant(!('error' in compileRegexp(value, unbounded())));
+  return constant(isValidPattern(value));
 };
 
 /**

@@ -21,9 +21,10 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   const candidates = (wholeLanguage().functions.get(name) ?? [])
     .filter(({ id }) => overload === undefined || id === overload || name.endsWith('_'))
     .filter(({ signature }) => signature.params.length === args.length && signature.member === (kind === 'method'))
-    .map((one) => ({
-      ...one,
-      guard: and(...args.map((value, at) => fits(value, one.signature.params[at] as CelType))),
+    .map(({ id, signature }) => ({
+      id,
+      signature,
+      guard: and(...args.map((value, at) => fits(value, signature.params[at] as CelType))),
     }))
     .filter(({ guard }) => guard.value !== false);
   if (candidates.length === 0) return ERROR;
@@ -31,7 +32,11 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   if (value instanceof CelError) return ERROR;
   if (value !== undefined && hasLiteral(value)) return sure(literal(value));
 
-  const all = candidates.map((one) => ({ ...one, domain: domainOf(one.id, name, args, evaluator.minor) }));
+  const all = candidates.map(({ id, signature, guard }) => ({
+    signature,
+    guard,
+    domain: domainOf(id, name, args, evaluator.minor),
+  }));
   const usable = all.flatMap(({ guard, domain, signature }) =>
     domain ? [{ ok: and(guard, evaluator.folded(domain)), shape: resultShape(signature.result, args) }] : [],
   );

@@ -2,6 +2,7 @@
 
 import { DIFFERENCES } from '#engine/kubernetes';
 import { isExtension } from '#engine/policy';
+import { memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
 import { type Shape, scalar } from '../shapes.ts';
 import { and, either, or } from '../tree/logic.ts';
@@ -23,6 +24,7 @@ import {
   type Condition,
   computed,
   condition,
+  constantFrom,
   constantOf,
   disjunction,
   ERROR,
@@ -155,13 +157,17 @@ const SIZE_TESTS: Readonly<Record<string, boolean>> = {
   '_>=_ 1': false,
 };
 
+const fieldNames = memo<Translated>(1_000);
+
+const fieldName = (name: string): Translated => fieldNames(name, () => sure(literal(name)));
+
 function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
   const { kind, name, args } = tree;
   const test = (part: Node, holds = true): Condition => signed(inner(part), holds);
-  if (kind === 'const') return sure(literal(tree.value ?? null));
+  if (kind === 'const') return sure(constantFrom(tree));
   if (kind === 'unknown') return { ok: tree, value: NONE };
-  if (kind === 'select') return index(inner(arg(tree)), sure(literal(name)));
-  if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), sure(literal(name))));
+  if (kind === 'select') return index(inner(arg(tree)), fieldName(name));
+  if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), fieldName(name)));
   if (kind === 'list' || kind === 'map') {
     const items = args.map(inner);
     const [ok, values] = [and(...items.map((one) => one.ok)), items.map(({ value }) => value)];

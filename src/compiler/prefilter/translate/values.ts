@@ -54,10 +54,15 @@ export const NONE: Symbolic = { kind: 'none' };
 export const ERROR: Translated = { ok: FALSE, value: NONE };
 
 export const sure = (value: Symbolic): Translated => ({ ok: TRUE, value });
-export const literal = (value: Value): Computed => computed(constant(value), shapeOfValue(value));
+export const literal = (value: Value): Computed => constantFrom(constant(value));
+export const constantFrom = (node: Node): Computed => ({
+  kind: 'computed',
+  node,
+  shape: shapeOfValue(node.value ?? null),
+});
 
 export function computed(node: Node, shape: Shape): Computed {
-  if (node.value !== undefined) return { kind: 'computed', node, shape: shapeOfValue(node.value) };
+  if (node.value !== undefined) return constantFrom(node);
   return { kind: 'computed', node: shape.constant === undefined ? node : constant(shape.constant), shape };
 }
 

@@ -1,7 +1,7 @@
 /** Builds conditions by the rules of `#compiler/cel-logic`. */
-import { builderFor, type Nodes } from '#compiler/cel-logic';
-import { call, FALSE, isOpen, loop, type Node, TRUE } from './node.ts';
-import { symbolOf } from './text.ts';
+import { builderFor, type Negations, type Nodes } from '#compiler/cel-logic';
+import { FALSE, isOpen, loop, type Node, node, TRUE } from './node.ts';
+import { operatorName, symbolOf } from './text.ts';
 
 export const AND = '&&';
 export const OR = '||';
@@ -9,13 +9,21 @@ export const OR = '||';
 export const NODES: Nodes<Node> = {
   bool: (value) => (value ? TRUE : FALSE),
   operatorOf: symbolOf,
-  operation: (symbol, args) => call(args.length === 1 ? `${symbol}_` : `_${symbol}_`, ...args),
+  operation: (symbol, args) => node({ kind: 'call', name: operatorName(symbol, args.length), args }),
   hashOf: ({ text }) => text,
   isSame: () => true,
   isOpaque: ({ hasUnknown }) => hasUnknown,
 };
 
-export const BUILDER = builderFor(NODES);
+/** A filter has hundreds of thousands of short-lived nodes. In a `WeakMap`, they would slow down each garbage collection. */
+const NEGATIONS: Negations<Node> = {
+  get: ({ negation }) => negation,
+  set(condition, negation) {
+    condition.negation = negation;
+  },
+};
+
+export const BUILDER = builderFor(NODES, NEGATIONS);
 export const { and, or, not, either, joined, junctionOf, operands } = BUILDER;
 
 /** The condition with each operand of its `&&` and `||` changed that is not such a chain itself. */

@@ -17,6 +17,8 @@ export interface Node extends Parts {
   readonly hasUnknown: boolean;
   /** Whether it has a `? :`. */
   readonly hasChoice: boolean;
+  /** `not` keeps its result here. */
+  negation: Node | undefined;
 }
 
 export interface Parts {
@@ -64,6 +66,14 @@ export function node(parts: Parts): Node {
   const text = textOf(parts);
   if (text.length > MOST_TEXT) throw new TooComplex();
   const { kind, name, args, value, variables, overload, place } = parts;
+  let height = 0;
+  let hasUnknown = kind === 'unknown';
+  let hasChoice = name === '_?_:_';
+  for (const part of args) {
+    height = Math.max(height, part.height);
+    hasUnknown ||= part.hasUnknown;
+    hasChoice ||= part.hasChoice;
+  }
   return {
     kind,
     name,
@@ -73,10 +83,11 @@ export function node(parts: Parts): Node {
     overload,
     place,
     text,
-    height: heightOf(args) + (kind === 'loop' ? 1 : 0),
+    height: height + (kind === 'loop' ? 1 : 0),
     reads: kind === 'ident' ? [name] : namesRead(args, variables),
-    hasUnknown: kind === 'unknown' || args.some((one) => one.hasUnknown),
-    hasChoice: name === '_?_:_' || args.some((one) => one.hasChoice),
+    hasUnknown,
+    hasChoice,
+    negation: undefined,
   };
 }
 
@@ -175,20 +186,32 @@ export function bodiesOf({ args, variables = [] }: Node, fresh: readonly Node[])
 
 function renamed(trees: readonly Node[], from: readonly string[], to: readonly Node[]): readonly Node[] {
   return trees.map((tree) => {
-    if (!readsAny(tree, ...from)) return tree;
+    if (!tree.reads.some((name) => from.includes(name))) return tree;
     if (tree.kind === 'ident') return to[from.indexOf(tree.name)] ?? tree;
-    return node({ ...tree, args: renamed(tree.args, from, to) });
+    return withArgs(tree, renamed(tree.args, from, to));
   });
+}
+
+function withArgs({ kind, name, value, variables, overload, place }: Node, args: readonly Node[]): Node {
+  return node({ kind, name, args, value, variables, overload, place });
 }
 
 /** The node with each argument changed. */
 export function mapArgs(tree: Node, change: (part: Node) => Node): Node {
   if (tree.variables && !isBinding(tree)) {
     const fresh = tree.variables.map(freshVariable);
-    return { ...loop(tree.name, change(arg(tree)), fresh, ...bodiesOf(tree, fresh).map(change)), place: tree.place };
+    const range = change(arg(tree));
+    const bodies = bodiesOf(tree, fresh);
+    const changed = bodies.map(change);
+    if (range === arg(tree) && areSame(changed, bodies)) return tree;
+    return { ...loop(tree.name, range, fresh, ...changed), place: tree.place };
   }
   const args = tree.args.map(change);
-  return args.every((one, index) => one === tree.args[index]) ? tree : node({ ...tree, args });
+  return areSame(args, tree.args) ? tree : withArgs(tree, args);
+}
+
+function areSame(nodes: readonly Node[], others: readonly Node[]): boolean {
+  return nodes.every((one, index) => one === others[index]);
 }
 
 /** What `binding` has made keeps its name, which the reader of a webhook configuration sees. */

@@ -1,5 +1,7 @@
 /** From the source of an expression to its tree, with the names and overloads that the checker resolved. */
-import { type CelType, check, type Env, type Expr, parse, partsOf, unparse } from '#engine/cel';
+
+import { parseExpression } from '#compiler/compile/parse-expression.ts';
+import { type CelType, check, type Env, type Expr, partsOf, unparse } from '#engine/cel';
 import {
   call,
   constant,
@@ -23,7 +25,7 @@ export function readTree(
   env: Env,
   path: PolicyLocation['path'],
 ): { readonly tree: Node; readonly type: CelType } | undefined {
-  const parsing = parse(source, env.dialect);
+  const parsing = parseExpression(source, env.dialect);
   if ('issues' in parsing) return undefined;
   const { parsed } = parsing;
   const checking = check(parsed, env);

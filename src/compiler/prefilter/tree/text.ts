@@ -35,6 +35,15 @@ const OPERATORS: ReadonlyMap<string, string> = new Map(
     .map((name) => [name, name.replace(/[_@:]/g, '')]),
 );
 
+const INFIX_NAMES = new Map(
+  [...OPERATORS].flatMap(([name, symbol]) => (name === `_${symbol}_` ? [[symbol, name]] : [])),
+);
+
+/** cel-go's name of an operator. It comes from the table where it can, because V8 hashes each new string again to look it up. */
+export function operatorName(symbol: string, operands: number): string {
+  return operands === 1 ? `${symbol}_` : (INFIX_NAMES.get(symbol) ?? `_${symbol}_`);
+}
+
 /** `undefined` for a node that is not an operator. */
 export function symbolOf({ kind, name }: Written): string | undefined {
   return kind === 'call' ? OPERATORS.get(name) : undefined;
@@ -55,7 +64,7 @@ export function textOf(written: Written): string {
 function docOf({ kind, name, args, variables = [] }: Written): Doc {
   const at = (index: number, level = 0): Doc => {
     const part = args[index] as Written['args'][number];
-    return levelOf(part) < level ? parenthesisedDoc(part.text) : part.text;
+    return level > 0 && levelOf(part) < level ? parenthesisedDoc(part.text) : part.text;
   };
   const target = (): Doc => at(0, LEVELS.member);
   const from = (start: number): string[] => args.slice(start).map(({ text }) => text);
@@ -72,7 +81,7 @@ function docOf({ kind, name, args, variables = [] }: Written): Doc {
   if (kind !== 'call') return methodDoc(target(), name, from(1));
   if (name === '?_') return ['?', at(0)];
   const field = name === '_?._' ? (args[1]?.text.slice(1, -1) ?? '') : '';
-  if (isName(field)) return fieldDoc(target(), field, true);
+  if (field !== '' && isName(field)) return fieldDoc(target(), field, true);
   if (['_[_]', '_[?_]', '_?._'].includes(name)) return indexDoc(target(), at(1), name !== '_[_]');
   const symbol = OPERATORS.get(name);
   if (symbol === undefined) return callDoc(name, from(0));

@@ -13,15 +13,20 @@ export interface Substitution {
 /** Whether each type of `from` fits its type of `to`. If so, `bound` gets the types that this takes; otherwise it stays as it is. */
 export function assign(bound: Substitution, from: readonly CelType[], to: readonly CelType[]): boolean {
   if (from.length !== to.length) return false;
+  if (!from.some(isGeneric) && !to.some(isGeneric)) return allFit(bound, from, to);
   // Only the changes are collected. A copy of `bound` for each attempt would take time by the square of an expression's length.
   const changes = new Map<string, CelType>();
   const attempt: Substitution = {
     get: (name) => changes.get(name) ?? bound.get(name),
     set: (name, type) => changes.set(name, type),
   };
-  if (!from.every((type, index) => fits(attempt, type, to[index] as CelType))) return false;
+  if (!allFit(attempt, from, to)) return false;
   for (const [name, type] of changes) bound.set(name, type);
   return true;
+}
+
+function allFit(bound: Substitution, from: readonly CelType[], to: readonly CelType[]): boolean {
+  return from.every((type, index) => fits(bound, type, to[index] as CelType));
 }
 
 function fits(bound: Substitution, a: CelType, b: CelType): boolean {
@@ -112,8 +117,17 @@ export function substitute(bound: Substitution, type: CelType, freeToDyn: boolea
   return type.kind === 'type' ? typeType(params[0]) : { ...type, params };
 }
 
+interface CallTypes {
+  readonly result: CelType;
+  readonly params: readonly CelType[];
+}
+
+const isGeneric = ({ kind, params }: CelType): boolean => kind === 'param' || params.some(isGeneric);
+
 /** The types of a signature with new names for its type parameters. */
-export function instantiate(types: readonly CelType[], fresh: () => string): readonly CelType[] {
+export function instantiate(signature: CallTypes, fresh: () => string): CallTypes {
+  const { result, params } = signature;
+  if (!isGeneric(result) && !params.some(isGeneric)) return signature;
   const renamed = new Map<string, CelType>();
   const rename = (type: CelType): CelType => {
     if (type.kind === 'param') {
@@ -125,5 +139,5 @@ export function instantiate(types: readonly CelType[], fresh: () => string): rea
     }
     return type.params.length === 0 ? type : { ...type, params: type.params.map(rename) };
   };
-  return types.map(rename);
+  return { result: rename(result), params: params.map(rename) };
 }

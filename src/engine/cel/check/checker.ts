@@ -116,7 +116,7 @@ class Checker {
       case 'ident': {
         const found = this.#lookup(expr.name);
         if (!found) return this.#set(expr, this.#undeclared(expr.id, expr.name, 'name'));
-        return this.#set({ ...expr, name: found.name }, found.type);
+        return this.#set(found.name === expr.name ? expr : { ...expr, name: found.name }, found.type);
       }
       case 'select':
         return this.#select(expr);
@@ -140,7 +140,8 @@ class Checker {
   #lookup(written: string): { name: string; type: CelType } | undefined {
     const name = written.startsWith('.') ? written.slice(1) : written;
     const isGlobal = name !== written && this.#env.dialect.globalNames;
-    const [root = ''] = name.split('.', 1);
+    const dot = name.indexOf('.');
+    const root = dot < 0 ? name : name.slice(0, dot);
     const local = this.#scopes.findLast((scope) => scope.has(root))?.get(root);
     if (local && !isGlobal) return root === name ? { name, type: local } : undefined;
     const resolved = local ? `.${name}` : name;
@@ -156,7 +157,7 @@ class Checker {
     if (found) return this.#set({ kind: 'ident', id: expr.id, name: found.name }, found.type);
     const operand = this.check(expr.operand);
     const type = this.#fieldType(expr.id, operand, expr.field, false);
-    return this.#set({ ...expr, operand }, expr.test ? BOOL : this.#current(type));
+    return this.#set(operand === expr.operand ? expr : { ...expr, operand }, expr.test ? BOOL : this.#current(type));
   }
 
   #fieldType(id: number, operand: Expr, field: string, optional: boolean): CelType {
@@ -196,18 +197,18 @@ class Checker {
       const name = expr.name.startsWith('.') ? expr.name.slice(1) : expr.name;
       const declared = this.#env.functions.get(name);
       if (!declared) return this.#set(expr, this.#undeclared(expr.id, expr.name, 'function'));
-      return this.#resolve({ ...expr, name, args }, declared);
+      return this.#resolve(callWith(expr, name, undefined, args), declared);
     }
     const prefix = qualifiedName(expr.target);
     const qualified = prefix === undefined ? undefined : `${prefix.replace(/^\./, '')}.${expr.name}`;
     const namespaced = qualified === undefined ? undefined : this.#env.functions.get(qualified);
     if (qualified !== undefined && namespaced) {
-      return this.#resolve({ ...expr, name: qualified, target: undefined, args }, namespaced);
+      return this.#resolve(callWith(expr, qualified, undefined, args), namespaced);
     }
     const target = this.check(expr.target);
     const declared = this.#env.functions.get(expr.name);
     if (!declared) return this.#set(expr, this.#undeclared(expr.id, expr.name, 'function'));
-    return this.#resolve({ ...expr, target, args }, declared);
+    return this.#resolve(callWith(expr, expr.name, target, args), declared);
   }
 
   #optionalSelect(expr: Call): Expr {
@@ -217,7 +218,7 @@ class Checker {
     const name = field.kind === 'const' && typeof field.value === 'string' ? field.value : '';
     const type = this.#fieldType(expr.id, checked, name, true);
     this.#overloads.set(expr.id, ['select_optional_field']);
-    return this.#set({ ...expr, args: [checked, field] }, this.#current(type));
+    return this.#set(callWith(expr, expr.name, undefined, [checked, field]), this.#current(type));
   }
 
   #resolve(expr: Call, declared: readonly DeclaredOverload[]): Expr {
@@ -228,10 +229,10 @@ class Checker {
     const ids: string[] = [];
     for (const { id, signature } of declared) {
       if (signature.member !== (expr.target !== undefined)) continue;
-      const [resultType, ...params] = instantiate([signature.result, ...signature.params], () => this.#freshParam());
+      const { result: resultType, params } = instantiate(signature, () => this.#freshParam());
       if (!assign(this.#bound, types, params)) continue;
       ids.push(id);
-      const type = this.#current(resultType as CelType);
+      const type = this.#current(resultType);
       if (!result) result = type;
       else if (result.kind !== 'dyn' && !sameType(type, result)) result = DYN;
     }
@@ -374,6 +375,10 @@ class Checker {
         return [ERROR, ERROR];
     }
   }
+}
+
+function callWith({ id }: Call, name: string, target: Expr | undefined, args: readonly Expr[]): Call {
+  return { kind: 'call', id, name, target, args };
 }
 
 /** `a.b.c` as one name, if it consists of identifiers and selections only. */

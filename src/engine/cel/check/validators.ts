@@ -1,5 +1,5 @@
 /** The checks that Kubernetes adds to those of cel-go. They look at literals only. */
-import { unbounded } from '#engine/values';
+import { memo, unbounded } from '#engine/values';
 import type { Fault, Issue } from '../issues.ts';
 import { compileRegexp } from '../library/regexp.ts';
 import { formatParts, type Verb } from '../library/string-format.ts';
@@ -13,12 +13,16 @@ import type { CheckedExpr } from './checker.ts';
 export function validate(checked: CheckedExpr): readonly Issue[] {
   const issues: Issue[] = [];
   const report: Report = (expr, fault) => issues.push({ offset: checked.offsets.get(expr.id), ...fault });
-  for (const validator of VALIDATORS)
-    walk(checked.expr, false, (expr, exempt) => validator(expr, exempt, checked, report));
+  const parts: (readonly [Expr, boolean])[] = [];
+  walk(checked.expr, false, (expr, exempt) => {
+    if (expr.kind === 'call' || expr.kind === 'list' || expr.kind === 'map') parts.push([expr, exempt]);
+  });
+  for (const validator of VALIDATORS) for (const [expr, exempt] of parts) validator(expr, exempt, checked, report);
   return issues;
 }
 
 type Report = (expr: Expr, fault: Fault) => void;
+/** It gets each call, list and map. */
 type Validator = (expr: Expr, exempt: boolean, checked: CheckedExpr, report: Report) => void;
 
 /**
@@ -49,14 +53,18 @@ const timestamps = literalArgument('timestamp', (value) => {
   return isInt(value) && !(timestampFromSeconds(BigInt(value)) instanceof CelError);
 });
 
+/** A prefilter asks for each pattern again in each of its cases. */
+const validPatterns = memo<boolean>(1_000);
+
+export function isValidPattern(pattern: string): boolean {
+  return validPatterns(pattern, () => !('error' in compileRegexp(pattern, unbounded())));
+}
+
 /**
  * Checks the first argument after the receiver. In the global form `matches(text, pattern)` that is the text, as in
  * cel-go.
  */
-const patterns = literalArgument(
-  'matches',
-  (value) => typeof value !== 'string' || !('error' in compileRegexp(value, unbounded())),
-);
+const patterns = literalArgument('matches', (value) => typeof value !== 'string' || isValidPattern(value));
 
 /** The elements, keys and values of a literal must each have exactly one type; `dyn` is a type of its own. */
 const homogeneous: Validator = (expr, exempt, checked, report) => {

@@ -1,10 +1,12 @@
 /** Splits an expression into tokens. */
+import { groupBy } from '#engine/values';
 import type { Issue } from '../issues.ts';
 import { TOKEN_KINDS, type Token, type TokenKind } from './tokens.ts';
 
-/** Longest first, so that `<=` is not read as `<`. */
-const OPERATORS: readonly TokenKind[] = TOKEN_KINDS.filter((kind) => !/\w/.test(kind)).sort(
-  (a, b) => b.length - a.length,
+/** By their first character, and the longest first, so that `<=` is not read as `<`. */
+const OPERATORS = groupBy<TokenKind>(
+  TOKEN_KINDS.filter((kind) => !/\w/.test(kind)).sort((a, b) => b.length - a.length),
+  (kind) => kind.charAt(0),
 );
 
 const KEYWORDS: ReadonlyMap<string, TokenKind> = new Map([
@@ -49,6 +51,10 @@ export function tokenize(source: string, issues: Issue[]): Token[] {
 
 /** The token at an offset, or the offset of the first character that cannot belong to a token there. */
 function readToken(source: string, at: number): Token | number {
+  const operator = OPERATORS.get(source.charAt(at))?.find((candidate) => source.startsWith(candidate, at));
+  // A dot can begin a number, as in `.5`.
+  if (operator && (operator !== '.' || !matchAt(FLOAT, source, at)))
+    return { kind: operator, text: operator, start: at };
   const string = readString(source, at);
   if (string !== undefined) return string;
   const word = matchAt(IDENTIFIER, source, at)?.[0];
@@ -59,8 +65,6 @@ function readToken(source: string, at: number): Token | number {
   if (integer) return { kind: integer[1] ? 'NUM_UINT' : 'NUM_INT', text: integer[0], start: at };
   const escaped = matchAt(ESCAPED_IDENTIFIER, source, at)?.[0];
   if (escaped !== undefined) return { kind: 'ESC_IDENTIFIER', text: escaped, start: at };
-  const operator = OPERATORS.find((candidate) => source.startsWith(candidate, at));
-  if (operator !== undefined) return { kind: operator, text: operator, start: at };
   const unclosed = matchAt(UNCLOSED_IDENTIFIER, source, at)?.[0];
   if (unclosed !== undefined) return Math.min(at + unclosed.length, source.length - 1);
   const first = source[at];
