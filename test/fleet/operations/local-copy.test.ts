@@ -84,6 +84,18 @@ describe('a change', () => {
     expect(prod.objects.has('ValidatingWebhookConfiguration postern-preflight')).toBe(false);
   });
 
+  it('to a copy that does not answer has its cause in status, with and without access to the cluster', async () => {
+    await beginWithFunction();
+    await sync();
+    for (const command of [fleet.ci(), world.fleet()])
+      expect((await fleetStatus(command, true)).clusters[0].reason).toMatch(
+        /no endpoints available.*once that answers/,
+      );
+    await startCopy();
+    await fleet.report();
+    expect((await fleet.status()).reason).toMatch(/: run `postern sync`/);
+  });
+
   it('back waits until the API server reaches the function, and keeps the copy until the webhooks have left it', async () => {
     await sync();
     await startCopy();

@@ -75,7 +75,7 @@ async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Obse
   const installed = await (client && installedIn(client, name))?.catch((error: Error) => error);
   const isReached = client && installed && !(installed instanceof Error);
   const seen = isReached
-    ? await observeReached(fleet, request, client, installed)
+    ? { preflight: bySender?.preflight, ...(await observeReached(fleet, request, client, installed)) }
     : (bySender ?? (installed instanceof Error ? notSeen(installed) : {}));
   const { probed } = seen;
   if (probed?.kind !== 'failed') return { ...stored, ...seen };

@@ -1,5 +1,6 @@
 /** Whether a cluster's webhooks and native policies are those of its revision and its settings. */
 import { referenceText } from '#authoring/cluster';
+import { oneLine } from '#authoring/output';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
@@ -56,7 +57,7 @@ function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport
         ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`
         : `the function switches to revision ${channel.revision} within seconds`,
     );
-  if (drift?.setting !== undefined) return pending(`${drift.setting}: ${fix}`);
+  if (drift?.setting !== undefined) return pending(`${drift.setting}: ${settingFix(state)}`);
   const declared = declaredIn(project, name);
   if (declared && !isSameLabels(declared.labels, wanted.labels))
     return pending(`it has other labels than postern.yaml: ${fix}, or after a rollback revert them in Git`);
@@ -64,6 +65,12 @@ function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport
   if (state.outage?.outdated && state.lacksFiles)
     return pending(`its webhooks are of an earlier sync, which matters in an outage: ${fix}`);
   return undefined;
+}
+
+/** Webhooks move to or from a local copy only once the new address answers. Until then, another sync does not help. */
+function settingFix({ observed: { preflight }, fix }: ClusterState): string {
+  if (preflight?.failure === undefined) return fix;
+  return `the last probe of ${preflight.address} failed (${oneLine(preflight.failure)}); once that answers, ${fix}`;
 }
 
 /** Completes "revision 5 needs …". */
