@@ -21,6 +21,7 @@ export { judgeBoth } from './judge-both.ts';
 export { LEFT_OUT, refuseLeftOut, withoutPrivateValues } from './left-out.ts';
 export { leftOutEngine, refuseRead } from './left-out-engine.ts';
 export { type LoggedReview, readLogLine, subjectsOfLine, targetOfLine, withoutObject } from './log-line.ts';
+export { meantPath } from './misspelt-path.ts';
 export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
 export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';

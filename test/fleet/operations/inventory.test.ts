@@ -176,6 +176,20 @@ it('the plan names the setting that decides a proposed policy', async () => {
   expect([rowsOf(await plan(reading)), (await storedText()).split(SECRET).length - 1]).toEqual([['denies db'], 1]);
 });
 
+it('a sync warns of misspelt paths in that setting, and not of keys, patterns or fields of custom resources', async () => {
+  const typos = { 'env.vlaue': 'env.value', 'httpget.path': 'httpGet.path', 'anotations.a.io/*': 'annotations.a.io/*' };
+  const others = ['env.value', 'args', 'annotations.nam', 'data.*', 'env.valu*', 'spec.source.repoURL'];
+  world.project.clusters = {
+    prod: { sender: true, inventory: true, inventoryFields: [...others, ...Object.keys(typos)] },
+  };
+  expect((await world.sync(BASE, { isDryRun: true })).warnings).toEqual(
+    Object.entries(typos).map(
+      ([path, meant]) =>
+        `prod: no built-in kind has the path \`${path}\` of \`inventoryFields\`; did you mean \`${meant}\`?`,
+    ),
+  );
+});
+
 it('with a marker in every string of workloads and of a custom resource, only identifiers keep it', () => {
   const marked = (type, field) => {
     if (type.kind === 'list') return [marked(type.item, field)];

@@ -26,7 +26,7 @@ import { planChannels, type SyncRequest } from './plan-channels.ts';
 import { planRemovals, removeFolders, undeclaredFolders } from './remove-folders.ts';
 import { requireSourceAddress } from './source-address.ts';
 import { type ClusterResult, deliverClusters, planClusters } from './sync-clusters.ts';
-import { refuseIdleBindings, refuseSharedCredentials, unmatched } from './unmatched.ts';
+import { misspeltFields, refuseIdleBindings, refuseSharedCredentials, unmatched } from './unmatched.ts';
 
 export interface SyncResult {
   readonly moves: readonly MovePlan[];
@@ -97,6 +97,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const warnings = [
     ...(await newChannels(fleet, moves)),
     ...unmatched(request.compiled, all),
+    ...misspeltFields(project.clusters),
     ...imageWarnings(request.compiled, all),
     ...plans.flatMap((plan) => plan.warnings ?? []),
   ];

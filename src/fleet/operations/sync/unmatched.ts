@@ -1,9 +1,10 @@
 /** Names and labels that do not meet. They are usually typos, and only the whole fleet shows them. */
 
+import { meantPath } from '#authoring/check';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledBinding, type CompiledPolicies, paramsOfOthers, viewOf } from '#engine/policy';
-import { stringAt } from '#engine/values';
+import { groupBy, stringAt } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { labelsText } from '../rollout/views.ts';
 
@@ -31,6 +32,19 @@ export function unmatched(compiled: CompiledPolicies, clusters: Clusters): reado
       );
     }),
   ];
+}
+
+/** A warning for each path in `inventoryFields` that looks like a typo. The inventory would lack the field that was meant. */
+export function misspeltFields(clusters: Clusters): readonly string[] {
+  const uses = Object.entries(clusters).flatMap(([name, { inventoryFields = [] }]) =>
+    inventoryFields.map((path) => ({ name, path })),
+  );
+  return [...groupBy(uses, ({ path }) => path)].flatMap(([path, group]) => {
+    const meant = meantPath(path);
+    if (meant === undefined) return [];
+    const names = group.map(({ name }) => name);
+    return `${someOf(names, 'clusters')}: no built-in kind has the path \`${path}\` of \`inventoryFields\`; did you mean \`${meant}\`?`;
+  });
 }
 
 /** A binding that loses its last cluster is as good as removed. Throws `InputError`. */
