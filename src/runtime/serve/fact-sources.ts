@@ -44,8 +44,12 @@ const YOUNG_NAMESPACE_MS = 4_000;
 export type Miss = 'expected' | 'possible' | 'evicted' | 'behind';
 
 /** Decodes a stored snapshot. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or `BundleError`. */
-export async function decodeSnapshot(bytes: Uint8Array<ArrayBuffer>, unsealingKey = ''): Promise<Snapshot> {
-  const document = parseJson(await gunzipText(bytes, MAX_FACTS_BYTES));
+export async function decodeSnapshot(
+  bytes: Uint8Array<ArrayBuffer>,
+  unsealingKey = '',
+  unpack: typeof gunzipText = gunzipText,
+): Promise<Snapshot> {
+  const document = parseJson(await unpack(bytes, MAX_FACTS_BYTES));
   if (valueAt(document, 'isTooLarge') === true) throw new BundleError('too-large', TOO_LARGE_MESSAGE);
   const sealed = stringAt(document, 'secrets');
   const secrets = sealed === '' ? undefined : await unseal(unsealingKey, sealed).then(parseJson, () => undefined);

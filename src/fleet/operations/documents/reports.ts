@@ -56,9 +56,12 @@ export function readCopyNotice(store: BundleStore, name: string, cluster: Cluste
     .catch((error: unknown) => void unusable(error));
 }
 
+/** A report with the webhooks of all shipped policies has 200 kB. In one chunk, it need not be copied again. */
+const CHUNK_BYTES = 256 * 1024;
+
 function unpacked(key: string, bytes: Uint8Array): Buffer {
   try {
-    return gunzipSync(bytes, { maxOutputLength: MAX_BUNDLE_BYTES });
+    return gunzipSync(bytes, { maxOutputLength: MAX_BUNDLE_BYTES, chunkSize: CHUNK_BYTES });
   } catch (cause) {
     throw new BundleError('corrupt', `\`${key}\` is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`, cause);
   }

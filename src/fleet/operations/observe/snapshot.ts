@@ -1,5 +1,6 @@
 /** Looks at the snapshot that the store has for a cluster. */
-import { type BundleStore, type Cluster, factsKey, snapshotSigners } from '#runtime/bundle';
+import { gunzipSync } from 'node:zlib';
+import { type BundleStore, type Cluster, factsKey, gunzipText, snapshotSigners } from '#runtime/bundle';
 import { decodeSnapshot } from '#runtime/serve';
 import { unusable } from '../documents/reports.ts';
 import type { SnapshotState } from './observation.ts';
@@ -14,10 +15,19 @@ export async function observeSnapshot(
   try {
     const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) });
     if (got.kind !== 'object') return { kind: 'missing' };
-    const { time = 0, scope, sender } = await decodeSnapshot(got.bytes);
+    const { time = 0, scope, sender } = await decodeSnapshot(got.bytes, '', unpackAtOnce);
     return { kind: 'stored', time, scope, failure: sender?.failure };
   } catch (error) {
     return { kind: 'unusable', reason: unusable(error).message };
+  }
+}
+
+/** Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for its error. */
+async function unpackAtOnce(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
+  try {
+    return new TextDecoder().decode(gunzipSync(bytes, { maxOutputLength: maxBytes }));
+  } catch {
+    return gunzipText(bytes, maxBytes);
   }
 }
 
