@@ -11,7 +11,7 @@ export function flagsOf({ flags }: Pick<Verb, 'flags'>): Readonly<Record<string,
   return { ...flags, help: { short: 'h', help: 'show this help' } };
 }
 
-/** Those that help and completion offer. */
+/** The flags that help and completion offer. */
 export function visibleFlags(verb: Pick<Verb, 'flags'>): Readonly<Record<string, Flag>> {
   return Object.fromEntries(Object.entries(flagsOf(verb)).filter(([, { hidden }]) => !hidden));
 }

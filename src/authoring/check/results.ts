@@ -49,11 +49,11 @@ export interface Violator extends NamedObject {
   readonly namespace: string;
   /** As in `Decision`. */
   readonly check?: string;
-  /** Those that make the check fail; absent if it fails without any. */
+  /** The containers that make the check fail; absent if it fails without any. */
   readonly containers?: readonly string[];
   /** The check reads containers, but fails without any too. So its exception cannot be limited to some. */
   readonly opensAllContainers?: true;
-  /** Those that the check reads, if a draft can be limited to them. */
+  /** The values that the check reads, if a draft can be limited to them. */
   readonly values?: Values;
 }
 

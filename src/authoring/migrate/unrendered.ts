@@ -13,7 +13,7 @@ import {
 
 const ENGINE_GROUP = /\b(?:kyverno\.io|gatekeeper\.sh)\b/;
 
-/** Those in the folders among `paths`. Throws `InputError`. */
+/** The kustomizations and charts that need rendering, in the folders among `paths`. Throws `InputError`. */
 export async function unrenderedPackages(paths: readonly string[]): Promise<readonly Package[]> {
   const found = await findManifests(paths, [], isHidden);
   const files = found.flatMap(({ path, isDiscovered }) => (isDiscovered ? [resolve(path)] : []));

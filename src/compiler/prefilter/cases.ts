@@ -93,7 +93,7 @@ export function casesOf(rule: Rule): readonly Case[] {
   );
 }
 
-/** Those whose object is the Pod itself. */
+/** The subresources whose object is the Pod itself. */
 const POD_SUBRESOURCES = ['', 'ephemeralcontainers', 'resize', 'status'];
 /** A Pod can own these, and a StatefulSet names the first. */
 const CLAIMS = ['persistentvolumeclaims', 'resourceclaims'];

@@ -8,13 +8,13 @@ export const PROJECT_NAME: RegExp = /^[a-z][a-z\d]{0,11}$/;
 export const PROJECT_NAME_RULE = 'at most 12 lower-case letters and digits, with a letter first';
 
 export interface ProjectNames {
-  /** Of the function, GitHub's environment and the ApplicationSet. The name comes first, because IAM policies match `postern-dev-*`. */
+  /** Names the function, GitHub's environment and the ApplicationSet. The project's name comes first, because IAM policies match `postern-dev-*`. */
   readonly id: string;
-  /** Of the workflow, and with `.yml` of its file. */
+  /** The name of the workflow. Its file is `<workflow>.yml`. */
   readonly workflow: string;
   /** Begins the names of the repository's variables and secrets. */
   readonly prefix: string;
-  /** Of the dataset in Cloudflare's Analytics Engine. */
+  /** The name of the dataset in Cloudflare's Analytics Engine. */
   readonly dataset: string;
 }
 

@@ -25,7 +25,7 @@ export function standingHeadline({ clusters }: Standing): string {
   return `${plural(violations, 'standing violation')}${undecided > 0 ? `, ${undecided} undecided` : ''}; a whole and recent audit of ${current} of ${plural(clusters.length, 'cluster')}`;
 }
 
-/** Those that have rows. `now` is in milliseconds since the epoch. */
+/** The tables that have rows. `now` is in milliseconds since the epoch. */
 export function standingTables(standing: Standing, now: number): readonly Table[] {
   const { clusters, byOwner, byPolicy, byCheck, bySeverity, byControl, trend } = standing;
   const numbers = (results: Results | undefined): readonly string[] =>

@@ -42,7 +42,7 @@ export interface TrendDay {
   readonly day: string;
   /** Denied, warned and audited ones. */
   readonly violations: number;
-  /** Those with an audit on that day, and those of them whose scan was cut short. */
+  /** How many clusters have an audit on that day, and in how many of them the scan was cut short. */
   readonly clusters: number;
   readonly partial: number;
 }
@@ -140,7 +140,7 @@ export function standingRows(all: readonly Selected[]): readonly StandingRow[] {
   return [...rows].sort(([a], [b]) => order(a, b)).map(([, row]) => row);
 }
 
-/** Those that count in the trend. */
+/** The number of violations that count in the trend. */
 export function violationsIn({ denied, warned, audited }: Readonly<Results>): number {
   return denied + warned + audited;
 }

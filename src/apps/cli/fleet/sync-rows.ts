@@ -9,7 +9,7 @@ export type ClusterResult = SyncResult['clusters'][number];
 export interface Row {
   /** A name, or how many clusters the row is for. */
   readonly title: string;
-  /** Those that the title counts. Empty when it is a name, or stands for all. */
+  /** The clusters that the title counts. Empty when the title is one cluster's name, or stands for all clusters. */
   readonly names: readonly string[];
   /** Absent in a row of lines that the clusters share. */
   readonly state?: { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' | 'bold' };

@@ -86,7 +86,7 @@ function sum(counts: readonly number[]): number {
   return counts.reduce((total, count) => total + count, 0);
 }
 
-/** Of several senders, it shows the one with the oldest report. */
+/** For a group of clusters, the cell shows the sender whose report is the oldest. */
 function StateCell({ rows }: Pick<ClusterGroup, 'rows'>) {
   const [row] = rows;
   const oldest = rows.reduce((one, other) => ((other.sender?.time ?? '') < (one.sender?.time ?? '') ? other : one));

@@ -14,7 +14,7 @@ interface Subresource {
 
 const POD = [['', 'Pod']] as const;
 
-/** Those that the webhook of Gatekeeper's chart lists. */
+/** The subresources that the webhook of Gatekeeper's chart lists. */
 export const SUBRESOURCES: readonly Subresource[] = [
   { group: '', kind: 'PodExecOptions', subresource: 'exec', operation: 'CONNECT', parents: POD },
   { group: '', kind: 'PodAttachOptions', subresource: 'attach', operation: 'CONNECT', parents: POD },

@@ -37,7 +37,7 @@ function leavesOf(object: JsonObject, path: readonly string[] = []): readonly (r
   );
 }
 
-/** Those that can become variables. `runAsUser.ranges` gets the name `runAsUser_ranges`. */
+/** The parameters that can become variables. `runAsUser.ranges` gets the name `runAsUser_ranges`. */
 function candidatesIn(parameters: Json): readonly Parameter[] {
   const names = new Set<string>();
   return (isObject(parameters) ? leavesOf(parameters) : [])

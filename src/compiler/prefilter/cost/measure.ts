@@ -108,7 +108,7 @@ function sumsOf({ factors }: Term): readonly Sum[] {
   return factors.filter((one) => one.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
 }
 
-/** Of the factors that pass a test, the one in the most terms. */
+/** The factor that occurs in the most terms, among those that pass `test`. */
 function commonest<F extends Factor>(terms: readonly Term[], test: (factor: Factor) => factor is F): F | undefined {
   const all = terms.flatMap(({ factors }) => factors.filter(test));
   return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];

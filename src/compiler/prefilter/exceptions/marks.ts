@@ -137,7 +137,7 @@ export function marksFor(
 /** The exceptions of one check that have the same images, values and match conditions. */
 interface Variant {
   readonly mark: string;
-  /** Those that any of them names. */
+  /** The containers that any of these exceptions names. */
   readonly containers: readonly string[];
   readonly images: readonly string[] | undefined;
   readonly values: CompiledException['containerValues'];

@@ -9,7 +9,7 @@ const MAX_LENGTH = SNAPSHOT_LIMITS.length;
 export interface LookedUp {
   /** For each look-up that could be read, its objects with only the fields that policies read. */
   readonly objects: ReadonlyMap<CompiledLookup, readonly JsonObject[]>;
-  /** Those that are left out for their size. The function denies what depends on them. */
+  /** The look-ups that are left out for their size. The function denies what depends on them. */
   readonly oversized: readonly CompiledLookup[];
 }
 

@@ -35,7 +35,7 @@ export const WEBHOOK_RESOURCES: readonly string[] = [
 export const NATIVE_RESOURCES: readonly string[] = ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'];
 
 export interface Installed {
-  /** Those that call postern in the name of this cluster. */
+  /** The webhook configurations that call postern in the name of this cluster. */
   readonly configurations: readonly WebhookConfiguration[];
   readonly tokens: readonly string[];
   /** The digests of `tokens`. A sender's report has only digests, in place of the tokens. */
@@ -70,7 +70,7 @@ export function asConfigurations(objects: readonly JsonObject[]): readonly Webho
   return objects as unknown as readonly WebhookConfiguration[];
 }
 
-/** Those that call postern, in the name of any cluster. Throws `InputError`. */
+/** The webhook configurations that call postern, in the name of any cluster. Throws `InputError`. */
 export async function posternWebhooks(client: ClusterReader): Promise<readonly WebhookConfiguration[]> {
   return (await allWebhooks(client)).filter(({ webhooks = [] }) =>
     webhooks.some(({ clientConfig: { url, service } }) => REVIEW_PATH.test(url ?? service?.path ?? '')),

@@ -14,7 +14,7 @@ import type { OwnPod, PodSettings } from './pod-template.ts';
 import { nodeAction, podTemplate, secretVolume } from './pod-template.ts';
 import { SENDER_KEY_FILE, SENDER_KEY_SECRET } from './sender.ts';
 
-/** Of each of its objects. */
+/** The name of each object of a local copy: its Deployment, Service, ConfigMap and so on. */
 export const COPY_NAME = 'postern';
 const PORT = 8443;
 /** As the setting `service` has it. */
@@ -30,7 +30,7 @@ const EVICTION_POLICY_SINCE = 27;
 export interface LocalCopy {
   readonly project: Project;
   readonly name: string;
-  /** That of the function, in PEM. */
+  /** The certificate of the central function, in PEM. */
   readonly certificate?: string | undefined;
   /** The cluster's minor version. */
   readonly kubernetes: string;

@@ -82,7 +82,7 @@ export interface Preconditions {
   readonly isProved: boolean;
   /** The facts that the function can get. `any`: whichever the objects need. */
   readonly facts: 'any' | { readonly scope: FactsScope; readonly isStale: boolean } | undefined;
-  /** That moment can be at any later time, and until then the cluster can take the result of any earlier render. */
+  /** The objects may be applied at any later time, as by Flux. Until then the cluster can take the result of any earlier render. */
   readonly mayLag: boolean;
   /** With `mayLag`: the webhooks of the last render, and their routing. */
   readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };

@@ -18,7 +18,7 @@ export interface Routed {
   readonly made: ReturnType<MakeRouting>;
   /** The routings that the cluster's document gets, each with its pin. The newest is last. */
   readonly routings: readonly ClusterRouting[];
-  /** Those that leave the document. */
+  /** The routings that this sync removes from the cluster's document. */
   readonly retired: readonly ClusterRouting[];
 }
 

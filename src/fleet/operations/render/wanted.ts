@@ -25,7 +25,7 @@ export interface Wanted extends Stage {
   readonly address: WebhookAddress;
   /** Whether that is the address of a local copy. */
   readonly callsCopy: boolean;
-  /** That of its local copy. */
+  /** The reserve of the cluster's local copy, if it has one. */
   readonly reserve: WantedReserve | undefined;
   /** The objects come in this order: those for facts, the webhooks, the native policies. */
   readonly facts: WantedFacts;

@@ -13,7 +13,7 @@ import { webhooksProblem } from './webhooks-condition.ts';
 /** The worst first. */
 const STATES: readonly Problem['state'][] = ['failing', 'pending', 'not verified'];
 
-/** Those that do not hold, the worst first. A cluster without any is enforcing. */
+/** The conditions that do not hold, the worst first. A cluster without any is enforcing. */
 export function unmetConditions(state: ClusterState): readonly Unmet[] {
   return ranked([
     ['identity', identityProblem(state)],

@@ -31,7 +31,7 @@ export interface Drift {
 
 export interface DriftInput {
   readonly project: Project;
-  /** That of the function, in PEM. Absent for one of a public authority. */
+  /** The function's certificate, in PEM. Absent when a public authority has issued it. */
   readonly certificate: string | undefined;
   readonly name: string;
   readonly cluster: Cluster;

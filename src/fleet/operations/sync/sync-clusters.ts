@@ -50,7 +50,7 @@ export type Planning = () => Promise<Plan | Unplanned>;
 interface Plannings {
   /** One for each request. */
   readonly all: readonly Planning[];
-  /** Those of the clusters in which this account lacks a right. Only `checksRights` finds them. */
+  /** The plans for the clusters in which this account lacks a right. Only `checksRights` finds them. */
   readonly refused: readonly Planning[];
 }
 
