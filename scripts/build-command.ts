@@ -3,7 +3,8 @@
  *
  * A project commits a copy of the command, so it must be one file. But V8 parses all the code of a file before it runs any, and that takes
  * several times as long as Node's own start. So esbuild splits the code into chunks, and the file holds each chunk as a string. A small
- * loader compiles a chunk when a command first imports it.
+ * loader compiles a chunk when a command first imports it. The string stands in a comment inside an empty function, from whose text the
+ * loader reads it: V8 skips a comment, but decodes a string literal, which made `postern --version` take half as long again.
  */
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Metafile, transform } from 'esbuild';
@@ -17,12 +18,17 @@ const ENTRY = 'main.js';
 const LOADER = `const builtins = createRequire(import.meta.url);
 const loaded = new Map();
 
+function codeOf(chunk) {
+  const text = String(chunk);
+  return JSON.parse(text.slice(text.indexOf('"'), text.lastIndexOf('"') + 1));
+}
+
 function load(specifier) {
   const name = specifier.replace('./', '');
   if (!Object.hasOwn(CHUNKS, name)) return builtins(specifier);
   if (!loaded.has(name)) {
     const module = { exports: {} };
-    const run = compileFunction(CHUNKS[name](), ['module', 'require', 'posternUrl'], { filename: \`postern/\${name}\` });
+    const run = compileFunction(codeOf(CHUNKS[name]), ['module', 'require', 'posternUrl'], { filename: \`postern/\${name}\` });
     run(module, load, import.meta.url);
     const keys = Object.getOwnPropertyNames(module.exports);
     loaded.set(name, Object.fromEntries(keys.map((key) => [key, module.exports[key]])));
@@ -47,7 +53,7 @@ export async function buildCommand(
   });
   const chunks = outputFiles.map(async ({ path, text }) => {
     const { code } = await transform(text, { format: 'cjs', supported: { 'dynamic-import': false } });
-    return `  ${JSON.stringify(basename(path))}: () => ${asciiLiteral(`'use strict';${code}`)},\n`;
+    return `  ${JSON.stringify(basename(path))}: () => { // ${asciiLiteral(`'use strict';${code}`)}\n  },\n`;
   });
   const text = [
     '#!/usr/bin/env node',
