@@ -109,6 +109,23 @@ it('discovery, the version and the probe', async () => {
   await expect(client.list({ resource: 'secrets' })).rejects.toMatchObject({ code: 'forbidden' });
 });
 
+it('an apply refuses a field that the API server does not know, and does not drop it', async () => {
+  const webhook = {
+    name: 'a.postern.test',
+    clientConfig: { url: 'https://127.0.0.1:1' },
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    futureConditions: [],
+  };
+  const configuration = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'future' },
+    webhooks: [webhook],
+  };
+  await expect(kubectl.apply([configuration])).rejects.toThrow('futureConditions: field not declared in schema');
+});
+
 it('a watch reports what exists, and then a change', async () => {
   const stop = new AbortController();
   let count = 0;

@@ -12,6 +12,12 @@ import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownershi
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 import { discover, keptObjects, nameSelector, rawReader, readPage } from './listing.ts';
 
+/**
+ * To validate a List, kubectl downloads and parses the cluster's whole OpenAPI document, which is two thirds of its CPU time. A server-side
+ * apply refuses an unknown field without that.
+ */
+const APPLY = ['apply', '--server-side', '--validate=false', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`];
+
 /** An empty `context` is the present one, or the service account of the Pod that this runs in. */
 export function kubectlClient(io: Io, context: string): ClusterClient {
   const run = async (args: readonly string[], items: readonly JsonObject[]): Promise<string> =>
@@ -41,21 +47,14 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
         if (version) versions.set(keyOf(existing), stringAt(patched, 'metadata', 'resourceVersion'));
       }
       await run(
-        ['apply', '--server-side', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`],
+        APPLY,
         objects.map((one) => atVersion(withLastApplied(atVersion(one, '')), versions.get(keyOf(one)))),
       );
     },
     async checkRights(objects) {
-      const args = [
-        'apply',
-        '--server-side',
-        '--force-conflicts',
-        '--dry-run=server',
-        `--field-manager=${FIELD_MANAGER}`,
-      ];
       // Other errors are expected: in a dry run, an object does not find the namespace or the policy that comes before it.
       await run(
-        args,
+        [...APPLY, '--dry-run=server'],
         objects.map((one) => atVersion(one, '')),
       ).catch((error: Error) => {
         if (isRefusedByRbac(error)) throw new ClusterError('forbidden', error.message);
