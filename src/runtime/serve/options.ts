@@ -10,6 +10,8 @@ export interface AppOptions {
   readonly log: (record: LogRecord) => void;
   /** Milliseconds since the epoch. */
   readonly now?: () => number;
+  /** Pauses a review that waits for a newer snapshot; by default with `setTimeout`. */
+  readonly sleep?: (milliseconds: number) => Promise<unknown>;
   /** Takes work that goes on after the response. Without it, such work is done before the response, or not at all. */
   readonly background?: (work: Promise<unknown>, context: Context) => true;
   /** The caller's IP address as the platform saw it, for source ranges. By default that of Node's socket. */

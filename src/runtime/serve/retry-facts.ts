@@ -3,11 +3,14 @@ import type { Answered } from './answer-review.ts';
 import type { Clusters } from './clusters/clusters.ts';
 import { FACTS_RETRY_MS } from './clusters/refresh.ts';
 import type { Decider, ReviewTask } from './decider.ts';
+import type { AppOptions } from './options.ts';
 
 /** When no snapshot has come by then, no sender is running. */
 const LONGEST_WAIT_MS = 4_000;
 /** What is left of the deadline to decide again. */
 const RESERVE_MS = 300;
+
+const timer = (milliseconds: number): Promise<unknown> => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 /** Decides a review, and again with each newer snapshot as long as a fact is missing and time is left. `maxReads` are spread over that time. */
 export async function decideWithFreshFacts(
@@ -15,7 +18,10 @@ export async function decideWithFreshFacts(
   clusters: Clusters,
   task: ReviewTask,
   now: () => number,
-  maxReads: number = Number.POSITIVE_INFINITY,
+  {
+    maxSnapshotReads: maxReads = Number.POSITIVE_INFINITY,
+    sleep = timer,
+  }: Pick<AppOptions, 'maxSnapshotReads' | 'sleep'> = {},
 ): Promise<Answered> {
   const since = now();
   const deadline = since + task.budgetMs;
@@ -41,7 +47,7 @@ export async function decideWithFreshFacts(
       (answered.miss === 'behind' && answered.subject?.allowed === false) ||
       (answered.miss === 'evicted' && !facts?.failure);
     if (!isComing || leftMs() <= 0) break;
-    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs())));
+    await sleep(Math.min(pauseMs, leftMs()));
   }
   return answered;
 }

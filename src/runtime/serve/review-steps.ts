@@ -113,7 +113,7 @@ export function reviewSteps(
       listsMatches: options.keepsViolations === true,
       ...taskOf(asked, state, served),
     };
-    const answered = await decideWithFreshFacts(decider, clusters, task, now, options.maxSnapshotReads);
+    const answered = await decideWithFreshFacts(decider, clusters, task, now, options);
     const shadow = task.probe ? undefined : served.shadow;
     const left = Math.min(LONGEST_SHADOW_MS, deadline - now());
     if (shadow !== undefined && left > 0) {

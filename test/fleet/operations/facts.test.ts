@@ -64,6 +64,8 @@ describe('a snapshot', () => {
   });
 
   it('follows a new namespace so soon that its first request gets the right verdict', async () => {
+    // The sender runs beside the review, so that must really wait.
+    world.app = world.startFunction({ sleep: undefined });
     await world.publish([FROZEN]);
     await world.connect('prod', SNAPSHOT);
     const [stop, onResult] = [new AbortController(), vi.fn()];

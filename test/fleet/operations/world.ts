@@ -42,6 +42,8 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
     createApp({
       store,
       now,
+      // The clock moves only with `tick`, so a real pause would bring no newer snapshot.
+      sleep: async () => undefined,
       refreshSeconds: 1,
       sourceAddress: ({ env }) => env?.source,
       log: (record) => world.onLog(record),
