@@ -232,6 +232,15 @@ describe('the reserve', () => {
     expect(await fleet.verdicts()).toEqual(ENFORCED);
   });
 
+  it('is made again when the trusted keys change, because it may have the signature of one that has ended', async () => {
+    world.project.publicKeys.push((await readSigningKey(await createSigningKey())).publicKey);
+    await sync();
+    const before = reserveText();
+    world.project.publicKeys.pop();
+    await sync();
+    expect(JSON.parse(reserveText()).time > JSON.parse(before).time).toBe(true);
+  });
+
   it.each(['clusters/', 'channels/', 'bundles/'])(
     'with an edit in %s is not used, and does no harm while the function answers',
     async (folder) => {
