@@ -7,6 +7,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importSource, root } from './bundle-module.mjs';
 
+process.env.POSTERN_TEST_QUICK_BUILD = '1';
 const args = process.argv.slice(2).flatMap((arg) => (arg.startsWith('--kubernetes=') ? arg.split('=') : arg));
 const flag = args.indexOf('--kubernetes');
 if (flag >= 0) process.env.POSTERN_TEST_KUBERNETES = args.splice(flag, 2)[1] ?? '';

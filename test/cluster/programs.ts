@@ -19,8 +19,19 @@ const folder = resolve('test/cluster');
 /** conda-forge's MinIO would need no build, but it ignores `If-Match` for a key that is missing. */
 const S3_SERVER = 'github.com/versity/versitygw/cmd/versitygw@v1.8.0';
 
-/** For each build, so that all share their compiled packages. Without debug information, the compiler has less to do. */
-const BUILD_FLAGS = ['-trimpath', '-gcflags=all=-dwarf=false'];
+/**
+ * `npm run test:cluster` builds without inlining, except in Go's own library: that saves about a third of the compiler's time. The
+ * benchmarks measure the API server, so they get programs with the usual optimizations, in another folder.
+ */
+const IS_QUICK = process.env['POSTERN_TEST_QUICK_BUILD'] === '1';
+/** No debug information. One thread for each package, because Go already compiles one package on each core. */
+const COMPILER_FLAGS = '-dwarf=false -c=1';
+/** For each build, so that all share their compiled packages. */
+const BUILD_FLAGS = [
+  '-trimpath',
+  `-gcflags=all=${COMPILER_FLAGS}${IS_QUICK ? ' -l' : ''}`,
+  `-gcflags=std=${COMPILER_FLAGS}`,
+];
 
 /** Packages of go.mod by the name of their program. */
 const PACKAGES: Readonly<Record<string, string>> = {
@@ -51,7 +62,9 @@ export async function clusterPrograms(
 ): Promise<string | undefined> {
   const version = await kubernetesVersion();
   const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-  const target = process.env['POSTERN_CLUSTER_PROGRAMS'] ?? join(cache, 'postern', `kubernetes-${version}`);
+  const target =
+    process.env['POSTERN_CLUSTER_PROGRAMS'] ??
+    join(cache, 'postern', `kubernetes-${version}${IS_QUICK ? '-quick' : ''}`);
   await mkdir(target, { recursive: true });
   const stamp = `-X k8s.io/component-base/version.gitVersion=${version}`;
   const [, major = '', minor = ''] = /^v(\d+)\.(\d+)/.exec(version) ?? [];
