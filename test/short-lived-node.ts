@@ -1,6 +1,6 @@
 /** Makes Node cheaper for the processes of the tests. As a global setup, it puts a `node` with these options first on the path. */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -11,9 +11,16 @@ import { rootCertificates } from 'node:tls';
  */
 export const SHORT_LIVED = process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : [];
 
+/** That `node`, for a test that sets its own path. */
+export const NODE = process.env['POSTERN_TEST_NODE'] ?? process.execPath;
+
 export default async function setup() {
   const folder = await mkdtemp(join(tmpdir(), 'postern-node-'));
-  const script = `#!/bin/sh\nexec '${process.execPath}' ${SHORT_LIVED.join(' ')} "$@"\n`;
+  const codeCache = join(folder, 'code-cache.cjs');
+  await copyFile(new URL('code-cache.cjs', import.meta.url), codeCache);
+  const options = [...SHORT_LIVED, '--min-semi-space-size=8', '--single-threaded-gc', `--require='${codeCache}'`];
+  const script = `#!/bin/sh\nexec '${process.execPath}' ${options.join(' ')} "$@"\n`;
+  process.env['POSTERN_TEST_NODE'] = join(folder, 'node');
   await writeFile(join(folder, 'node'), script, { mode: 0o755 });
   process.env['PATH'] = [folder, process.env['PATH']].join(delimiter);
   // With further certificate authorities, each start of Node takes twice as long. Only npm needs them, and it has a setting of its own.

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { cloudflareTest } from '@cloudflare/vitest-pool-workers';
 import { defineConfig } from 'vitest/config';
 import { bundledSources } from './bundled-sources.ts';
+import { GO_SETTINGS } from './go-settings.ts';
 import { SHORT_LIVED } from './short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -10,14 +11,8 @@ const plugins = await bundledSources(root);
 
 /** These start servers, or load built functions with their module state. Each file gets its own process. */
 const ISOLATED = ['test/runtime/{store,images}/**/*.test.ts'];
-/** These install packages, fuzz, simulate for long, start the command many times, or really sleep. `npm run test:fast` leaves them out. */
-const SLOW = [
-  'test/{chaos,compat,dist,e2e,fuzz,stress}/**/*.test.ts',
-  'test/{ci,manual,release}.test.ts',
-  'test/fleet/simulation/*.test.ts',
-  'test/fleet/operations/{model,write-limit}.test.ts',
-  'test/runtime/images/{faults,verify}.test.ts',
-];
+/** The same, and they take long. `npm run test:fast` leaves them out. */
+const SLOW = ['test/{chaos,compat,dist,e2e,stress}/**/*.test.ts', 'test/runtime/images/{faults,verify}.test.ts'];
 /** `npm run test:fast` leaves these out too. Unlike the slow ones, they can share a process. */
 const LONG = [
   // Random policies and objects, most of them compared with another program.
@@ -25,13 +20,17 @@ const LONG = [
   'test/authoring/migrate/{kyverno,rego}.test.ts',
   'test/compiler/{manifest/kubectl,webhook/reach}.test.ts',
   'test/engine/{cel/work,policy/narrow-exceptions}.test.ts',
+  'test/{fuzz,fleet/simulation}/*.test.ts',
+  'test/fleet/{operations/model,sender-documents}.test.ts',
+  // Many starts of the command or of a script.
+  'test/{ci,manual,release}.test.ts',
   // All shipped policies.
   'test/policies/*.test.ts',
   // A browser, or the linters and scripts of a new project.
   'test/apps/console/{console,fleet,playground}.test.ts',
   'test/fleet/scaffold/*.test.ts',
   // Real waits, Git, or hundreds of syncs.
-  'test/fleet/operations/{certificates,sender-pod,team}.test.ts',
+  'test/fleet/operations/{certificates,sender-pod,team,write-limit}.test.ts',
   'test/sender/mirror.test.ts',
   'test/fleet/project/checkout.test.ts',
   'test/apps/cli/{ci,fleet,images}.test.ts',
@@ -42,7 +41,7 @@ const NODE = {
   hookTimeout: 300_000,
   setupFiles: ['test/time-each-file.ts'],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
-  env: { AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
+  env: { ...GO_SETTINGS, AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
   // Fewer garbage collections, and none that waits for a core of another worker.
   execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
 };
@@ -53,8 +52,8 @@ const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test
 export default defineConfig({
   root,
   test: {
-    // The default leaves one core free, which is half of a small machine.
-    maxWorkers: availableParallelism(),
+    // Some tests wait for a server or a timeout. With one more worker than cores, no core is idle meanwhile.
+    maxWorkers: availableParallelism() + 1,
     globalSetup: ['test/build-once.ts', 'test/short-lived-node.ts'],
     coverage: {
       provider: 'v8',
@@ -83,6 +82,9 @@ export default defineConfig({
         test: {
           name: 'workerd',
           testTimeout: 120_000,
+          // Starting workerd and loading the sources takes longer than most files' tests.
+          isolate: false,
+          setupFiles: ['test/restore.ts'],
           include: ['test/runtime/bundle/*.test.ts', 'test/runtime/facts/*.test.ts', 'test/runtime/serve/*.test.ts'],
         },
       },

@@ -1,12 +1,13 @@
 /** Excepted workloads live their whole life under real controllers, and their neighbours do not get in. */
 
-import { expect, inject, it, onTestFinished, vi } from 'vitest';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { exception, NATIVE, object, policy } from '../fleet/operations/manifests.ts';
 import { startCluster } from './cluster.ts';
 import { CONTROLLERS_VERSION, startWithControllers } from './controllers.ts';
 import { listOf, openProject } from './project.ts';
 import { programsOf } from './releases.ts';
+import { soon } from './soon.ts';
 
 const LONG = `long-${'x'.repeat(47)}`;
 const CLAIM = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
@@ -72,7 +73,6 @@ const CLOSED = policy('closed', 'false', {
     },
   },
 });
-const soon = (check) => vi.waitFor(check, { timeout: 90_000, interval: 500 });
 
 it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))(
   'drafted exceptions hold in the function and in the native copy',

@@ -4,8 +4,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { type Cluster, freePort, startCluster } from './cluster.ts';
+import { soon } from './soon.ts';
 
 const COMMAND = fileURLToPath(new URL('../../dist/postern.mjs', import.meta.url));
 
@@ -63,7 +64,6 @@ async function fleet(name: string) {
 }
 
 /** The API server follows webhook configurations, and the function its store, a moment later. */
-const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 40_000, interval: 300 });
 
 const policy = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

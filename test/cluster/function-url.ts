@@ -5,6 +5,7 @@ import { createServer } from 'node:https';
 import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { functionUrlEvent } from '../e2e/lambda-events.ts';
+import { NODE } from '../short-lived-node.ts';
 
 export async function startFunctionUrl(tls) {
   const logs = [];
@@ -18,7 +19,7 @@ export async function startFunctionUrl(tls) {
       process.on('message', async (event) => process.send(await ${name}(event)));
       process.send('ready');`;
     const stdio = ['ignore', 'pipe', 'inherit', 'ipc'];
-    const instance = spawn(process.execPath, ['--input-type=module', '--eval', runtime], { cwd, env, stdio });
+    const instance = spawn(NODE, ['--input-type=module', '--eval', runtime], { cwd, env, stdio });
     running.add(instance);
     createInterface(instance.stdout).on('line', (line) => logs.push(JSON.parse(line)));
     await once(instance, 'message');

@@ -1,8 +1,9 @@
 /** The policies for Gateway API behind the function: first in a cluster without Gateway API, then after it is installed. */
-import { expect, inject, it, onTestFinished, vi } from 'vitest';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import { startCluster } from './cluster.ts';
 import { installGatewayApi } from './gateway-definitions.ts';
 import { listOf, openProject } from './project.ts';
+import { soon } from './soon.ts';
 
 const of = (kind, namespace, name, spec, version = 'v1') => ({
   apiVersion: `gateway.networking.k8s.io/${version}`,
@@ -33,7 +34,6 @@ it('a host belongs to one namespace, and listeners use TLS and limit their route
   await installGatewayApi(cluster);
   const create = (object, ...flags) => cluster.kubectl(['create', ...flags, '-f', '-'], listOf([object]));
   const verdictOf = (object) => create(object, '--dry-run=server').then(() => 'admitted', String);
-  const soon = (check) => vi.waitFor(check, { timeout: 90_000, interval: 1000 });
   await soon(() => create(route('HTTPRoute', 'shop', 'shop.example.com')));
   await create(route('GRPCRoute', 'shop', '*.rpc.example.com'));
   await create(route('TLSRoute', 'shop', 'db.example.com'));

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { manifestText } from '#fleet/operations';
 import { senderManifests } from '#fleet/operations/pods/sender.ts';
@@ -11,6 +11,7 @@ import { mutation, NATIVE, namespace, object, policy, withParam } from '../fleet
 import { startCluster } from './cluster.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from './programs.ts';
 import { listOf, openProject } from './project.ts';
+import { soon } from './soon.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 const programs = await clusterPrograms(console.log, [...SERVER_PROGRAMS, 'gitops']);
@@ -19,7 +20,6 @@ afterAll(() => cluster.stop());
 
 const gitops = (tool, values, input) =>
   execFileSync(join(programs, 'gitops'), [tool, JSON.stringify(values)], { input, encoding: 'utf8' });
-const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 const byName = (text) =>
   Object.fromEntries(
     parseAllDocuments(text)

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import type { JsonObject } from '#engine/values';
 import { testIo } from '../apps/cli/fake-io.ts';
@@ -11,6 +11,7 @@ import { regoDocuments } from '../authoring/migrate/rego-documents.ts';
 import { object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { listOf } from './project.ts';
+import { soon } from './soon.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {
@@ -26,10 +27,8 @@ async function install(object: JsonObject, plural: string) {
   const spec = `group: ${group}, scope: Cluster, names: {kind: ${object['kind']}, plural: ${plural}},
     versions: [{name: ${version}, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]`;
   await apply(document('apiextensions.k8s.io/v1', 'CustomResourceDefinition', spec, `${plural}.${group}`));
-  await eventually(() => apply(object));
+  await soon(() => apply(object));
 }
-
-const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 30_000, interval: 300 });
 
 async function imported() {
   const io = testIo('', {
@@ -86,10 +85,8 @@ it('a cluster moves over', async () => {
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Kyverno can go') });
 
   await cluster.kubectl(['apply', '-f', '-'], first.out);
-  await eventually(() =>
-    expect(apply(named('new', deployment('a: b')), '--dry-run=server')).rejects.toThrow('no team'),
-  );
-  await eventually(async () =>
+  await soon(() => expect(apply(named('new', deployment('a: b')), '--dry-run=server')).rejects.toThrow('no team'));
+  await soon(async () =>
     expect(await apply(named('free', deployment('a: b')), '--dry-run=server', '-o=yaml')).toContain('spec.nodeName'),
   );
   await cluster.kubectl(['label', '-n', 'default', 'deployment/old', 'still=updatable']);
@@ -124,6 +121,6 @@ it('the API server runs imported Rego', async () => {
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'default', labels } },
       '--dry-run=server',
     );
-  await eventually(() => expect(create({})).rejects.toThrow('missing {"app", "team"}'));
+  await soon(() => expect(create({})).rejects.toThrow('missing {"app", "team"}'));
   await create({ app: 'a', team: 'b' });
 });

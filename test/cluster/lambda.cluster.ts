@@ -11,17 +11,18 @@ import { appendFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'no
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { unzipSync } from 'fflate';
-import { afterAll, beforeAll, expect, inject, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { policy } from '../fleet/operations/manifests.ts';
 import { roleIn } from '../fleet/scaffold/iam.ts';
 import { runIn, TEMPLATE } from '../fleet/scaffold/packaged.ts';
+import { GO_SETTINGS } from '../go-settings.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { startCluster } from './cluster.ts';
 import { startFunctionUrl } from './function-url.ts';
-import { GO_SETTINGS } from './go-settings.ts';
 import { interpolate, runs } from './production/expressions.ts';
+import { soon } from './soon.ts';
 
 const python = await awsPrograms();
 const it = test.skipIf(!python);
@@ -85,7 +86,6 @@ const postern = (...args) =>
     KUBECONFIG: cluster.kubeconfig,
   });
 const create = (name) => cluster.kubectl(['create', 'configmap', name, '--dry-run=server']).catch(String);
-const soon = (check) => vi.waitFor(check, { timeout: 40_000, interval: 300 });
 
 /** The alarms of the template for which the instance has written a metric. */
 const alarmsFed = () =>

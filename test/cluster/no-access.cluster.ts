@@ -10,13 +10,13 @@ import { NOT_BAD, namespace, object, policy } from '../fleet/operations/manifest
 import { freePort, startCluster } from './cluster.ts';
 import { listOf, openShell } from './project.ts';
 import { startS3Server } from './s3-server.ts';
+import { soon } from './soon.ts';
 
 const programs = inject('programs');
 const [dev, prod, s3] = await Promise.all([startCluster(programs), startCluster(programs), startS3Server(programs)]);
 afterAll(() => Promise.all([dev, prod, s3].map((one) => one.stop())));
 
 const CLUSTERS = { dev, prod };
-const soon = (check) => vi.waitFor(check, { timeout: 90_000, interval: 500 });
 const on = (resource) => policy(resource, NOT_BAD, { resources: [resource] });
 const [MAPS, SECRETS, ACCOUNTS] = ['configmaps', 'secrets', 'serviceaccounts'].map(on);
 
@@ -72,16 +72,15 @@ async function openFleet() {
         JSON.parse(await CLUSTERS[name].kubectl(['-n', 'postern', 'get', what, '-o', 'json']));
       const [{ command }] = (await get('deployment/postern-facts')).spec.template.spec.containers;
       const token = (await CLUSTERS[name].kubectl(['-n', 'postern', 'create', 'token', 'postern-facts'])).trim();
-      const config = JSON.parse(await readFile(CLUSTERS[name].kubeconfig, 'utf8'));
-      await shell.write(
-        `../${name}/kubeconfig`,
-        JSON.stringify({ ...config, users: [{ name: 'admin', user: { token } }] }),
-      );
+      await shell.write(`../${name}/token`, token);
+      await shell.write(`../${name}/ca.crt`, CLUSTERS[name].certificate);
+      const { hostname, port } = new URL(CLUSTERS[name].url);
+      const inPod = `KUBERNETES_SERVICE_HOST=${hostname} KUBERNETES_SERVICE_PORT=${port} POSTERN_SERVICE_ACCOUNT_DIR=../${name}`;
       await shell.write(`../${name}/postern.yaml`, (await get('configmap/postern-facts')).data['postern.yaml']);
       await shell.write(`../${name}/key.pem`, atob((await get('secret/postern-facts-key')).data['signing-key.pem']));
       const args = command.slice(2).join(' ').replace('/project', `../${name}`);
       return shell.start(
-        `env KUBECONFIG=../${name}/kubeconfig POSTERN_SIGNING_KEY="$(cat ../${name}/key.pem)" postern ${args} --every 5`,
+        `env -u KUBECONFIG ${inPod} POSTERN_SIGNING_KEY="$(cat ../${name}/key.pem)" postern ${args} --every 5`,
       );
     },
   };

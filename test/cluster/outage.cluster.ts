@@ -2,12 +2,13 @@
  * The promise of the prefilter, under real controllers: while the function is down, violators are refused and nothing else is. A team
  * with running workloads drafts exceptions, switches to Deny, and then loses the function.
  */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { compliantTemplate, imageOf, LARGE, shippedDenying } from '../compiler/prefilter/workloads.ts';
 import { object, policy } from '../fleet/operations/manifests.ts';
 import { CONTROLLERS_VERSION, startWithControllers } from './controllers.ts';
 import { listOf, openProject } from './project.ts';
 import { programsOf } from './releases.ts';
+import { soon } from './soon.ts';
 
 const POLICIES = [
   ...['pod-security-baseline', 'pod-security-restricted', 'image-registries', 'image-digests', 'resource-limits'],
@@ -58,7 +59,6 @@ const WORKLOADS = [
     },
   },
 ];
-const soon = (check) => vi.waitFor(check, { timeout: 90_000, interval: 500 });
 
 it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))('an outage refuses violators, and no other request', async () => {
   const cluster = await startWithControllers();

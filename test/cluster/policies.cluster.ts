@@ -1,4 +1,5 @@
 /** A real API server takes each folder of policies/ as it is, and says of the objects in its tests what the tests expect. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +12,7 @@ import { type Client, connect } from '../compiler/webhook/api-client.ts';
 import { NATIVE_POLICIES } from '../policies/native.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { installGatewayApi } from './gateway-definitions.ts';
+import { listOf } from './project.ts';
 
 const root = fileURLToPath(new URL('../../policies', import.meta.url));
 const NAMES = NATIVE_POLICIES;
@@ -35,11 +37,12 @@ afterAll(async () => {
 describe('validating policies', () => {
   const names = NAMES.filter((name) => !isMutating(name));
   beforeAll(async () => {
-    for (const name of names) await cluster.kubectl(['apply', '-f', join(root, name)]);
+    await cluster.kubectl(['apply', ...names.flatMap((name) => ['-f', join(root, name)])]);
+    const denying = names.flatMap((name) => ['-f', join(root, name, 'deny.yaml.off')]);
+    await cluster.kubectl(['apply', '--dry-run=server', ...denying]);
   });
 
   it.each(names)('%s', async (name) => {
-    await cluster.kubectl(['apply', '--dry-run=server', '-f', join(root, name, 'deny.yaml.off')]);
     const tests = await prepare(name);
     let warned = 0;
     for (const test of tests) {
@@ -89,8 +92,8 @@ async function prepare(name: string): Promise<readonly JsonObject[]> {
   const tests = objects(own(file, 'tests'));
   const namespaces = tests.map((test) => stringAt(test, 'object', 'metadata', 'namespace')).filter((one) => one !== '');
   const made = namespaces.map((one) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: one } }));
-  for (const object of [...made, ...objects(own(file, 'namespaces')), ...objects(own(file, 'params'))])
-    await cluster.kubectl(['apply', '-f', '-'], JSON.stringify(object));
+  const needed = [...made, ...objects(own(file, 'namespaces')), ...objects(own(file, 'params'))];
+  if (needed.length > 0) await cluster.kubectl(['apply', '-f', '-'], listOf(needed));
   return tests.filter((test) => !['params', 'user', 'request', 'namespaces'].some((member) => own(test, member)));
 }
 

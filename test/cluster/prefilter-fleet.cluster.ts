@@ -1,5 +1,5 @@
 /** A project of `postern init --prefilter`, with real controllers in one cluster, and another that is too old for a prefilter. */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { shippedDocuments } from '../bench/shipped.ts';
 import { startPostern } from '../bench/webhooks.ts';
@@ -10,12 +10,12 @@ import { completed } from './complete-object.ts';
 import { CONTROLLERS_VERSION, startWithControllers } from './controllers.ts';
 import { listOf, openProject, openShell } from './project.ts';
 import { programsOf, startVersion } from './releases.ts';
+import { soon } from './soon.ts';
 
 const OLD = '1.29';
 const hasServers = (await programsOf(OLD)) && (await programsOf(CONTROLLERS_VERSION));
 const WARN = { binding: { validationActions: ['Warn'] } };
 const clusters = {};
-const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 
 /** `admitted`, `warned`, `denied`, or `refused` for a failed call. */
 async function verdict(name, sent) {

@@ -2,14 +2,16 @@
  * A team that set up a cluster with 0.3.0, by that release's manual: derived credentials, and a sender with its own access to the bucket.
  * It upgrades, goes back, upgrades again, and moves over by docs/operate/upgrade.md. Each test goes on from the one before.
  */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { oldRelease } from './old-release.ts';
 import { startLoop } from './production/api.ts';
 import { bootstrapped, kustomization } from './production/flux.ts';
 import { mustBash } from './production/shell.ts';
-import { createTeam, DENIAL, soon, VIOLATOR } from './production/team.ts';
+import { createTeam, DENIAL, VIOLATOR } from './production/team.ts';
 import { startWorld, tools } from './production/world.ts';
 import { listOf } from './project.ts';
+import { soon } from './soon.ts';
 
 const release = await oldRelease('a296064');
 const BUILD = 'docker build --file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';

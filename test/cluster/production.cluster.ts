@@ -2,11 +2,13 @@
  * A team's life by docs/start/production.md: the test runs the commands of that page. docs/reference/tested.md says which parts are real.
  * Each test goes on from the one before. `production-upgrade.cluster.ts` has a team that began with 0.3.0.
  */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { patternOf } from '../documentation.ts';
 import { bash, mustBash } from './production/shell.ts';
-import { createTeam, DENIAL, manual, soon, VIOLATOR } from './production/team.ts';
+import { createTeam, DENIAL, manual, VIOLATOR } from './production/team.ts';
 import { startWorld, tools } from './production/world.ts';
+import { soon } from './soon.ts';
 
 let [world, team] = [];
 

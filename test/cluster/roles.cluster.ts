@@ -1,11 +1,12 @@
 /** What the printed roles forbid, and a sender with its own access to the bucket. The test plays the kubelet and the controllers. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { NATIVE, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { startS3Double } from '../s3-double.ts';
 import { startCluster } from './cluster.ts';
 import { openProject } from './project.ts';
+import { soon } from './soon.ts';
 
 const clusters = {};
 beforeAll(async () => {
@@ -16,7 +17,6 @@ afterAll(() => clusters.prod?.stop());
 
 const kubectl = (line, input) => clusters.prod.kubectl(line.split(' '), input);
 const get = async (what) => JSON.parse(await kubectl(`-n postern get ${what} -o json`));
-const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
 const reading = (more) =>
   policy('names', 'object.metadata.name != params.data.bad', {
     ...withParam({ name: 'names', namespace: 'default' }),

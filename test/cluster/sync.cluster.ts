@@ -1,6 +1,6 @@
 /** `postern sync` with three API servers of different versions behind one function. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { condaPrograms } from '../conda.ts';
 import {
@@ -17,6 +17,7 @@ import {
 } from '../fleet/operations/manifests.ts';
 import { listOf, openProject } from './project.ts';
 import { programsOf, startVersion } from './releases.ts';
+import { soon } from './soon.ts';
 
 const VERSIONS = { old: '1.25', dev: '1.31', prod: '1.36' };
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
@@ -31,7 +32,6 @@ const UNPRIVILEGED = 'object.spec.containers.all(c, !c.securityContext.privilege
 const HOUR_MS = 3_600_000;
 /** Puts the clock of a process an hour ahead once the file `later` exists. */
 const CLOCK = `const { now } = Date; Date.now = () => now() + (require('node:fs').existsSync('later') ? ${HOUR_MS} : 0);`;
-const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 
 /** `admitted`, `warned`, `mutated`, `denied`, `denied natively`, or `refused` for a failed call. */
 async function verdict(name, sent) {

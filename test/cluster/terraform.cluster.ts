@@ -12,8 +12,9 @@ import { testIo } from '../apps/cli/fake-io.ts';
 import { condaPrograms } from '../conda.ts';
 import { ACCOUNT, allows, resolved, roleIn } from '../fleet/scaffold/iam.ts';
 import { packageLambda, runIn } from '../fleet/scaffold/packaged.ts';
+import { GO_SETTINGS } from '../go-settings.ts';
+import { NODE } from '../short-lived-node.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
-import { GO_SETTINGS } from './go-settings.ts';
 
 const [conda, python] = await Promise.all([
   condaPrograms('opentofu=1.11.5', 'terraform-provider-aws=6.46.0'),
@@ -89,8 +90,7 @@ describe.skipIf(!conda || !python)('the Terraform module (needs micromamba and P
   });
 
   it('the gateway lets one role publish, and the two others only read that', async () => {
-    const run = (name, command) =>
-      runIn(at('admission'), [process.execPath, 'postern/postern.mjs', command], account.as(name));
+    const run = (name, command) => runIn(at('admission'), [NODE, 'postern/postern.mjs', command], account.as(name));
     for (const name of ['WriteRole', 'ReadRole', 'lambdaRole']) account.roles.set(name, role(name).rights);
     // The bucket's policy refuses all calls without TLS, which moto does not have here.
     await expect(run('WriteRole', 'history')).rejects.toThrow(/denied|403/i);

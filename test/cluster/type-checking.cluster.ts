@@ -2,15 +2,17 @@
  * The warnings for types are among those that a cluster writes to `status.typeChecking`. The cluster has more: it also warns of
  * correct expressions.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import { type JsonObject, objectAt, stringAt } from '#engine/values';
 import { TYPE_CASES, typeCaseManifest, WIDGET_DEFINITION } from '../compiler/compile/type-cases.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { publishedCases, shippedCases } from './policy-cases.ts';
+import { soon } from './soon.ts';
 
 let cluster: Cluster;
 let checker: ChildProcess;
@@ -20,9 +22,8 @@ beforeAll(async () => {
   await cluster.kubectl(['apply', '-f', '-'], WIDGET_DEFINITION);
   await cluster.kubectl(['wait', '--for=condition=Established', 'crd/widgets.example.com']);
   // The checker reads the schema of the kind, which the API server publishes a moment later.
-  await vi.waitFor(
-    async () => expect(await cluster.kubectl(['get', '--raw', '/openapi/v3/apis/example.com/v1'])).toContain('Widget'),
-    { timeout: 30_000, interval: 200 },
+  await soon(async () =>
+    expect(await cluster.kubectl(['get', '--raw', '/openapi/v3/apis/example.com/v1'])).toContain('Widget'),
   );
   checker = spawn(join(programs, 'type-checker'), [`--kubeconfig=${cluster.kubeconfig}`], { stdio: 'ignore' });
 });
@@ -43,16 +44,13 @@ interface Checked {
 
 /** Creates policies. Resolves to the warnings of the cluster: `<policy> <field>` → text. */
 async function nativeWarnings(policies: readonly string[], label: string): Promise<ReadonlyMap<string, string>> {
-  await cluster.kubectl(['apply', '-f', '-'], policies.join('\n---\n'));
-  const checked = await vi.waitFor(
-    async () => {
-      const text = await cluster.kubectl(['get', 'validatingadmissionpolicies', '-l', label, '-o', 'json']);
-      const { items }: { readonly items: readonly Checked[] } = JSON.parse(text);
-      expect(items.every(({ status }) => status?.observedGeneration)).toBe(true);
-      return items;
-    },
-    { timeout: 240_000, interval: 500 },
-  );
+  await cluster.kubectl(['apply', '--server-side', '-f', '-'], policies.join('\n---\n'));
+  const checked = await soon(async () => {
+    const text = await cluster.kubectl(['get', 'validatingadmissionpolicies', '-l', label, '-o', 'json']);
+    const { items }: { readonly items: readonly Checked[] } = JSON.parse(text);
+    expect(items.every(({ status }) => status?.observedGeneration)).toBe(true);
+    return items;
+  });
   return new Map(
     checked.flatMap(({ metadata, status }) =>
       (status?.typeChecking?.expressionWarnings ?? []).map(

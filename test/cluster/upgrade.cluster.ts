@@ -4,15 +4,15 @@ import { readFile } from 'node:fs/promises';
 import { createServer, request as forward } from 'node:https';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, inject, it, onTestFinished, vi } from 'vitest';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { exception, mutation, NATIVE, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { freePort, startCluster } from './cluster.ts';
 import { oldRelease } from './old-release.ts';
 import { listOf, openShell } from './project.ts';
+import { soon } from './soon.ts';
 
 const old = await oldRelease('ff4c1a5');
-const soon = (check) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
 const isNot = (name) => `object.metadata.name != '${name}'`;
 
 const POLICIES = [

@@ -1,19 +1,27 @@
+import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import { bundledSources } from '../bundled-sources.ts';
+import { GO_SETTINGS } from '../go-settings.ts';
 import { SHORT_LIVED } from '../short-lived-node.ts';
-import { GO_SETTINGS } from './go-settings.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** These take several minutes. If one started late, the run would end with one busy worker. */
-const LONGEST =
-  /\/(production|production-upgrade|kubelet|docs|sync|prefilter|no-access|audit|lambda|outage)\.cluster\.ts$/;
+/** These take minutes, the longest first. If one started late, the run would end with one busy worker. */
+const LONGEST = [
+  ...['production', 'docs', 'kubelet', 'prefilter', 'production-upgrade', 'fleet', 'lambda', 'sync', 'exceptions'],
+  ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
+  ...['prefilter-fleet', 'gitops', 'oracle', 'upgrade'],
+];
+
+function rank({ moduleId }) {
+  const index = LONGEST.indexOf(basename(moduleId, '.cluster.ts'));
+  return index < 0 ? LONGEST.length : index;
+}
 
 class LongestFirst extends BaseSequencer {
   override async sort(files) {
-    const rank = ({ moduleId }) => (LONGEST.test(moduleId) ? 0 : 1);
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -31,8 +39,8 @@ export default defineConfig({
     setupFiles: 'test/time-each-file.ts',
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: { ...GO_SETTINGS, AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
-    // Each file has its own API servers, and often waits for them. It also needs its own process: some change the environment.
-    maxWorkers: 3,
+    // Each file has its own API servers, and waits for them about half of the time. It also needs its own process: some change the environment.
+    maxWorkers: 5,
     sequence: { sequencer: LongestFirst },
   },
 });

@@ -1,10 +1,10 @@
-/** Native copies, `suspend` and `disconnect --uninstall` against a real API server. */
-import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { kubectlClient } from '#authoring/cluster';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { exception, NATIVE, NOT_BAD, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { startCluster } from './cluster.ts';
 import { listOf, openProject } from './project.ts';
+import { soon } from './soon.ts';
 
 const clusters = {};
 beforeAll(async () => {
@@ -17,8 +17,7 @@ const answer = (...sent) =>
   clusters.prod
     .kubectl(['create', '--dry-run=server', '-f', '-'], JSON.stringify(object(...sent)))
     .catch(({ message }) => message);
-const soon = (sent, pattern) =>
-  vi.waitFor(async () => expect(await answer(...sent)).toMatch(pattern), { timeout: 30_000, interval: 300 });
+const answersSoon = (sent, pattern) => soon(async () => expect(await answer(...sent)).toMatch(pattern));
 
 it('a native policy that denies everything blocks neither a sync nor the ways out', async () => {
   const { run, start, declare, setPolicies, stopFunction } = await openProject(clusters);
@@ -34,15 +33,15 @@ it('a native policy that denies everything blocks neither a sync nor the ways ou
   for (const failClosed of [false, true]) {
     await declare({ prod: { failClosed } });
     await run('postern sync');
-    await soon(['ConfigMap', 'postern'], /denied request/);
+    await answersSoon(['ConfigMap', 'postern'], /denied request/);
   }
   await stopFunction();
   await run('mkdir ../bare && cp postern.yaml ../bare && postern suspend --all -C ../bare');
-  await soon(['ConfigMap', 'a'], /created/);
+  await answersSoon(['ConfigMap', 'a'], /created/);
   expect(await run('postern status', 1)).toMatch(/admits requests +suspended/);
   await start('postern serve');
   await run('postern sync && postern status');
-  await soon(['ConfigMap', 'a'], /denied request/);
+  await answersSoon(['ConfigMap', 'a'], /denied request/);
   await run('postern disconnect prod --uninstall');
   expect(
     await clusters.prod.kubectl(['get', 'validatingwebhookconfigurations,validatingadmissionpolicies', '-o=name']),
@@ -81,8 +80,8 @@ it('native copies hold their params, and 2,000 exceptions', async () => {
   );
   await run('postern sync && postern status');
   await stopFunction();
-  for (const name of ['one', 'two']) await soon(['ConfigMap', name], `denied request: by ${name} "é\\`);
-  await soon(['Secret', 'bad'], /denied request/);
+  for (const name of ['one', 'two']) await answersSoon(['ConfigMap', name], `denied request: by ${name} "é\\`);
+  await answersSoon(['Secret', 'bad'], /denied request/);
   for (const sent of [
     ['ConfigMap', 'good'],
     ['Secret', 'good'],

@@ -10,6 +10,7 @@ import { Miniflare } from 'miniflare';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { type Cluster, freePort, startCluster } from './cluster.ts';
+import { soon } from './soon.ts';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -133,7 +134,6 @@ it('a cluster gets its policies from the Worker', async () => {
     const pod = ['--context=prod', 'run', 'web', '--image=app:latest', '--dry-run=server'];
     return (await run('kubectl', pod, options)).stderr;
   };
-  const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 60_000, interval: 500 });
   await rm(join(folder, 'policies', 'latest-tag'), { recursive: true });
   await run(join(root, 'dist/postern.mjs'), ['add', 'probes', '--to', join(folder, 'policies')], options);
   await postern('publish', '--allow-removal');

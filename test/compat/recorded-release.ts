@@ -11,6 +11,7 @@ import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { NODE } from '../short-lived-node.ts';
 
 /**
  * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;
@@ -70,9 +71,7 @@ export async function testRelease(
 
   const node = (args, env = environment()) =>
     new Promise((done) => {
-      execFile(process.execPath, args, { cwd: folder, env }, (error, out, err) =>
-        done({ code: error?.code ?? 0, out, err }),
-      );
+      execFile(NODE, args, { cwd: folder, env }, (error, out, err) => done({ code: error?.code ?? 0, out, err }));
     });
 
   const postern = (line, days = 0) => node([resolve('dist/postern.mjs'), ...line.split(' ')], environment(days));
@@ -134,7 +133,7 @@ export async function testRelease(
       POSTERN_LOG_SAMPLE: '0',
       POSTERN_STATUS_TOKENS: `sha256-${createHash('sha256').update(read('.postern/status-token').trim()).digest('hex')}`,
     };
-    running.server = spawn(process.execPath, [resolve('dist/node/index.mjs')], { cwd: folder, env });
+    running.server = spawn(NODE, [resolve('dist/node/index.mjs')], { cwd: folder, env });
     running.server.stdout.on('data', (part) => {
       running.log += part;
     });

@@ -15,6 +15,9 @@ const SLOW = { timeout: 600_000 };
 /** The working tree, as a clone would have it. */
 const COPY = '(cd "$ROOT" && git ls-files -zco --exclude-standard | tar c --null -T -) | tar x';
 const COMMIT = 'git init -q && git add -A && git -c user.name=test -c user.email=test@example.com commit -qm test';
+/** `npm ci` has made these files for this checkout, and the test of a Git URL installs them anew from the same lockfile. */
+const INSTALLED =
+  'npm() { if [[ $1 == ci ]]; then mkdir node_modules && ln -s "$ROOT"/node_modules/* node_modules; else command npm "$@"; fi; }';
 const PACK = 'npm pack --ignore-scripts "$ROOT"';
 
 async function newMachine() {
@@ -40,7 +43,7 @@ async function newMachine() {
 }
 
 it.for([
-  ['a clone', COPY, clone],
+  ['a clone', `${COPY} && ${INSTALLED}`, clone],
   ['a tarball', PACK, tarball],
   ['a Git URL', `${COPY} && ${COMMIT} && mkdir ../empty && cd ../empty`, gitUrl],
 ])('installs from %s, and works after that is deleted', SLOW, async ([, prepare, install]) => {

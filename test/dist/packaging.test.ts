@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { prefixesFor } from '#runtime/bundle';
+import { NODE } from '../short-lived-node.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = promisify(execFile);
@@ -39,11 +40,10 @@ describe('packaging, offline', () => {
     async (config, content, modules) => {
       const wrangler = join(root, 'node_modules/wrangler/bin/wrangler.js');
       const out = join(folder, config);
-      const { stdout } = await run(
-        process.execPath,
-        [wrangler, 'deploy', '--dry-run', '--config', config, '--outdir', out],
-        { cwd: root, env: env() },
-      );
+      const { stdout } = await run(NODE, [wrangler, 'deploy', '--dry-run', '--config', config, '--outdir', out], {
+        cwd: root,
+        env: env(),
+      });
       expect(stdout).toMatch(/env\.BUNDLES/);
       expect(stdout).toMatch(/--dry-run: exiting now/);
       expect(await readFile(join(out, 'index.mjs'), 'utf8')).toContain(content);
@@ -56,7 +56,7 @@ describe('packaging, offline', () => {
     'osls package accepts serverless.yml with POSTERN_VIOLATIONS=%s, and the role writes only what clusters send',
     async (POSTERN_VIOLATIONS) => {
       const osls = join(root, 'node_modules/osls/bin/serverless.js');
-      await run(process.execPath, [osls, 'package', '--package', join(folder, 'lambda')], {
+      await run(NODE, [osls, 'package', '--package', join(folder, 'lambda')], {
         cwd: root,
         env: { ...env(), AWS_REGION: 'eu-west-1', ...(POSTERN_VIOLATIONS === 'true' ? { POSTERN_VIOLATIONS } : {}) },
       });
@@ -102,7 +102,7 @@ describe('packaging, offline', () => {
     await postern(folder, 'init', 'edge', '--store', 'r2://0123456789abcdef/bundles');
     const wrangler = join(root, 'node_modules/wrangler/bin/wrangler.js');
     const dry = ['deploy', '--dry-run', '--outdir', join(folder, 'edge-out')];
-    const { stdout } = await run(process.execPath, [wrangler, ...dry], { cwd: join(folder, 'edge'), env: env() });
+    const { stdout } = await run(NODE, [wrangler, ...dry], { cwd: join(folder, 'edge'), env: env() });
     expect(stdout).toMatch(/POSTERN_PUBLIC_KEYS/);
   }, 120_000);
 });

@@ -85,10 +85,12 @@ function grown(value, [step, ...rest], count) {
   // In the middle, so that a string keeps its prefix and its suffix.
   if (typeof value === 'string')
     return value.slice(0, value.length >> 1) + 'a'.repeat(count) + value.slice(value.length >> 1);
-  if (Array.isArray(value)) return value.length === 0 ? value : [...Array(count).fill(value[0]), ...value];
+  if (Array.isArray(value)) return value.length === 0 ? value : Array(count).fill(value[0]).concat(value);
   if (!isMap(value)) return value;
   const [first = ''] = Object.values(value);
-  return { ...Object.fromEntries(Array.from({ length: count }, (_, index) => [`k${index}`, first])), ...value };
+  const map = {};
+  for (let index = 0; index < count; index++) map[`k${index}`] = first;
+  return Object.assign(map, value);
 }
 
 const weights = new WeakMap();

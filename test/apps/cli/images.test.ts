@@ -11,6 +11,7 @@ import { startTlsServer } from '../../runtime/faults.ts';
 import { attestorOf, podOf } from '../../runtime/images/documents.ts';
 import { startRegistry } from '../../runtime/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../../runtime/images/signing.ts';
+import { NODE } from '../../short-lived-node.ts';
 import { testIo } from './fake-io.ts';
 
 const [registry, sigstore, home] = [
@@ -112,7 +113,7 @@ describe('with onUnavailable: Allow, check', () => {
     const args = ['check', pod, '-f', folder, '--verify-images'];
     expect(await run(args)).toEqual(saying(1, 'DEPTH_ZERO_SELF_SIGNED_CERT'));
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: authority };
-    const { stdout } = await promisify(execFile)(process.execPath, ['dist/postern.mjs', ...args], { env });
+    const { stdout } = await promisify(execFile)(NODE, ['dist/postern.mjs', ...args], { env });
     expect(stdout).not.toContain('verified');
   });
 });

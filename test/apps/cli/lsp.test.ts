@@ -17,6 +17,7 @@ import {
   StreamMessageReader,
   StreamMessageWriter,
 } from 'vscode-languageserver/node';
+import { NODE } from '../../short-lived-node.ts';
 
 const TEXT = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -51,7 +52,7 @@ beforeAll(async () => {
   const file = join(folder, 'policy.yaml');
   await writeFile(file, '');
   uri = pathToFileURL(file).href;
-  const server = spawn(process.execPath, ['dist/postern.mjs', 'lsp'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const server = spawn(NODE, ['dist/postern.mjs', 'lsp'], { stdio: ['pipe', 'pipe', 'inherit'] });
   ended = new Promise((resolve) => server.once('exit', resolve));
   connection = createProtocolConnection(new StreamMessageReader(server.stdout), new StreamMessageWriter(server.stdin));
   published.push(new Promise((resolve) => connection.onNotification(PublishDiagnosticsNotification.type, resolve)));

@@ -3,11 +3,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { soon } from '../soon.ts';
 import { callApi } from './api.ts';
 import { mustBash } from './shell.ts';
 import { runWorkflow } from './workflow.ts';
-
-export const soon = (check, timeout = 100_000) => vi.waitFor(check, { timeout, interval: 1_000 });
 
 /** For checks that start no process. */
 const promptly = (check) => vi.waitFor(check, { timeout: 100_000, interval: 200 });

@@ -4,7 +4,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
-import { type JsonObject, objectAt, parseJson } from '#engine/values';
+import { type JsonObject, memo, objectAt, parseJson } from '#engine/values';
 import { askOracle, oracleProgram } from '../oracle.ts';
 
 /** By the folder of a file: how the oracle is called, and the fields of its answer that make the outcome. */
@@ -12,6 +12,9 @@ const SUITES: Readonly<Record<string, { readonly args: readonly string[]; readon
   cel: { args: ['cel'], fields: ['stage', 'error', 'type', 'value', 'cost'] },
   admission: { args: ['admit'], fields: ['mutate', 'validate', 'compile', 'costs'] },
 };
+
+/** By version. Go takes seconds to find that the program is up to date. */
+const oracles = memo<Promise<string | undefined>>(2);
 
 /**
  * Gives `expect` to the rows that have none or another one, and resolves to their number. For another version than the default, these
@@ -21,7 +24,7 @@ export async function recordVectors(file: string, version: string = DEFAULT_VERS
   const folder = basename(dirname(file));
   const suite = SUITES[folder];
   if (!suite || !file.endsWith('.jsonl')) throw new Error(`${file} is not a .jsonl file in a folder cel or admission`);
-  const oracle = await oracleProgram(version);
+  const oracle = await oracles(version, () => oracleProgram(version));
   if (oracle === undefined) throw new Error('the oracle needs Go');
   const lines = await linesOf(file);
   const remake = async (rows: readonly string[], ...flags: readonly string[]): Promise<readonly string[]> => {

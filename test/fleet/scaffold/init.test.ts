@@ -8,6 +8,7 @@ import { postern } from '#apps/cli/postern.ts';
 import { isAddable, loadProject } from '#fleet/project';
 import { seal, unseal } from '#runtime/bundle';
 import { testIo } from '../../apps/cli/fake-io.ts';
+import { NODE } from '../../short-lived-node.ts';
 
 let folder = '';
 beforeEach(async () => {
@@ -228,7 +229,7 @@ it.each(['add probes', 'catalog', 'console', 'playground', 'init --upgrade .'])(
   async (command) => {
     await init();
     const args = ['postern/postern.mjs', ...command.split(' ')];
-    const { status, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8', timeout: 25_000 });
+    const { status, stderr } = spawnSync(NODE, args, { cwd: folder, encoding: 'utf8', timeout: 25_000 });
     expect([status, stderr]).toEqual([2, expect.stringContaining('install the whole package')]);
   },
 );

@@ -1,0 +1,36 @@
+/**
+ * Loaded into each `node` that a test starts. The tests run the command about a thousand times, and compiling its code is a third of
+ * a short run. So the bytecode of each chunk (scripts/build-command.ts) is cached beside this file, which is a copy in a temporary folder.
+ */
+const { existsSync, readFileSync, renameSync, writeFileSync } = require('node:fs');
+const { join } = require('node:path');
+const vm = require('node:vm');
+
+const { compileFunction } = vm;
+const toSave = [];
+
+function digestOf(text) {
+  return require('node:crypto').createHash('sha256').update(text).digest('hex');
+}
+
+vm.compileFunction = (source, parameters, options) => {
+  if (!options?.filename?.startsWith('postern/')) return compileFunction(source, parameters, options);
+  // V8 itself compares only the length of the source.
+  const file = join(__dirname, digestOf(source));
+  const cachedData = existsSync(file) ? readFileSync(file) : undefined;
+  const script = new vm.Script(`(function (${parameters}) {${source}\n})`, { ...options, cachedData });
+  // V8 compiles a function at its first call, so the first run of each verb has more bytecode to add.
+  const marker = `${file}.${digestOf(String(process.argv[2]))}`;
+  if (!script.cachedDataRejected && !existsSync(marker)) toSave.push({ file, marker, script });
+  return script.runInThisContext();
+};
+
+process.on('exit', () => {
+  // `postern facts` sets options of V8, and the other verbs would reject its bytecode.
+  if (process.argv[2] === 'facts' || !require('node:worker_threads').isMainThread) return;
+  for (const { file, marker, script } of toSave) {
+    writeFileSync(`${file}.${process.pid}`, script.createCachedData());
+    renameSync(`${file}.${process.pid}`, file);
+    writeFileSync(marker, '');
+  }
+});
