@@ -51,7 +51,7 @@ describe('postern in a shell', () => {
     await writeFile(broken, 'apiVersion: admissionregistration.k8s.io/v1\nkind: ValidatingAdmissionPolicy\n');
     await expect(run(process.execPath, [command, 'compile', broken, '--out', out])).rejects.toMatchObject({ code: 1 });
     expect(await readFile(out, 'utf8')).toBe('the one before');
-    await run(process.execPath, [command, 'compile', 'policies', '--out', out]);
+    await run(process.execPath, [command, 'compile', 'policies/latest-tag', '--out', out]);
     expect((await readFile(out)).subarray(0, 2)).toEqual(Buffer.from([0x1f, 0x8b]));
     expect((await readdir(folder)).filter((name) => name.startsWith('.'))).toEqual([]);
   });
