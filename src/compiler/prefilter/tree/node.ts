@@ -154,9 +154,13 @@ function isDyn(value: Node): boolean {
 
 let lastVariable = 0;
 
-/** A variable for a loop that is being built. Its name is not valid CEL, so no policy has it. */
+/**
+ * A variable for a loop that is being built. Its name is not valid CEL, so no policy has it. The passes choose by the length of a text,
+ * so the names have one length: otherwise a filter would depend on what the process has compiled before. Four digits of base 36 last for
+ * 1.6 million variables, and all shipped policies take about 11,000.
+ */
 export function freshVariable(): Node {
-  return ident(`«${++lastVariable}»`);
+  return ident(`«${(++lastVariable).toString(36).padStart(4, '0')}»`);
 }
 
 function isFresh(name: string): boolean {

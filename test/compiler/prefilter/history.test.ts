@@ -1,0 +1,13 @@
+/** A plan, its sync and the sync of one cluster compile filters in different orders. They must agree on the text of each. */
+import { expect, it } from 'vitest';
+import { freshVariable } from '#compiler/prefilter/tree/node.ts';
+import { compile, judgeOf } from './judge.ts';
+import { shippedDenying } from './workloads.ts';
+
+it('a filter does not depend on how many were compiled before it', () => {
+  const webhooks = () => judgeOf(compile(shippedDenying(['ingress-snippets'], 0))).webhooks;
+  const first = webhooks();
+  const names = Array.from({ length: 100_000 }, () => freshVariable().name);
+  expect([new Set(names).size, new Set(names.map(({ length }) => length))]).toEqual([100_000, new Set([6])]);
+  expect(webhooks()).toEqual(first);
+});
