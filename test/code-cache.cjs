@@ -9,28 +9,32 @@ const vm = require('node:vm');
 const { compileFunction } = vm;
 const toSave = [];
 
+function optionsTag() {
+  return require('node:v8').cachedDataVersionTag();
+}
+
 function digestOf(text) {
   return require('node:crypto').createHash('sha256').update(text).digest('hex');
 }
 
 vm.compileFunction = (source, parameters, options) => {
   if (!options?.filename?.startsWith('postern/')) return compileFunction(source, parameters, options);
-  // V8 itself compares only the length of the source.
-  const file = join(__dirname, digestOf(source));
+  // V8 itself compares only the length of the source. The tag stands for V8's options, which some verbs change.
+  const tag = optionsTag();
+  const file = join(__dirname, `${digestOf(source)}.${tag}`);
   const cachedData = existsSync(file) ? readFileSync(file) : undefined;
   const script = new vm.Script(`(function (${parameters}) {${source}\n})`, { ...options, cachedData });
   // V8 compiles a function at its first call, so the first run of each verb has more bytecode to add.
   const marker = `${file}.${digestOf(String(process.argv[2]))}`;
-  if (!script.cachedDataRejected && !existsSync(marker)) toSave.push({ file, marker, script });
+  if (!existsSync(marker)) toSave.push({ tag, file, marker, script });
   return script.runInThisContext();
 };
 
 process.on('exit', () => {
-  // `postern facts` sets options of V8, and the other verbs would reject its bytecode.
-  if (process.argv[2] === 'facts' || !require('node:worker_threads').isMainThread) return;
-  for (const { file, marker, script } of toSave) {
-    writeFileSync(`${file}.${process.pid}`, script.createCachedData());
-    renameSync(`${file}.${process.pid}`, file);
+  for (const { file, marker, script } of toSave.filter(({ tag }) => tag === optionsTag())) {
+    const unfinished = `${file}.${require('node:crypto').randomUUID()}`;
+    writeFileSync(unfinished, script.createCachedData());
+    renameSync(unfinished, file);
     writeFileSync(marker, '');
   }
 });

@@ -1,11 +1,11 @@
 /** The command `postern`. The loader of scripts/build-command.ts calls `main`, also in each thread that the command starts. */
 import { isMainThread } from 'node:worker_threads';
 import { postern } from './postern.ts';
-import { keepHeapSmall } from './small-heap.ts';
 import { terminal } from './terminal.ts';
+import { setV8Options } from './v8-options.ts';
 
 export async function main(): Promise<void> {
-  if (process.argv[2] === 'facts') keepHeapSmall();
+  setV8Options(process.argv[2] ?? '');
   if (isMainThread) process.exitCode = await postern(process.argv.slice(2), terminal());
   else await (await import('#authoring/check/threads.ts')).runJudgeThread();
 }

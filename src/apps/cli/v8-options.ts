@@ -1,0 +1,30 @@
+/** Options of V8 for the verbs that its defaults suit badly. docs/maintainers/benchmarks.md has their effect. */
+import { setFlagsFromString } from 'node:v8';
+
+/**
+ * An audit makes much garbage and keeps little. By default V8 lets the heap grow to several times what is in use before it collects,
+ * and the sender's Pod is charged for its whole heap.
+ */
+const SMALL_HEAP = ['--heap-growing-percent=20', '--semi-space-growth-factor=1'];
+
+/**
+ * A sync runs thousands of functions for a few seconds. By default, V8's optimizer and its parallel collector then take about two fifths
+ * of the CPU time, and the sync ends no sooner for it.
+ */
+const SHORT_RUN = [
+  '--no-turbo-inlining',
+  '--no-parallel-scavenge',
+  '--semi-space-growth-factor=16',
+  // How much bytecode a function runs before it is optimized: about ten times the default. Later versions of Node lack this option.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+];
+
+const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['facts', SMALL_HEAP],
+  ['sync', SHORT_RUN],
+]);
+
+/** This changes the whole process, so only `main.ts` calls it. */
+export function setV8Options(verb: string): void {
+  for (const option of OPTIONS.get(verb) ?? []) setFlagsFromString(option);
+}
