@@ -7,9 +7,12 @@ import { rootCertificates } from 'node:tls';
 
 /**
  * Most commands end within seconds, and spend a third of their CPU time on optimizing code that hardly runs again. With about twenty times
- * V8's default budget, only hot code is optimized. Later versions of Node lack the option.
+ * V8's default budget, only hot code is optimized. Later versions of Node lack that option. Without inlining, optimizing is cheaper.
  */
-export const SHORT_LIVED = process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : [];
+export const SHORT_LIVED = [
+  '--no-turbo-inlining',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []),
+];
 
 /** That `node`, for a test that sets its own path. */
 export const NODE = process.env['POSTERN_TEST_NODE'] ?? process.execPath;

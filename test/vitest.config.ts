@@ -24,6 +24,10 @@ const LONG = [
   'test/fleet/{operations/model,sender-documents}.test.ts',
   // Many starts of the command or of a script.
   'test/{ci,manual,release}.test.ts',
+  // Thousands of recorded cases.
+  'test/{conformance/*,engine/policy/admission-vectors,authoring/migrate/gatekeeper-*}.test.ts',
+  // A whole fleet for each fault, or for each order of its steps.
+  'test/{fleet/mishaps,fleet/operations/bad-days,fleet/operations/local-copy,apps/cli/slips}.test.ts',
   // All shipped policies.
   'test/policies/*.test.ts',
   // A browser, or the linters and scripts of a new project.
