@@ -5,7 +5,7 @@
 import { createServer, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { createAdaptorServer } from '@hono/node-server';
+import type { ServerType } from '@hono/node-server';
 import type { App } from '../app.ts';
 import { requireClientCertificate } from './client-certificate.ts';
 
@@ -58,7 +58,7 @@ const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: HANDSHAKE_MS } as const;
  * Closes the oldest of the connections whose TLS handshake has not ended, so that clients that never speak cannot take all places.
  * Returns a function that closes them all.
  */
-function limitHandshakes(server: ReturnType<typeof createAdaptorServer>, most: number): () => void {
+function limitHandshakes(server: ServerType, most: number): () => void {
   // The socket that has the handshake behind it is another object, with the same address.
   const waiting = new Map<string, Socket>();
   const clientOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`;
@@ -81,6 +81,8 @@ export async function listen(app: Pick<App, 'fetch'>, options: ListenOptions): P
   const { host, port, tls, maxConnections = MAX_CONNECTIONS } = options;
   const limits = { connectionsCheckingInterval: CHECK_INTERVAL_MS };
   const clients = { requestCert: tls?.ca !== undefined, rejectUnauthorized: false };
+  // This package loads Node's `fetch`. At the top of the file, it would slow the start of commands that serve nothing.
+  const { createAdaptorServer } = await import('@hono/node-server');
   const server = createAdaptorServer({
     fetch: clients.requestCert ? requireClientCertificate(app.fetch) : app.fetch,
     ...(tls
