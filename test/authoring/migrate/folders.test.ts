@@ -73,6 +73,11 @@ it.each<[string, Record<string, readonly object[]>, number]>([
   expect(await run('lint', out)).toMatchObject({ code: 0 });
 });
 
+it('a folder without policies is bad input', async () => {
+  const folder = await folderWith({ shop: [yaml('apiVersion: v1, kind: Namespace, metadata: {name: shop}')] });
+  expect(await run('import', folder)).toMatchObject({ code: 2, err: expect.stringContaining('found no policy') });
+});
+
 it('--warn neither denies nor mutates', async () => {
   const { out } = await run(
     'import',

@@ -8,7 +8,7 @@ import { CLAUSE_PASSES, CONDITION_PASSES, FAMILY_PASSES } from '#compiler/prefil
 import { BOOL, listOf, NOTHING, optional, required, STRING, withFields } from '#compiler/prefilter/shapes.ts';
 import { translator } from '#compiler/prefilter/translate/translate.ts';
 import { and, not, or } from '#compiler/prefilter/tree/logic.ts';
-import { constant, isCall, mapArgs, unknown } from '#compiler/prefilter/tree/node.ts';
+import { constant, isCall, mapArgs, TooComplex, unknown } from '#compiler/prefilter/tree/node.ts';
 import { readTree } from '#compiler/prefilter/tree/read.ts';
 import { types } from '#engine/cel';
 
@@ -102,6 +102,11 @@ it('a size test leaves room for its cheap question', () => {
   // The room is rounded down to 10,000. Asking costs about 500 here, and all else that is constant less than 300.
   const tree = treeOf("object.items.exists(i, i.endsWith('b'))");
   expect(PASSES.guardSizes(tree, { ...CONTEXT, limit: 1_000_300 }).text).toContain('spent > 9900000 ');
+});
+
+it('there is no size test if the constant costs take most of the limit', () => {
+  const tree = treeOf("object.items.exists(i, i.endsWith('b'))");
+  expect(() => PASSES.guardSizes(tree, { ...CONTEXT, limit: 100 })).toThrow(TooComplex);
 });
 
 it('a translation is used again only where the names that it read have the same shapes', () => {

@@ -53,6 +53,10 @@ it.each([
   expect((await doctor(answering(200, '', date))).clock).toMatch(finding);
 });
 
+it('a response without a date says nothing about the clock', async () => {
+  expect((await doctor(answering(200, '', ''))).clock).toMatch(/^skipped.*does not say its time/);
+});
+
 describe('the certificate', () => {
   it.each([
     [365, true, /^ok: trusted/],
