@@ -57,7 +57,7 @@ const added = (mode, pod) => {
 };
 const [modes, pods] = ['mode', 'pod'].map((key) => [...new Set(figures.map((row) => row[key]))]);
 const rows = modes.filter((mode) => mode !== 'no policies');
-const head = ['added ms: latency / CPU (calls)', ...pods];
+const head = ['added ms: latency / CPU (calls)', ...pods, 'ms after an apply'];
 const cells = [
   ...rows.map((mode) => [
     mode,
@@ -65,6 +65,7 @@ const cells = [
       const { latency, cpu } = added(mode, pod);
       return `${number(latency)} / ${number(cpu)} (${Math.round(at(mode, pod).calls * 100) / 100})`;
     }),
+    String(Math.round(at(mode, 'small').pause)),
   ]),
   ...[
     ['prefilter', 'native policies', 'native'],
@@ -79,13 +80,13 @@ const cells = [
         const [ours, theirs] = [added(mode, pod), added(other, pod)];
         return ['latency', 'cpu'].map((key) => (ours[key] / theirs[key]).toFixed(2)).join(' / ');
       }),
+      '',
     ]),
 ];
-const [base, filtered] = [at('no policies', 'small'), at('prefilter', 'small')];
+const base = at('no policies', 'small');
 const note = [
   `${policies.length} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${number(loadavg()[1])}.`,
   `Without policies a small Pod takes ${number(base.latency)} ms.`,
-  `The first request after applying the prefilter takes ${Math.round(filtered.pause)} ms (${Math.round(filtered.pauseCpu)} ms of CPU).`,
 ].join(' ');
 
 console.log(`${note}\n`);

@@ -28,9 +28,8 @@ export interface Figures {
   /** CPU time with eight at a time: of the API server, and of the webhook's process. */
   readonly apiServer: number;
   readonly webhook: number;
-  /** The first request after an apply, and the API server's CPU time for it. */
+  /** The latency of the slowest request from an apply until the policies are in force. */
   readonly pause: number;
-  readonly pauseCpu: number;
 }
 
 export interface Options {
@@ -168,17 +167,13 @@ export async function measureCluster(programs: string, options: Options): Promis
       for (const { mode, pid, start, end, runs } of modes) {
         options.progress(`${round === 0 ? 'warming up' : `round ${round} of ${options.rounds}`}: ${mode}`);
         await start();
-        await sleep(1_000);
-        const [started, spent] = [performance.now(), cpuTime(apiServer)];
-        await client.send('POST', PODS, BAD);
-        const first = { pause: performance.now() - started, pauseCpu: cpuTime(apiServer) - spent };
-        await untilWarned(client, mode !== 'no policies');
+        const pause = await untilWarned(client, mode !== 'no policies');
         // A prefilter would keep these requests from the webhook.
         const isCold = !warm.has(pid) && pid !== 0 && !options.isFloorOnly;
         await send(client, isCold ? 'violator' : 'small', isCold ? WARM_UP : 5 * IN_FLIGHT, IN_FLIGHT);
         warm.add(pid);
         for (const pod of round > 0 ? kinds : [])
-          runs.push({ pod, ...first, ...(await measure(client, pod, options.requests, apiServer, pid)) });
+          runs.push({ pod, pause, ...(await measure(client, pod, options.requests, apiServer, pid)) });
         await end();
         await untilWarned(client, false);
       }
@@ -249,15 +244,25 @@ async function inCluster(
   await cluster.kubectl([verb, '-f', '-', flag], JSON.stringify(list));
 }
 
-/** The API server uses policies and webhooks a moment after they were made. */
-async function untilWarned(client: Client, expected: boolean): Promise<void> {
-  for (let tries = 1; ; tries++) {
+/** Native policies are reloaded once a second, so the last of an apply may come into force that much after the first. */
+const RELOAD_MS = 1_200;
+
+/**
+ * Sends a bad Pod until it has got warnings, or none, for `RELOAD_MS`: the API server uses policies and webhooks a moment after they were
+ * made. Resolves to the latency of the slowest request, in milliseconds.
+ */
+async function untilWarned(client: Client, expected: boolean): Promise<number> {
+  let slowest = 0;
+  let since: number | undefined;
+  for (let tries = 1; since === undefined || performance.now() - since < RELOAD_MS; tries++) {
+    const started = performance.now();
     const { status, text, warnings } = await client.send('POST', PODS, BAD);
-    if (warnings.length > 0 === expected) break;
+    slowest = Math.max(slowest, performance.now() - started);
+    if (warnings.length > 0 === expected) since ??= performance.now();
     if (tries === 300) throw new Error(`a bad Pod gets ${warnings.length} warnings, and ${status}: ${text}`);
     await sleep(100);
   }
-  await sleep(500);
+  return slowest;
 }
 
 /** What each program writes around the name and the message of a policy. */
@@ -296,7 +301,7 @@ async function measure(
   requests: number,
   apiServer: number,
   webhook: number,
-): Promise<Omit<Run, 'pod' | 'pause' | 'pauseCpu'>> {
+): Promise<Omit<Run, 'pod' | 'pause'>> {
   const first = await callsSoFar(client);
   const serial = Math.ceil(requests / 4);
   const alone = await send(client, pod, serial, 1);
@@ -352,7 +357,6 @@ function medians(runs: readonly Run[], pod: string): Run {
     apiServer: of('apiServer'),
     webhook: of('webhook'),
     pause: of('pause'),
-    pauseCpu: of('pauseCpu'),
   };
 }
 
