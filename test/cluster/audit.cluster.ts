@@ -1,10 +1,11 @@
 /** The examples of docs/guides/audit.md, and the claim behind them: after the sync, real API servers refuse exactly what the plan named. */
+
 import { readFile } from 'node:fs/promises';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { deployment } from '../authoring/check/stored.ts';
 import { namespace, object, policy } from '../fleet/operations/manifests.ts';
-import { startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
 import { listOf, openProject } from './project.ts';
 
 const pod = (place, name, image) => ({ ...object('Pod', name, place), spec: { containers: [{ name: 'app', image }] } });
@@ -26,7 +27,7 @@ const STORED = {
 const clusters = {};
 beforeAll(async () => {
   const start = async ([name, objects]) => {
-    clusters[name] = await startCluster(inject('programs'));
+    clusters[name] = await borrowCluster();
     await clusters[name].kubectl(['create', '-f', '-'], listOf([TEAMS, objects]));
   };
   await Promise.all(Object.entries(STORED).map(start));
@@ -80,7 +81,7 @@ it('the guide works word for word, and the API servers refuse exactly what a pla
 });
 
 it('an inventory gives the impact, the findings and the drafts that access gives', async () => {
-  const cluster = await startCluster(inject('programs'));
+  const cluster = await borrowCluster();
   onTestFinished(cluster.stop);
   const agent = { ...deployment('shop', 'agent'), kind: 'DaemonSet' };
   Object.assign(agent.spec.template.spec, {

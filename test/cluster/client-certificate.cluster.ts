@@ -1,10 +1,12 @@
 /** "Client certificates" of docs/deploy/in-cluster.md, with the files of that page and two real API servers. */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { mutation, policy } from '../fleet/operations/manifests.ts';
+import { borrowCluster } from './borrow.ts';
 import { freePort, startCluster } from './cluster.ts';
 import { listOf, openShell } from './project.ts';
 
@@ -21,7 +23,7 @@ it('only an API server with the certificate gets verdicts', async () => {
     await writeFile(join(folder, name), text);
   const prod = await startCluster(inject('programs'), { 'admission-control-config-file': join(folder, 'admission') });
   onTestFinished(prod.stop);
-  const plain = await startCluster(inject('programs'));
+  const plain = await borrowCluster();
   onTestFinished(plain.stop);
 
   const shell = await openShell({ prod, plain });

@@ -9,16 +9,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { connect } from '../compiler/webhook/api-client.ts';
 
-export interface Cluster {
+export interface ClusterAccess {
   readonly url: string;
   /** The certificate that it serves with, in PEM. */
   readonly certificate: string;
   /** Path of a kubeconfig with the contexts `admin` and `prod`, which may do everything, and `jane`. */
   readonly kubeconfig: string;
-  /** Process ids, by the name of the program. */
-  readonly processes: Readonly<Record<string, number>>;
   /** Runs kubectl. Rejects with what it wrote to standard error. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
+  stop(): Promise<void>;
+}
+
+export interface Cluster extends ClusterAccess {
+  /** The URL for clients of its etcd. */
+  readonly etcd: string;
+  /** Process ids, by the name of the program. */
+  readonly processes: Readonly<Record<string, number>>;
   /**
    * Starts another program of the folder. It runs where `kubeconfig`, `tls.crt` and `tls.key` are, writes a log there, and ends with the
    * cluster.
@@ -30,7 +36,6 @@ export interface Cluster {
   restart(): Promise<void>;
   /** Copies the data of etcd. The result stops etcd and the API server, and starts both on that copy. */
   backUp(): Promise<() => Promise<void>>;
-  stop(): Promise<void>;
 }
 
 const START_TIMEOUT_MS = 120_000;
@@ -109,16 +114,6 @@ export async function startCluster(
     ...serverFlags,
   };
 
-  const kubectl = (args: readonly string[], input = ''): Promise<string> =>
-    new Promise((resolve, reject) => {
-      const command = [join(programs, 'kubectl'), `--kubeconfig=${file('kubeconfig')}`, ...args] as const;
-      const child = execFile(command[0], command.slice(1), { maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
-        if (error) reject(new Error(stderr.trim() || error.message));
-        else resolve(stdout);
-      });
-      child.stdin?.end(input);
-    });
-
   const log = (): Promise<string> => readFile(file('kube-apiserver.log'), 'utf8');
   const startApiServer = async (): Promise<ChildProcess> => {
     await start('kube-apiserver', apiServerFlags);
@@ -156,14 +151,27 @@ export async function startCluster(
     url,
     certificate: cert,
     kubeconfig: file('kubeconfig'),
+    etcd: apiServerFlags['etcd-servers'],
     processes,
-    kubectl,
+    kubectl: kubectlWith(programs, file('kubeconfig')),
     start,
     log,
     restart,
     backUp,
     stop,
   };
+}
+
+export function kubectlWith(programs: string, kubeconfig: string): Cluster['kubectl'] {
+  return (args, input = '') =>
+    new Promise((resolve, reject) => {
+      const all = [`--kubeconfig=${kubeconfig}`, `--cache-dir=${kubeconfig}.cache`, ...args];
+      const child = execFile(join(programs, 'kubectl'), all, { maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
+        if (error) reject(new Error(stderr.trim() || error.message));
+        else resolve(stdout);
+      });
+      child.stdin?.end(input);
+    });
 }
 
 function isReady(url: string): Promise<boolean> {

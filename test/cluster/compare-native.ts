@@ -12,7 +12,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { LogRecord } from '#runtime/serve';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
-import type { Cluster } from './cluster.ts';
+import type { ClusterAccess } from './cluster.ts';
 import { inLanes } from './in-lanes.ts';
 import { markerCase, type PolicyCase } from './policy-cases.ts';
 import { type PosternServer, startPostern } from './postern-server.ts';
@@ -53,7 +53,7 @@ const CONFIGURATIONS = ['validatingwebhookconfigurations', 'mutatingwebhookconfi
 
 /** Compares the policies with `count` objects each. The objects depend on the `seed`. */
 export async function compareNative(
-  cluster: Cluster,
+  cluster: ClusterAccess,
   cases: readonly PolicyCase[],
   count: number,
   seed: number,
@@ -70,7 +70,7 @@ export async function compareNative(
 
 /** Compares the policies in the given requests. Closes the client. */
 export async function compareCalls(
-  cluster: Cluster,
+  cluster: ClusterAccess,
   client: Client,
   cases: readonly PolicyCase[],
   calls: Map<PolicyCase, readonly Call[]>,

@@ -2,11 +2,13 @@
  * Runs the commands of the documentation: each page in a project of its own, with real clusters. Blocks that are marked `sh cloud` need
  * an account or a container registry; `test/docs.test.ts` checks their flags.
  */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { commandBlocks, runExamples } from '../documentation.ts';
-import { freePort, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import { freePort } from './cluster.ts';
 import { openProject, openShell } from './project.ts';
 
 const PAGES = [
@@ -20,7 +22,7 @@ const PAGES = [
 const clusters = {};
 
 beforeAll(async () => {
-  for (const name of ['dev', 'prod']) clusters[name] = await startCluster(inject('programs'));
+  for (const name of ['dev', 'prod']) clusters[name] = await borrowCluster();
   await clusters.prod.kubectl(['run', 'old', '--image=app:latest']);
 });
 afterAll(() => Promise.all(Object.values(clusters).map((one) => one.stop())));

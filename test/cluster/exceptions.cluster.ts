@@ -1,9 +1,9 @@
 /** Excepted workloads live their whole life under real controllers, and their neighbours do not get in. */
 
-import { expect, inject, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { exception, NATIVE, object, policy } from '../fleet/operations/manifests.ts';
-import { startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
 import { CONTROLLERS_VERSION, startWithControllers } from './controllers.ts';
 import { listOf, openProject } from './project.ts';
 import { programsOf } from './releases.ts';
@@ -198,7 +198,7 @@ it.skipIf(!(await programsOf(CONTROLLERS_VERSION)))(
 );
 
 it('an exception for some checks and containers holds in the function and in the native copy', async () => {
-  const cluster = await startCluster(inject('programs'));
+  const cluster = await borrowCluster();
   onTestFinished(cluster.stop);
   await cluster.kubectl(['create', 'namespace', 'shop']);
   const project = await openProject({ prod: cluster });

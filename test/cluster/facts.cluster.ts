@@ -1,4 +1,5 @@
 /** Facts that the command reads from a real cluster answer as its API server does. */
+
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { kubectlClient } from '#authoring/cluster';
@@ -8,11 +9,12 @@ import { answerFrom, readSnapshot } from '#runtime/facts';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { random } from '../fuzz/random.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
   await cluster.kubectl(['apply', '-f', '-'], RBAC);
 });
 afterAll(() => cluster.stop());

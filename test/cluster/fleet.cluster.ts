@@ -1,21 +1,23 @@
 /** A cluster that is connected by hand: from `postern init` to `postern disconnect`, with a real cluster. */
+
 import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
-import { type Cluster, freePort, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import { type ClusterAccess, freePort } from './cluster.ts';
 import { soon } from './soon.ts';
 
 const COMMAND = fileURLToPath(new URL('../../dist/postern.mjs', import.meta.url));
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 let parent = '';
 const stops: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
   parent = await mkdtemp(join(tmpdir(), 'postern-fleet-'));
 });
 afterAll(async () => {

@@ -1,6 +1,7 @@
 /** The policies for Gateway API behind the function: first in a cluster without Gateway API, then after it is installed. */
-import { expect, inject, it, onTestFinished } from 'vitest';
-import { startCluster } from './cluster.ts';
+
+import { expect, it, onTestFinished } from 'vitest';
+import { borrowCluster } from './borrow.ts';
 import { installGatewayApi } from './gateway-definitions.ts';
 import { listOf, openProject } from './project.ts';
 import { soon } from './soon.ts';
@@ -21,7 +22,7 @@ const HTTP = { name: 'http', port: 80, protocol: 'HTTP' };
 const HTTPS = { name: 'https', port: 443, protocol: 'HTTPS', tls: { certificateRefs: [{ name: 'edge' }] } };
 
 it('a host belongs to one namespace, and listeners use TLS and limit their routes', async () => {
-  const cluster = await startCluster(inject('programs'));
+  const cluster = await borrowCluster();
   onTestFinished(cluster.stop);
   for (const name of ['gateways', 'shop', 'blog']) await cluster.kubectl(['create', 'namespace', name]);
   const project = await openProject({ prod: cluster });

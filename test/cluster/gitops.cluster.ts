@@ -1,4 +1,5 @@
 /** The files of `sync --out` and `connect` through Flux's substitution, Helm and the ApplicationSet, into a real API server. */
+
 import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,14 +9,14 @@ import { manifestText } from '#fleet/operations';
 import { senderManifests } from '#fleet/operations/pods/sender.ts';
 import { condaPrograms } from '../conda.ts';
 import { mutation, NATIVE, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
-import { startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from './programs.ts';
 import { listOf, openProject } from './project.ts';
 import { soon } from './soon.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 const programs = await clusterPrograms(console.log, [...SERVER_PROGRAMS, 'gitops']);
-const cluster = await startCluster(programs);
+const cluster = await borrowCluster();
 afterAll(() => cluster.stop());
 
 const gitops = (tool, values, input) =>

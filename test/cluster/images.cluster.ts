@@ -10,9 +10,9 @@ import { openCosign } from '../runtime/images/cosign.ts';
 import { attestorOf, podOf } from '../runtime/images/documents.ts';
 import { sha256 } from '../runtime/images/registry.ts';
 import { newKey } from '../runtime/images/signing.ts';
+import { borrowCluster } from './borrow.ts';
 import { freePort } from './cluster.ts';
 import { openProject } from './project.ts';
-import { startVersion } from './releases.ts';
 
 const cosign = onPath('docker-registry') && (await openCosign());
 afterAll(() => cosign?.close());
@@ -47,7 +47,7 @@ async function startRegistry() {
 }
 
 it.skipIf(!cosign)('only signed images run, though the webhooks fail open', async () => {
-  const cluster = await startVersion('1.36');
+  const cluster = await borrowCluster();
   onTestFinished(() => cluster.stop());
   const [{ host, push, stop }, { run, write, declare }] = await Promise.all([
     startRegistry(),

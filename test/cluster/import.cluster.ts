@@ -1,4 +1,5 @@
 /** `postern import --context` reads a real API server, and that server runs the result without postern. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -9,13 +10,14 @@ import { testIo } from '../apps/cli/fake-io.ts';
 import { clusterPolicy, deployment, document, NEEDS_TEAM } from '../authoring/migrate/documents.ts';
 import { regoDocuments } from '../authoring/migrate/rego-documents.ts';
 import { object, policy, withParam } from '../fleet/operations/manifests.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 import { listOf } from './project.ts';
 import { soon } from './soon.ts';
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
 });
 afterAll(() => cluster?.stop());
 

@@ -1,10 +1,11 @@
 /** The shipped policies with look-ups, behind a real API server, with each source of facts. */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { borrowCluster } from './borrow.ts';
 import { openProject } from './project.ts';
-import { startVersion } from './releases.ts';
 
 it.each(['live', 'snapshot'])('look-ups with %s facts', async (facts) => {
-  const cluster = await startVersion('1.36');
+  const cluster = await borrowCluster();
   onTestFinished(() => cluster.stop());
   const kubectl = (line) => cluster.kubectl(line.split(' '));
   // A list in a snapshot follows the cluster by a second or two.

@@ -1,17 +1,19 @@
 /** What postern installs in a cluster is accepted as it is. */
+
 import { readFile } from 'node:fs/promises';
-import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { isCurrent } from '#fleet/operations/objects/objects.ts';
 import { MAX_RESERVE_BYTES } from '#fleet/operations/pods/copy-reserve.ts';
 import { localCopyManifests } from '#fleet/operations/pods/local-copy.ts';
 import { priorityQuota } from '#fleet/operations/pods/pod-template.ts';
 import { senderKey, senderManifests } from '#fleet/operations/pods/sender.ts';
 import { createSigningKey } from '#runtime/bundle';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
 });
 afterAll(() => cluster.stop());
 

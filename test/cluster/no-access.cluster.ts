@@ -2,18 +2,20 @@
  * The life of a fleet whose commands have no kubeconfig. Files reach two real API servers as Flux would bring them, and each sender runs with
  * only what its Deployment has: its ConfigMap, its key, and the rights of its service account.
  */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NOT_BAD, namespace, object, policy } from '../fleet/operations/manifests.ts';
-import { freePort, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import { freePort } from './cluster.ts';
 import { listOf, openShell } from './project.ts';
 import { startS3Server } from './s3-server.ts';
 import { soon } from './soon.ts';
 
 const programs = inject('programs');
-const [dev, prod, s3] = await Promise.all([startCluster(programs), startCluster(programs), startS3Server(programs)]);
+const [dev, prod, s3] = await Promise.all([borrowCluster(), borrowCluster(), startS3Server(programs)]);
 afterAll(() => Promise.all([dev, prod, s3].map((one) => one.stop())));
 
 const CLUSTERS = { dev, prod };

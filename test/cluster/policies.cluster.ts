@@ -3,14 +3,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { readDocument } from '#authoring/files/read-document.ts';
 import { GATEWAY_RESOURCES } from '#compiler/compile/gateway-resources.ts';
 import { builtinResource, type GroupVersionKind, parseApiVersion } from '#engine/kubernetes';
 import { isList, isObject, type Json, type JsonObject, objectAt, own, stringAt } from '#engine/values';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
 import { NATIVE_POLICIES } from '../policies/native.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 import { installGatewayApi } from './gateway-definitions.ts';
 import { listOf } from './project.ts';
 
@@ -22,10 +23,10 @@ const isMutating = (name: string): boolean =>
 /** Their tests have only connections and changes, which this test does not send. */
 const NOT_SENT = ['owner-labels', 'pod-exec'];
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 let client: Client;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
   client = connect({ url: cluster.url, token: 'admin' });
   await installGatewayApi(cluster);
 });

@@ -16,7 +16,7 @@ import { createApp, createDecider, type LogRecord } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
-import type { Cluster } from './cluster.ts';
+import type { ClusterAccess } from './cluster.ts';
 
 export interface PosternServer {
   /** The URL for the webhook configurations of a cluster. */
@@ -32,7 +32,7 @@ const TOKEN = 'c2VjcmV0LXRva2VuLW9mLTEyOC1iaXRz';
 /** Serves the policies of each cluster, as the version of the API server decides. Facts are read from it. */
 export async function startPostern(
   policies: ReadonlyMap<string, CompiledPolicies>,
-  { url, certificate, kubectl }: Cluster,
+  { url, certificate, kubectl }: ClusterAccess,
 ): Promise<PosternServer> {
   const store = memoryStore();
   const sealing = await createSealingKey();

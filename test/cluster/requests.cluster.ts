@@ -3,19 +3,20 @@
  * lose easily. One policy shows all that it sees, in warnings.
  */
 
-import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { JsonObject } from '#engine/values';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { widgetDefinition } from '../widget-definition.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 import { compareCalls } from './compare-native.ts';
 import type { PolicyCase } from './policy-cases.ts';
 import { type Call, prepare } from './stored-objects.ts';
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
 });
 afterAll(() => cluster?.stop());
 

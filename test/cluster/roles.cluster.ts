@@ -1,16 +1,17 @@
 /** What the printed roles forbid, and a sender with its own access to the bucket. The test plays the kubelet and the controllers. */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { NATIVE, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { startS3Double } from '../s3-double.ts';
-import { startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
 import { openProject } from './project.ts';
 import { soon } from './soon.ts';
 
 const clusters = {};
 beforeAll(async () => {
-  clusters.prod = await startCluster(inject('programs'));
+  clusters.prod = await borrowCluster();
   await kubectl('create configmap names --from-literal=bad=bad');
 });
 afterAll(() => clusters.prod?.stop());

@@ -6,6 +6,8 @@ import { programsOf } from './releases.ts';
 declare module 'vitest' {
   interface ProvidedContext {
     programs: string;
+    /** The port of pool.ts. */
+    pool: number;
     /** The minor version of `--kubernetes`. */
     kubernetes: string | undefined;
   }

@@ -1,13 +1,15 @@
 /** A running fleet of the last release is upgraded by the steps of the manual, while both of its API servers get requests. */
+
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, request as forward } from 'node:https';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, inject, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { exception, mutation, NATIVE, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
-import { freePort, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import { freePort } from './cluster.ts';
 import { oldRelease } from './old-release.ts';
 import { listOf, openShell } from './project.ts';
 import { soon } from './soon.ts';
@@ -67,7 +69,7 @@ async function startBalancer(port, tls) {
 it.skipIf(!old)('a fleet of ff4c1a5 gives no wrong verdict during its upgrade', async () => {
   const page = await readFile('docs/operate/upgrade.md', 'utf8');
   const [first, last] = page.match(/^\d\. .*/gm).flatMap((step) => /`(postern .+?)`/.exec(step)?.[1] ?? []);
-  const [dev, prod] = await Promise.all([1, 2].map(() => startCluster(inject('programs'))));
+  const [dev, prod] = await Promise.all([1, 2].map(() => borrowCluster()));
   for (const cluster of [dev, prod]) {
     cluster.api = connect({ url: cluster.url, token: 'admin' });
     onTestFinished(() => cluster.stop().then(cluster.api.close));

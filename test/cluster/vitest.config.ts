@@ -35,11 +35,11 @@ export default defineConfig({
     // Only for a test that hangs. On two slow cores, the longest file takes 16 minutes.
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
-    globalSetup: ['test/build-once.ts', 'test/cluster/setup.ts', 'test/short-lived-node.ts'],
+    globalSetup: ['test/build-once.ts', 'test/cluster/setup.ts', 'test/cluster/pool.ts', 'test/short-lived-node.ts'],
     setupFiles: 'test/time-each-file.ts',
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: { ...GO_SETTINGS, AWS_EC2_METADATA_DISABLED: 'true', CI: '' },
-    // Each file has its own API servers, and waits for them about half of the time. It also needs its own process: some change the environment.
+    // Each file waits for its API servers about half of the time. It also needs its own process: some change the environment.
     maxWorkers: 5,
     sequence: { sequencer: LongestFirst },
   },

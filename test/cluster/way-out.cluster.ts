@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { kubectlClient } from '#authoring/cluster';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { exception, NATIVE, NOT_BAD, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
-import { startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
 import { listOf, openProject } from './project.ts';
 import { soon } from './soon.ts';
 
 const clusters = {};
 beforeAll(async () => {
-  clusters.prod = await startCluster(inject('programs'));
+  clusters.prod = await borrowCluster();
   await clusters.prod.kubectl(['create', '-f', '-'], listOf([namespace('team-1999')]));
 });
 afterAll(() => clusters.prod?.stop());

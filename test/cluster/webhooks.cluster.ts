@@ -1,14 +1,15 @@
-import { afterAll, beforeAll, expect, inject, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Status } from '#engine/kubernetes';
 import { FAULTY, SOUND } from '../authoring/lint/faulty-webhooks.ts';
 import { connect } from '../compiler/webhook/api-client.ts';
 import { compareReach } from '../compiler/webhook/reach-in-cluster.ts';
 import { ACCESS, EXACT, INEXACT } from '../compiler/webhook/scenarios.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import type { ClusterAccess } from './cluster.ts';
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
 });
 afterAll(() => cluster.stop());
 

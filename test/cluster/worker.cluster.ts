@@ -1,4 +1,5 @@
 /** The same with a Cloudflare Worker: `wrangler dev` runs it in workerd, with a local R2 bucket, offline. */
+
 import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,19 +10,20 @@ import { promisify } from 'node:util';
 import { Miniflare } from 'miniflare';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
 import { selfSigned } from '#apps/cli/certificate.ts';
-import { type Cluster, freePort, startCluster } from './cluster.ts';
+import { borrowCluster } from './borrow.ts';
+import { type ClusterAccess, freePort } from './cluster.ts';
 import { soon } from './soon.ts';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const WRANGLER = join(root, 'node_modules/wrangler/bin/wrangler.js');
 
-let cluster: Cluster;
+let cluster: ClusterAccess;
 let parent = '';
 let stop = (): unknown => undefined;
 
 beforeAll(async () => {
-  cluster = await startCluster(inject('programs'));
+  cluster = await borrowCluster();
   parent = await mkdtemp(join(tmpdir(), 'postern-worker-'));
 });
 afterAll(async () => {
