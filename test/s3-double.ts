@@ -43,6 +43,8 @@ export interface S3Double {
   always: Fault | undefined;
   /** As R2: a second write of a key within a second gets 429. */
   limitsWrites: boolean;
+  /** The clock of that limit, in milliseconds. */
+  now: () => number;
   /** `METHOD key status` of each response. */
   readonly log: string[];
   close(): Promise<void>;
@@ -102,12 +104,12 @@ export async function startS3Double(): Promise<S3Double> {
     const ifNoneMatch = request.headers['if-none-match'];
     if (request.method === 'PUT') {
       if (fault === 'conflict') return end(409, 'ConditionalRequestConflict');
-      if (double.limitsWrites && stored && performance.now() - stored.time < 1000) return end(429, 'TooManyRequests');
+      if (double.limitsWrites && stored && double.now() - stored.time < 1000) return end(429, 'TooManyRequests');
       if (ifMatch !== undefined && !stored) return end(404, 'NoSuchKey');
       if (ifMatch !== undefined && stored?.etag !== ifMatch) return end(412, 'PreconditionFailed');
       if (ifNoneMatch === '*' && stored) return end(412, 'PreconditionFailed');
       const etag = `"${createHash('md5').update(body).digest('hex')}"`;
-      objects.set(key, { bytes: body, etag, time: performance.now() });
+      objects.set(key, { bytes: body, etag, time: double.now() });
       if (fault === 'lost') return void request.socket.destroy();
       return end(200, '', { etag });
     }
@@ -137,6 +139,7 @@ export async function startS3Double(): Promise<S3Double> {
   const double: S3Double = {
     always: undefined,
     limitsWrites: false,
+    now: () => performance.now(),
     endpoint: `http://127.0.0.1:${port}`,
     bucket,
     region,

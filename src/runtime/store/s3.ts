@@ -4,6 +4,7 @@
  * Where the SDK needs help: it throws for 304 and 412; its request timeout does not cover the body; it does not repeat a request
  * whose response was cut short. S3 answers `denied` for a missing key when the role may not list the bucket.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import {
   GetObjectCommand,
   ListObjectsV2Command,
@@ -24,6 +25,8 @@ export interface S3Options {
   readonly timeoutMs?: number;
   /** More options of the SDK's client: region, endpoint, credentials. */
   readonly client?: S3ClientConfig;
+  /** Waits before the retry of a write. */
+  readonly sleep?: (milliseconds: number) => Promise<void>;
 }
 
 /** A transfer that is slower counts as failed. */
@@ -50,7 +53,7 @@ function putCommand(input: PutObjectCommandInput): PutObjectCommand {
 
 /** The store in a bucket. */
 export function s3Store(options: S3Options): BundleStore {
-  const timeoutMs = options.timeoutMs ?? 3000;
+  const { timeoutMs = 3000, sleep = pause } = options;
   const httpsAgent = proxyAgent();
   const client = new S3Client({
     maxAttempts: 3,
@@ -118,12 +121,12 @@ export function s3Store(options: S3Options): BundleStore {
           return attempt > 1 || wasRepeated(error) ? ownWrite(key, bytes) : { kind: 'conflict' };
         }
         if (error instanceof Throttled && attempt < THROTTLED_ATTEMPTS) {
-          await new Promise((resolve) => setTimeout(resolve, THROTTLED_MS * (1 + Math.random() / 4)));
+          await sleep(THROTTLED_MS * (1 + Math.random() / 4));
           continue;
         }
         // 409: another conditional write of the same key is running, and its result is not known yet.
         if (status !== 409 || attempt >= 3) throw failure('put', key, error);
-        await new Promise((resolve) => setTimeout(resolve, CONFLICT_PAUSE_MS * attempt));
+        await sleep(CONFLICT_PAUSE_MS * attempt);
       }
     }
   };

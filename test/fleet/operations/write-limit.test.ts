@@ -1,5 +1,5 @@
-/** A fleet in a bucket that takes one write a second for a key, as R2 does. The waits are real. */
-import { setTimeout as sleep } from 'node:timers/promises';
+/** A fleet in a bucket that takes one write a second for a key, as R2 does. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { rotateToken, sendFacts } from '#fleet/operations';
 import { s3Store } from '#runtime/store/s3.ts';
@@ -9,13 +9,27 @@ import { createWorld } from './world.ts';
 
 const USES_FACTS = policy('maps', `${NOT_BAD} && namespaceObject != null`);
 
+/** A clock that goes on only when somebody waits, so a write is refused however slow the machine is. A wait takes a fiftieth of its time. */
+function createClock() {
+  let time = 0;
+  return {
+    now: () => time,
+    async sleep(milliseconds) {
+      const end = time + milliseconds;
+      await pause(milliseconds / 50);
+      time = Math.max(time, end);
+    },
+  };
+}
+
 async function throttledWorld(names, onTestFinished) {
   const double = await startS3Double();
   onTestFinished(double.close);
-  double.limitsWrites = true;
+  const { now, sleep } = createClock();
+  Object.assign(double, { limitsWrites: true, now });
   const world = await createWorld(Object.fromEntries(names.map((name) => [name, { facts: 'snapshot' }])));
   const { bucket, endpoint, region, credentials } = double;
-  Object.assign(world.bucket, s3Store({ bucket, timeoutMs: 60_000, client: { endpoint, region, credentials } }));
+  Object.assign(world.bucket, s3Store({ bucket, sleep, timeoutMs: 60_000, client: { endpoint, region, credentials } }));
   const sync = async (manifests, more) =>
     expect((await world.sync(manifests, more)).clusters.flatMap(({ failure }) => failure ?? [])).toEqual([]);
   return { world, double, sync };
@@ -37,7 +51,7 @@ it.concurrent('24 clusters: sync, rollback, rotate and facts all succeed', { tim
   await world.move({ kind: 'rollback' });
   await Promise.all([...names, ...names].map((name) => sendFacts(world.fleet(), name)));
   await sync([USES_FACTS], { rotates: true });
-  await Promise.all(['c0', 'c1', 'c2'].map((name) => rotateToken(world.fleet({ sleep }), name, {})));
+  await Promise.all(['c0', 'c1', 'c2'].map((name) => rotateToken(world.fleet({ sleep: pause }), name, {})));
   await expectAll('denied');
   expect(double.log.filter((line) => line.endsWith(' 429'))).not.toEqual([]);
   expect(JSON.parse(Buffer.from((await world.bucket.get('notes/lease.json')).bytes)).released).toBe(true);
