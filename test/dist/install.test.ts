@@ -5,8 +5,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { commandBlocks } from '../documentation.ts';
+import { runIn } from '../fleet/scaffold/packaged.ts';
 
 const LINES = commandBlocks('docs/start/install.md').flatMap(({ lines }) => lines);
 const [tarball, clone, gitUrl] = LINES.filter((line) => line.includes('npm install'));
@@ -18,7 +19,12 @@ const COMMIT = 'git init -q && git add -A && git -c user.name=test -c user.email
 /** `npm ci` has made these files for this checkout, and the test of a Git URL installs them anew from the same lockfile. */
 const INSTALLED =
   'npm() { if [[ $1 == ci ]]; then mkdir node_modules && ln -s "$ROOT"/node_modules/* node_modules; else command npm "$@"; fi; }';
-const PACK = 'npm pack --ignore-scripts "$ROOT"';
+/** The tarball needs no registry. */
+const DOWNLOAD = 'cp "$PACKED"/*.tgz . && export npm_config_offline=true npm_config_cache="$PWD/cache"';
+
+const PACKED = await mkdtemp(join(tmpdir(), 'postern-packed-'));
+beforeAll(() => promisify(execFile)('npm', ['pack', '--ignore-scripts', '--pack-destination', PACKED]));
+afterAll(() => rm(PACKED, { recursive: true }));
 
 async function newMachine() {
   const folder = await mkdtemp(join(tmpdir(), 'postern-install-'));
@@ -31,6 +37,7 @@ async function newMachine() {
     ...Object.fromEntries(inherited),
     npm_config_prefix: folder,
     npm_config_prefer_offline: 'true',
+    PACKED,
     ROOT: process.cwd(),
     URL: `git+file://${folder}/source`,
   };
@@ -44,7 +51,7 @@ async function newMachine() {
 
 it.for([
   ['a clone', `${COPY} && ${INSTALLED}`, clone],
-  ['a tarball', PACK, tarball],
+  ['a tarball', DOWNLOAD, tarball],
   ['a Git URL', `${COPY} && ${COMMIT} && mkdir ../empty && cd ../empty`, gitUrl],
 ])('installs from %s, and works after that is deleted', SLOW, async ([, prepare, install]) => {
   const { folder, shell } = await newMachine();
@@ -60,13 +67,19 @@ it.for([
   expect(String(line)).toMatch(/https:\/\/127\.0\.0\.1:\d+/);
 });
 
+it('wrangler accepts a project that the installed package has made', SLOW, async () => {
+  const { folder, shell } = await newMachine();
+  await shell(`${DOWNLOAD} && ${tarball} && bin/postern init edge --store r2://0123456789abcdef/bundles`);
+  expect(await runIn(join(folder, 'edge'), ['wrangler', 'deploy', '--dry-run'])).toContain('POSTERN_PUBLIC_KEYS');
+});
+
 it(
   'the examples of docs/reference/interfaces.md have the right types, and print what their comments say',
   SLOW,
   async () => {
     const { folder, shell } = await newMachine();
     const code = (await readFile('docs/reference/interfaces.md', 'utf8')).match(/(?<=```js\n).*?(?=```)/gs).join('\n');
-    await shell(`${PACK} && npm install --prefix . ./postern-*.tgz && node_modules/.bin/postern init fleet`);
+    await shell(`${DOWNLOAD} && npm install --prefix . ./postern-*.tgz && node_modules/.bin/postern init fleet`);
     await shell('ln -s "$ROOT"/node_modules/{hono,@types} node_modules');
     await writeFile(join(folder, 'fleet/example.mjs'), code);
     const expected = [...code.matchAll(/^console\.log.* \/\/ (.*\n)/gm)].map(([, line]) => line);

@@ -89,20 +89,4 @@ describe('packaging, offline', () => {
     },
     120_000,
   );
-
-  it('the packed package installs without a registry, and makes a project that works', async () => {
-    const npm = (...args: readonly string[]) => run('npm', [...args], { cwd: root, env: env() });
-    await npm('pack', '--ignore-scripts', '--pack-destination', folder);
-    const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string };
-    await npm('install', '--global', '--offline', '--prefix', folder, join(folder, `postern-${version}.tgz`));
-    const postern = (cwd: string, ...args: readonly string[]) =>
-      run(join(folder, 'bin', 'postern'), [...args], { cwd, env: env() });
-    await postern(folder, 'init', 'fleet');
-    expect((await postern(join(folder, 'fleet'), 'publish')).stdout).toContain('stable is at revision 1');
-    await postern(folder, 'init', 'edge', '--store', 'r2://0123456789abcdef/bundles');
-    const wrangler = join(root, 'node_modules/wrangler/bin/wrangler.js');
-    const dry = ['deploy', '--dry-run', '--outdir', join(folder, 'edge-out')];
-    const { stdout } = await run(NODE, [wrangler, ...dry], { cwd: join(folder, 'edge'), env: env() });
-    expect(stdout).toMatch(/POSTERN_PUBLIC_KEYS/);
-  }, 120_000);
 });
