@@ -182,6 +182,7 @@ export async function startLambda(settings: Settings, eventOf: (sent: Sent) => o
       return { status: statusCode, headers, body: bytes.toString('utf8'), bytes };
     },
     frozen: async (run) => {
+      double.always = undefined;
       await run();
       double.always = 'slow';
     },

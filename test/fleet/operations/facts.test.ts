@@ -1,7 +1,7 @@
 /** What leaves a cluster as facts, and what happens when one is missing. */
 
 import { gunzipSync } from 'node:zlib';
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
 import { sendFacts } from '#fleet/operations';
@@ -71,11 +71,13 @@ describe('a snapshot', () => {
     const [stop, onResult] = [new AbortController(), vi.fn()];
     const sleep = (time) => new Promise((resolve) => setTimeout(resolve, time / 10)).then(() => world.sleep(time));
     const watching = watchFacts(world.fleet({ sleep }), 'prod', { everyMs: 3_600_000, signal: stop.signal, onResult });
+    onTestFinished(async () => {
+      stop.abort();
+      await watching;
+    });
     await vi.waitUntil(() => onResult.mock.calls.length > 0, 10_000);
     prod.put(namespace('new', { frozen: 'yes' }));
     expect(await world.verdict('prod', 'ConfigMap', 'x', 'new')).toBe('denied');
-    stop.abort();
-    await watching;
   });
 
   it('stops its old watches when a revision needs others', async () => {
