@@ -139,6 +139,9 @@ export async function startListServer(objects: number, areDistinct: boolean, tls
     }
     response.flushHeaders();
     if (isOfPods) podWatches.add(response.on('close', () => podWatches.delete(response)));
+    // The sender takes a watch that outlasts its time for stalled.
+    const end = (): void => void podWatches.delete(response.end());
+    setTimeout(end, Number(asked.searchParams.get('timeoutSeconds')) * 1000).unref();
   };
   const server = tls ? createTlsServer(tls, respond) : createServer(respond);
   await once(server.listen(0, '127.0.0.1'), 'listening');
