@@ -85,7 +85,7 @@ export const init: Verb = defineVerb({
 function upgradedText(folder: string, patch: string): string {
   const done = `${join(folder, 'postern')} is of this version now; commit it, and deploy the function again\n`;
   if (patch === '') return done;
-  return `${patch}\nthe diff leads from your files (-) to the templates of this version (+); they were not changed, so take over what you need\n${done}`;
+  return `${patch}\nthe diff leads from your files (-) to the templates of this version (+); your files were not changed, so copy each change that does not undo an edit of yours\n${done}`;
 }
 
 function createdText(folder: string, { steps, kept, repository }: Created): string {

@@ -3,7 +3,7 @@
 import { access } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { writeWhole } from '#authoring/files';
-import type { ExitCode } from '#authoring/output';
+import { type ExitCode, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { iso, noteReserve, readReserve } from '#fleet/operations';
 import { openProjectStore, openRawStore } from '#fleet/project';
@@ -40,7 +40,7 @@ export const reserve: Verb = defineVerb({
     await noteReserve(await openProjectStore(project, io), written.time).catch(({ message }: Error) =>
       io.err(`\`postern sync\` cannot warn when this reserve is out of date: ${message}\n`),
     );
-    io.out(`${folder} has a reserve for ${clusters.length} clusters; deploy it now\n`);
+    io.out(`${folder} has a reserve for ${plural(clusters.length, 'cluster')}; deploy it now\n`);
     io.out(
       `it holds what the store holds, so do not commit it: \`git restore ${relative('.', path)}\` after the deployment\n`,
     );

@@ -41,7 +41,8 @@ export const sync: Verb = defineVerb({
   description: [
     'Compiles, tests and publishes the policies. Then, for each cluster of postern.yaml and in parallel, it applies and prunes the',
     'webhooks, the rights for facts and the native policies, and proves with a probe that the cluster enforces the revision.',
-    'A second run changes nothing, and a run that was killed is finished by the next. Exit code 1: a test or a cluster failed,',
+    "A second run changes nothing, except that it renews a channel's expiry.",
+    'A run that was killed is finished by the next. Exit code 1: a test or a cluster failed,',
     'or the policies were not published because a rollback took them back. 3: a part of the impact is not known.',
   ].join(' '),
   flags: {
