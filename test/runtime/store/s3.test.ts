@@ -48,6 +48,16 @@ describe('S3 with faults', () => {
     expect(await open().putIfAbsent('a', bytes)).toMatchObject({ kind: 'stored' });
   });
 
+  it('a second write of a key waits until R2 takes it', async ({ onTestFinished }) => {
+    double.limitsWrites = true;
+    onTestFinished(() => {
+      double.limitsWrites = false;
+    });
+    const store = open();
+    const { etag } = await store.putIfAbsent('a', bytes);
+    expect(await store.putIfMatch('a', Uint8Array.of(0), etag)).toMatchObject({ kind: 'stored' });
+  });
+
   const healed: readonly (readonly [string, readonly Fault[]])[] = [
     ['503 SlowDown', ['slow-down']],
     ['a connection reset', ['reset']],
