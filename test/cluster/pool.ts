@@ -8,7 +8,7 @@ import { GO_SETTINGS } from '../go-settings.ts';
 import { startCluster } from './cluster.ts';
 import { resetTo, storedIn } from './reset.ts';
 
-/** An idle server takes CPU time too, and no file borrows more than two at once. */
+/** An idle server takes CPU time too, and most files borrow one or two. */
 const MOST_IDLE = 2;
 /**
  * What a server logs for a native policy with params. When the last such policy is deleted, it stops watching a built-in kind for good, so

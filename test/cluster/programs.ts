@@ -16,7 +16,7 @@ const run = promisify(execFile);
 /** Tests and scripts run in the root of the project. */
 const folder = resolve('test/cluster');
 
-/** conda-forge's servers fail the store contract: MinIO ignores `If-Match` for a missing key, and writes to SeaweedFS 4.18 time out. */
+/** conda-forge's MinIO ignores `If-Match` for a missing key, and the store contract's concurrent writes to its SeaweedFS 4.18 time out. */
 const S3_SERVER = 'github.com/versity/versitygw/cmd/versitygw@v1.8.0';
 
 /**
