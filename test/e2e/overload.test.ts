@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { createPool } from '#runtime/serve/node';
 import { overloadDetector } from '#runtime/serve/node/overload.ts';
-import { compareShadow } from '#runtime/serve/shadow.ts';
+import { compareShadow } from '#runtime/serve/review/shadow.ts';
 import { build, exception, object, policy, requestOf } from '../fleet/operations/manifests.ts';
 import { review } from '../runtime/serve/fixtures.ts';
 

@@ -7,16 +7,16 @@ import { jsonResponse, NOT_FOUND, reject, rejectionResponse } from '#runtime/rev
 import { createClusters } from './clusters/clusters.ts';
 import { mainServing } from './clusters/state.ts';
 import { after, budgetMs, withDeadline } from './deadline.ts';
-import { stackOf } from './log.ts';
-import { createMetrics, type Result } from './metrics.ts';
+import { socketAddress } from './http/source-check.ts';
+import { createTokenCheck, NO_TOKENS } from './http/token.ts';
 import { type AppOptions, REFRESH_SECONDS } from './options.ts';
-import { type Asked, isProbe, type Reviewed, reviewSteps } from './review-steps.ts';
-import { socketAddress } from './source-check.ts';
-import { gaugesOf, statusOf } from './status-report.ts';
-import { withFailureLog } from './store-failures.ts';
+import { type Asked, isProbe, type Reviewed, reviewSteps } from './review/review-steps.ts';
 import { createStoreRoutes } from './store-routes/routes.ts';
-import { createTokenCheck, NO_TOKENS } from './token.ts';
-import { createViolationLog, type ViolationLog } from './violation-log.ts';
+import { stackOf } from './telemetry/log.ts';
+import { createMetrics, type Result } from './telemetry/metrics.ts';
+import { gaugesOf, statusOf } from './telemetry/status-report.ts';
+import { withFailureLog } from './telemetry/store-failures.ts';
+import { createViolationLog, type ViolationLog } from './telemetry/violation-log.ts';
 
 export interface App {
   readonly hono: Hono;

@@ -1,8 +1,8 @@
 export { type App, createApp } from './app.ts';
 export { readRetired } from './clusters/read-retired.ts';
-export { createDecider } from './decider.ts';
-export { decodeSnapshot } from './fact-sources.ts';
-export { type LogRecord, logLine } from './log.ts';
-export { filterLog, LOG_LEVELS, type Log } from './log-level.ts';
+export { createDecider } from './decide/decider.ts';
+export { decodeSnapshot } from './decide/fact-sources.ts';
 export type { AppOptions } from './options.ts';
-export { type AnalyticsDataset, analyticsSink, cloudWatchSink, withMetrics } from './platform-metrics.ts';
+export { type LogRecord, logLine } from './telemetry/log.ts';
+export { filterLog, LOG_LEVELS, type Log } from './telemetry/log-level.ts';
+export { type AnalyticsDataset, analyticsSink, cloudWatchSink, withMetrics } from './telemetry/platform-metrics.ts';

@@ -1,8 +1,8 @@
 /** What the HTTP application is made from. */
 import type { Context } from 'hono';
 import type { BundleStore } from '#runtime/bundle';
-import type { Decider } from './decider.ts';
-import type { LogRecord } from './log.ts';
+import type { Decider } from './decide/decider.ts';
+import type { LogRecord } from './telemetry/log.ts';
 
 export interface AppOptions {
   readonly store: BundleStore;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { unbounded } from '#engine/values';
-import { deferringAnswerer, withDeferredFacts } from '#runtime/serve/deferred-facts.ts';
+import { deferringAnswerer, withDeferredFacts } from '#runtime/serve/decide/deferred-facts.ts';
 import { review } from './fixtures.ts';
 
 const NONE = { kind: 'needs', namespaces: [], params: [], access: [] };

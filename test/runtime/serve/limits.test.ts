@@ -2,13 +2,13 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { digestOf, gzip, toBytes } from '#runtime/bundle';
 import { createDecider } from '#runtime/serve';
-import { readBody } from '#runtime/serve/body.ts';
 import { createClusters } from '#runtime/serve/clusters/clusters.ts';
-import { enginesOf } from '#runtime/serve/engines.ts';
-import { createObjectCache } from '#runtime/serve/object-cache.ts';
-import { createRoom } from '#runtime/serve/room.ts';
-import { createTokenCheck } from '#runtime/serve/token.ts';
-import { createViolationLog } from '#runtime/serve/violation-log.ts';
+import { enginesOf } from '#runtime/serve/decide/engines.ts';
+import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
+import { readBody } from '#runtime/serve/http/body.ts';
+import { createRoom } from '#runtime/serve/http/memory-budget.ts';
+import { createTokenCheck } from '#runtime/serve/http/token.ts';
+import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,7 +1,7 @@
 /** How long a review waits for a newer snapshot. The clock is a fake one. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { budgetMs } from '#runtime/serve/deadline.ts';
-import { decideWithFreshFacts } from '#runtime/serve/retry-facts.ts';
+import { decideWithFreshFacts } from '#runtime/serve/review/retry-facts.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { digestOf, toBytes } from '#runtime/bundle';
-import { createTokenCheck } from '#runtime/serve/token.ts';
+import { createTokenCheck } from '#runtime/serve/http/token.ts';
 
 const digest = (token: string): Promise<string> => digestOf(toBytes(token));
 

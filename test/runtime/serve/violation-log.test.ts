@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Decision } from '#engine/policy';
 import { decodeViolations, type ViolationBatch } from '#runtime/bundle';
-import { createViolationLog } from '#runtime/serve/violation-log.ts';
+import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
 const pod = {

@@ -1,6 +1,6 @@
 /** The bundles and snapshots that the decider holds: loads them, and evicts those that no cluster uses. */
 import { BundleError, type BundleStore, bundleKey, MAX_BUNDLE_BYTES } from '#runtime/bundle';
-import type { Decider } from '../decider.ts';
+import type { Decider } from '../decide/decider.ts';
 import type { LoadOnce } from './shared-load.ts';
 
 export interface Cache {

@@ -13,7 +13,7 @@
 import { timeSince } from '#engine/values';
 import type { BundleStore, Channel } from '#runtime/bundle';
 import { after, withDeadline } from '../deadline.ts';
-import type { Decider } from '../decider.ts';
+import type { Decider } from '../decide/decider.ts';
 import { createCache } from './cache.ts';
 import { createHeadWatch, followsHead } from './head-watch.ts';
 import { createLookups } from './lookups.ts';

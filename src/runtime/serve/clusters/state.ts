@@ -1,6 +1,6 @@
 /** What an instance knows of one cluster. Plain values only: on Workers, a request must not wait for a promise of another one. */
 import type { Channel, Cluster, RemovedCluster, Served } from '#runtime/bundle';
-import type { FactsReference } from '../fact-sources.ts';
+import type { FactsReference } from '../decide/fact-sources.ts';
 
 /** The id of a routing; `undefined` for URLs that name none. */
 export type RoutingId = string | undefined;

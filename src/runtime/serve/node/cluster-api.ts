@@ -1,7 +1,7 @@
 /** Connects to the API servers of clusters, with the tokens that their documents have sealed for this function. */
 import { Agent } from 'node:https';
 import { unseal } from '#runtime/bundle';
-import type { ConnectApi } from '../fact-sources.ts';
+import type { ConnectApi } from '../decide/fact-sources.ts';
 import { sendRequest } from './send-request.ts';
 
 const MAX_CONNECTIONS = 16;

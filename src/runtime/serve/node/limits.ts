@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_MEMORY_BYTES } from '../memory.ts';
+import { DEFAULT_MEMORY_BYTES } from '../decide/memory.ts';
 
 export interface Limits {
   /** Can be a fraction. */

@@ -7,10 +7,10 @@
 import { orAfter } from '#runtime/facts';
 import type { Credentials } from '#runtime/images';
 import { reject } from '#runtime/review';
-import type { Answered } from '../answer-review.ts';
-import { createDecider, type Decider, type ReviewTask } from '../decider.ts';
-import { FETCH_SHARE, withDeferredFacts } from '../deferred-facts.ts';
-import { liveSources } from '../fact-sources.ts';
+import type { Answered } from '../decide/answer-review.ts';
+import { createDecider, type Decider, type ReviewTask } from '../decide/decider.ts';
+import { FETCH_SHARE, withDeferredFacts } from '../decide/deferred-facts.ts';
+import { liveSources } from '../decide/fact-sources.ts';
 import { clusterApi } from './cluster-api.ts';
 import type { Waiting } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';

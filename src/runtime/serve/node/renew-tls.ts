@@ -1,6 +1,6 @@
 /** Follows the files of a certificate. They are polled: the kubelet swaps a symbolic link above them, which file watchers miss. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Log } from '../log-level.ts';
+import type { Log } from '../telemetry/log-level.ts';
 import type { Listening, Tls } from './listen.ts';
 
 const POLL_MS = 5_000;

@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fact, ObjectNeed } from '#engine/policy';
 import { stringifyJson } from '#engine/values';
 import { type FactSource, LONG_LISTING_BYTES, listingKey, orAfter, tooSlow, unknownFact } from '#runtime/facts';
-import type { ReviewTask } from '../decider.ts';
-import type { Fetchers } from '../deferred-facts.ts';
-import type { LiveSources } from '../fact-sources.ts';
+import type { ReviewTask } from '../decide/decider.ts';
+import type { Fetchers } from '../decide/deferred-facts.ts';
+import type { LiveSources } from '../decide/fact-sources.ts';
 
 /** A listing begins when no review has joined it for this time, or after `MOST_PAUSES` of it. */
 const PAUSE_MS = 50;

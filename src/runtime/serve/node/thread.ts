@@ -2,7 +2,7 @@
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { BundleError } from '#runtime/bundle';
-import { createDecider } from '../decider.ts';
+import { createDecider } from '../decide/decider.ts';
 import { clusterApi } from './cluster-api.ts';
 
 /** A call of one of the decider's methods. */

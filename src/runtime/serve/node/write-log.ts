@@ -1,6 +1,6 @@
 /** The log on standard output. Reviews go on when nobody reads it any more, or not fast enough. */
 import type { Writable } from 'node:stream';
-import { type LogRecord, logLine } from '../log.ts';
+import { type LogRecord, logLine } from '../telemetry/log.ts';
 
 /** So many bytes wait for a slow reader. Later lines are lost. */
 const MAX_WAITING = 4 * 1024 * 1024;

@@ -20,12 +20,12 @@ import {
   verifyRequest,
 } from '#runtime/bundle';
 import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/review';
-import { readBytes } from '../body.ts';
 import { TooManyLookups } from '../clusters/lookups.ts';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import { after } from '../deadline.ts';
+import { readBytes } from '../http/body.ts';
+import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
-import { createTokenAlarm } from '../token-alarm.ts';
 import { MAX_SKEW_MS, objectionTo } from './check-document.ts';
 import { createMembers } from './members.ts';
 import { createQuota, type Turn } from './quota.ts';

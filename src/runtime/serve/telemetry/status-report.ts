@@ -1,7 +1,7 @@
 /** The state of the clusters for operators: the bundle of each, its age, its last failure. */
-import { type ClusterState, freshAt, mainServing } from './clusters/state.ts';
+import { type ClusterState, freshAt, mainServing } from '../clusters/state.ts';
+import { RELEASE } from '../release.ts';
 import type { Gauge } from './metrics.ts';
-import { RELEASE } from './release.ts';
 
 type Named = readonly (readonly [string, ClusterState])[];
 

@@ -1,7 +1,7 @@
 /** Metrics that the platform adds up over all instances, made from the records of the log. docs/reference/interfaces.md lists them. */
 import { timeSince } from '#engine/values';
+import type { AppOptions } from '../options.ts';
 import type { LogRecord } from './log.ts';
-import type { AppOptions } from './options.ts';
 
 /** Takes the values of one record by metric. `cluster` is empty when the record is about none. */
 type MetricSink = (cluster: string, values: Readonly<Record<string, number>>) => void;

@@ -1,9 +1,10 @@
 /** A snapshot follows its cluster by a second or two. A review that misses a fact in it waits for the next one. */
-import type { Answered } from './answer-review.ts';
-import type { Clusters } from './clusters/clusters.ts';
-import { FACTS_RETRY_MS } from './clusters/refresh.ts';
-import type { Decider, ReviewTask } from './decider.ts';
-import type { AppOptions } from './options.ts';
+
+import type { Clusters } from '../clusters/clusters.ts';
+import { FACTS_RETRY_MS } from '../clusters/refresh.ts';
+import type { Answered } from '../decide/answer-review.ts';
+import type { Decider, ReviewTask } from '../decide/decider.ts';
+import type { AppOptions } from '../options.ts';
 
 /** When no snapshot has come by then, no sender is running. */
 const LONGEST_WAIT_MS = 4_000;

@@ -1,7 +1,7 @@
 /** Compares the bundle in use with a shadow: another bundle that decides the same reviews without answering them. */
-import type { Answered } from './answer-review.ts';
-import type { Decider, ReviewTask } from './decider.ts';
-import type { LogRecord, ReviewSubject } from './log.ts';
+import type { Answered } from '../decide/answer-review.ts';
+import type { Decider, ReviewTask } from '../decide/decider.ts';
+import type { LogRecord, ReviewSubject } from '../telemetry/log.ts';
 
 /** The record of a review that the shadow decides otherwise; `undefined` when both responses are the same, and in an overload. */
 export async function compareShadow(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createRoom } from '#runtime/serve/room.ts';
+import { createRoom } from '#runtime/serve/http/memory-budget.ts';
 
 /** A room, and its bodies: they end when they are told to. Nobody waits for longer than a moment. */
 function roomOf(size: number) {

@@ -1,7 +1,7 @@
 /** Refuses a cluster's token outside its source ranges. */
 import type { Context } from 'hono';
 import { type Cluster, isInRanges } from '#runtime/bundle';
-import type { AppOptions } from './options.ts';
+import type { AppOptions } from '../options.ts';
 import { createTokenCheck } from './token.ts';
 import { createTokenAlarm } from './token-alarm.ts';
 

@@ -1,8 +1,8 @@
 /** Makes failed reads of the store visible, also in an instance that knows no cluster yet. */
 import type { BundleStore } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
-import type { AppOptions } from './options.ts';
-import { createTokenAlarm } from './token-alarm.ts';
+import { createTokenAlarm } from '../http/token-alarm.ts';
+import type { AppOptions } from '../options.ts';
 
 /** A store that logs its failed reads, at most once a minute for each of its folders: anybody can cause reads. */
 export function withFailureLog({ store, log, now = Date.now }: AppOptions): BundleStore {

@@ -3,9 +3,9 @@
  * demand. Snapshots can lose their compressed bytes too, and must then be read again. Bundles never do: they outlast an outage of the store.
  */
 import { unpackedSize } from '#runtime/bundle';
-import { DeadlineError } from './deadline.ts';
+import { DeadlineError } from '../deadline.ts';
+import { createRoom } from '../http/memory-budget.ts';
 import type { MemoryShares } from './memory.ts';
-import { createRoom } from './room.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

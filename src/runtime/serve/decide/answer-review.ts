@@ -20,8 +20,8 @@ import {
   type ReviewHead,
   reject,
 } from '#runtime/review';
+import { cutText, type ReviewSubject } from '../telemetry/log.ts';
 import type { Miss } from './fact-sources.ts';
-import { cutText, type ReviewSubject } from './log.ts';
 
 export interface ReviewQuestion {
   readonly engine: Engine;
