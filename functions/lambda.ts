@@ -1,7 +1,7 @@
 /** AWS Lambda behind a function URL, API Gateway or a load balancer: bundles from the S3 bucket `POSTERN_BUCKET`. */
 import { handle, type LambdaContext, type LambdaEvent } from 'hono/aws-lambda';
 import { orAfter } from '#runtime/facts';
-import { cloudWatchSink, createApp, createDecider, logLine, withMetrics } from '#runtime/serve';
+import { cloudWatchSink, createApp, createDecider, logLine, type Platform, withMetrics } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { readSettings, trustedStore } from '#runtime/settings';
 import { awsRegistryAuth } from '#runtime/settings/aws-registry-auth.ts';
@@ -13,6 +13,15 @@ import reserve from './reserve.mjs';
 /** The start waits no longer than this for the store. Lambda ends a start after 10 seconds. */
 const START_MS = 3_000;
 
+/** Lambda freezes the process after a response, so nothing runs in the background. */
+const LAMBDA: Platform = {
+  sharesReads: true,
+  // AWS writes the TCP peer into `http` (payload 2.0) or `identity` (1.0). A load balancer's event has neither. Its
+  // `X-Forwarded-For` is the caller's own text in the mode `preserve`, and the event does not say which mode is set.
+  sourceAddress: ({ env }) => (env?.requestContext?.http ?? env?.requestContext?.identity)?.sourceIp,
+  limits: { memoryBytes: (Number(process.env['AWS_LAMBDA_FUNCTION_MEMORY_SIZE'] ?? 512) * 2 ** 20) / 2 },
+};
+
 // Lambda wraps the lines of `console.log`. CloudWatch can then miss the metrics in them, and in the JSON log format, their fields.
 const write = (line: string): void => void process.stdout.write(line);
 const isJson = process.env['AWS_LAMBDA_LOG_FORMAT'] === 'JSON';
@@ -20,19 +29,15 @@ const settings = readSettings(process.env, isJson ? (record) => write(`${logLine
 const name = process.env['AWS_LAMBDA_FUNCTION_NAME'];
 const log = withMetrics(settings.log, name ? cloudWatchSink(name, write) : undefined);
 const store = trustedStore(withReserve(openBucket(process.env), reserve), process.env);
-// Lambda freezes the process after a response, so nothing runs in the background: a request that comes late checks first.
 const currentApp = withUnsealingKey(process.env, log, (unsealingKey) =>
   createApp({
     store,
     decider: createDecider({
       credentials: awsRegistryAuth(process.env),
-      memoryBytes: (Number(process.env['AWS_LAMBDA_FUNCTION_MEMORY_SIZE'] ?? 512) * 2 ** 20) / 2,
+      ...LAMBDA.limits,
       ...(unsealingKey !== undefined && { connectApi: clusterApi(unsealingKey), unsealingKey }),
     }),
-    shareReads: true,
-    // AWS writes the TCP peer into `http` (payload 2.0) or `identity` (1.0). A load balancer's event has neither. Its `X-Forwarded-For`
-    // is the caller's own text in the mode `preserve`, and the event does not say which mode is set.
-    sourceAddress: ({ env }) => (env?.requestContext?.http ?? env?.requestContext?.identity)?.sourceIp,
+    platform: LAMBDA,
     ...settings,
     log,
   }),

@@ -1,5 +1,5 @@
 /** A Node server: bundles from the folder `POSTERN_STORE`, from a bucket (`s3://…`), or through a function (`https://…`). */
-import { createApp } from '#runtime/serve';
+import { createApp, NODE_SERVER } from '#runtime/serve';
 import { createLog, createPool, listen, renewTls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
@@ -27,8 +27,7 @@ async function start(): Promise<void> {
   const app = createApp({
     store: trustedStore,
     decider: pool,
-    background: () => true,
-    shareReads: true,
+    platform: NODE_SERVER,
     ...settings,
   });
   await app.warm();

@@ -69,7 +69,7 @@ export async function usageOf(traffic: Traffic): Promise<Usage> {
     },
     decider: createDecider({ now }),
     now,
-    ...(runsAfter && { background: (work) => background.push(work) > 0 || true }),
+    ...(runsAfter && { platform: { waitUntil: (work) => void background.push(work) } }),
     log: withMetrics(
       log,
       cloudWatchSink(

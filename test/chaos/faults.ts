@@ -194,7 +194,7 @@ export async function runFault(name: string): Promise<Row> {
       },
     }),
     log: () => undefined,
-    shareReads: true,
+    platform: { sharesReads: true },
     refreshSeconds: REFRESH_SECONDS,
   });
   const ask = async (): Promise<string> => {

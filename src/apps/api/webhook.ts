@@ -1,5 +1,5 @@
 /** The function for somebody else's Node server. */
-import { createApp, createDecider } from '#runtime/serve';
+import { createApp, createDecider, NODE_SERVER } from '#runtime/serve';
 import { clusterApi } from '#runtime/serve/node/cluster-api.ts';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
@@ -16,8 +16,7 @@ export const createWebhook: typeof Api.createWebhook = async (settings) => {
       credentials: readRegistryAuth(settings),
       sharesRequests: true,
     }),
-    background: () => true,
-    shareReads: true,
+    platform: NODE_SERVER,
   });
   await app.warm();
   return { fetch: async (request, env) => app.fetch(request, env), flush: app.flush };

@@ -1,7 +1,7 @@
 /** What the HTTP application is made from. */
-import type { Context } from 'hono';
 import type { BundleStore } from '#runtime/bundle';
 import type { Decider } from './decide/decider.ts';
+import type { Platform } from './platform.ts';
 import type { LogRecord } from './telemetry/log.ts';
 
 export interface AppOptions {
@@ -12,17 +12,7 @@ export interface AppOptions {
   readonly now?: () => number;
   /** Pauses a review that waits for a newer snapshot; by default with `setTimeout`. */
   readonly sleep?: (milliseconds: number) => Promise<unknown>;
-  /** Takes work that goes on after the response. Without it, such work is done before the response, or not at all. */
-  readonly background?: (work: Promise<unknown>, context: Context) => true;
-  /** The caller's IP address as the platform saw it, for source ranges. By default that of Node's socket. */
-  readonly sourceAddress?: (context: Context) => string | undefined;
-  /** Requests may wait for what another one reads. Never on Workers: there they hang once the other one has ended. */
-  readonly shareReads?: boolean;
-  /**
-   * For a platform that limits the calls of a request: the most snapshots of other clusters that one review refreshes, and the most times
-   * that it reads its own again while it waits for a fact.
-   */
-  readonly maxSnapshotReads?: number;
+  readonly platform?: Platform;
   /** Clusters that must have a bundle before `/readyz` answers 200. */
   readonly clusters?: readonly string[];
   /** Digests of the tokens that may read `/status` and `/metrics`. Without any, nobody may. */
@@ -31,8 +21,6 @@ export interface AppOptions {
   readonly refreshSeconds?: number;
   /** While the store fails, a bundle is used no longer than this after its last check; without limit by default. */
   readonly maxStaleSeconds?: number;
-  /** The most JSON objects and arrays in a request body; by default any number. An empty one takes ten times its size in memory. */
-  readonly maxContainers?: number;
   /** Largest request body in bytes; 32 MiB by default, which holds every review of an API server. */
   readonly maxBodyBytes?: number;
   /** Writes to the store what policies denied, warned of or audited, and what could not be decided. Off by default. */

@@ -74,7 +74,7 @@ it.each([[{}], [{ sourceRanges: RIGHT }]])(
 
 it('ranges are refused before any write, where the function is not told the addresses', async () => {
   const world = await createWorld({ prod: {} });
-  world.app = world.startFunction({ sourceAddress: () => undefined });
+  world.app = world.startFunction({ platform: { sourceAddress: () => undefined } });
   expect((await world.sync([policy('a')])).clusters[0]).toMatchObject({ enforcing: 1 });
   const before = await world.store.get('clusters/prod.json');
   await expect(world.connect('prod', { sourceRanges: RIGHT })).rejects.toThrow('would lock out prod');
@@ -86,7 +86,7 @@ it('ranges are refused before any write, where the function is not told the addr
 
 it('that refusal spares a cluster that calls a Service, and a function that does not answer', async () => {
   const world = await createWorld();
-  world.app = world.startFunction({ sourceAddress: () => undefined });
+  world.app = world.startFunction({ platform: { sourceAddress: () => undefined } });
   const check = (settings) => requireSourceAddress(world.fleet(), [['prod', { sourceRanges: RIGHT, ...settings }]]);
   await expect(check({})).rejects.toThrow('would lock out prod');
   await expect(check({ service: 'postern/postern' })).resolves.toBeUndefined();

@@ -45,7 +45,7 @@ export async function createWorld(declared = {}, start = Date.parse('2027-01-01T
       // The clock moves only with `tick`, so a real pause would bring no newer snapshot.
       sleep: async () => undefined,
       refreshSeconds: 1,
-      sourceAddress: ({ env }) => env?.source,
+      platform: { sourceAddress: ({ env }) => env?.source },
       log: (record) => world.onLog(record),
       decider: createDecider({ now, connectApi, unsealingKey: sealing.privateKey }),
       ...options,

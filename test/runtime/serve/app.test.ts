@@ -195,7 +195,11 @@ describe('clusters and tokens', () => {
       read.push(key);
       return store.get(key, options);
     };
-    const { app } = await testApp({ store: { ...store, get }, clusters: ['prod', 'other'], shareReads: true });
+    const { app } = await testApp({
+      store: { ...store, get },
+      clusters: ['prod', 'other'],
+      platform: { sharesReads: true },
+    });
     await app.warm();
     expect(read.filter((key) => key.startsWith('bundles/'))).toHaveLength(1);
   });
@@ -280,7 +284,11 @@ describe('requests that are too much', () => {
   const deep = `${'['.repeat(2_000)}1.5${']'.repeat(2_000)}`;
   const rows: readonly (readonly [string, string, Parameters<typeof testApp>[0]])[] = [
     ['too large', review({ name: 'x'.repeat(5_000) }), { maxBodyBytes: 4_000 }],
-    ['too many objects', review({ object: { items: Array(60).fill([{}]) } }), { maxContainers: 100 }],
+    [
+      'too many objects',
+      review({ object: { items: Array(60).fill([{}]) } }),
+      { platform: { limits: { maxContainers: 100 } } },
+    ],
     ['nested too deeply', review().replace('"containers":[]', `"deep":${deep}`), {}],
     [
       'too complex for the policies',
@@ -720,7 +728,7 @@ describe('the current bundle', () => {
   ])('requests at the same time read it once where they may share reads: %s', async (shareReads, bundles) => {
     const keys: string[] = [];
     const store = watched(await storeWithCluster(), (key) => keys.push(key));
-    const { post } = await testApp({ ...labelled, store, shareReads });
+    const { post } = await testApp({ ...labelled, store, platform: { sharesReads: shareReads } });
     await Promise.all(Array.from({ length: 5 }, () => served(post)));
     expect(keys.filter((key) => key.startsWith('bundles/'))).toHaveLength(bundles);
   });
@@ -771,7 +779,7 @@ describe('the current bundle', () => {
       if (key === factsKey('prod')) await answerOfDev;
       return inner.get(key, options);
     };
-    const { post, tick } = await testApp({ store: { ...inner, get }, shareReads: true });
+    const { post, tick } = await testApp({ store: { ...inner, get }, platform: { sharesReads: true } });
     const ask = async (name: string) => (await post(VALIDATE.replace('prod', name), review())).status;
     const both = () => {
       const answerOfProd = ask('prod');

@@ -41,7 +41,7 @@ async function storeWithChannel(changes) {
 
 it('a bug outside the engine is a 500 without details, and is counted', async () => {
   const [log, sink] = [vi.fn(), vi.fn()];
-  const { post } = await testApp({ sourceAddress: bug, log: withMetrics(log, sink) });
+  const { post } = await testApp({ platform: { sourceAddress: bug }, log: withMetrics(log, sink) });
   expect(await (await post(VALIDATE, review())).json()).toMatchObject({
     code: 500,
     message: 'postern: internal error',

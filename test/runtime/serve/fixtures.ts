@@ -90,7 +90,7 @@ export async function testApp(options: Partial<AppOptions> & { admit?: Admit; ru
     decider: createDecider({ load, now: () => time }),
     log: (record) => logs.push(record),
     now: () => time,
-    ...(runsAfter ? { background: (work) => background.push(work) > 0 || true } : {}),
+    ...(runsAfter ? { platform: { waitUntil: (work) => void background.push(work) } } : {}),
     statusTokens: [await digestOf(toBytes(STATUS_TOKEN))],
     ...rest,
     store,

@@ -6,7 +6,7 @@ import { createClusters } from '#runtime/serve/clusters/clusters.ts';
 import { enginesOf } from '#runtime/serve/decide/engines.ts';
 import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
 import { readBody } from '#runtime/serve/http/body.ts';
-import { createRoom } from '#runtime/serve/http/memory-budget.ts';
+import { createMemoryBudget } from '#runtime/serve/http/memory-budget.ts';
 import { createTokenCheck } from '#runtime/serve/http/token.ts';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
@@ -34,9 +34,9 @@ it('an endless body is refused, also when it cannot be cancelled', async () => {
 
 it('a request that never ends loses its share of the memory after 40 seconds', async () => {
   let time = 0;
-  const room = createRoom(100, () => time);
-  void room.hold('prod', 40, 0, never);
-  const next = () => room.hold('prod', 40, 0, async () => 'done');
+  const room = createMemoryBudget(100, () => time);
+  void room.reserve('prod', 40, 0, never);
+  const next = () => room.reserve('prod', 40, 0, async () => 'done');
   time = 40_000;
   expect(await next()).toBeUndefined();
   time += 1;

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
-import { createRoom } from '#runtime/serve/http/memory-budget.ts';
+import { createMemoryBudget } from '#runtime/serve/http/memory-budget.ts';
 
 /** A room, and its bodies: they end when they are told to. Nobody waits for longer than a moment. */
 function roomOf(size: number) {
-  const room = createRoom(size, Date.now);
+  const room = createMemoryBudget(size, Date.now);
   return (cluster: string, bytes: number, patience = 0) => {
     let end = (): void => {};
     const ended = new Promise<void>((resolve) => {
       end = resolve;
     });
-    const held = room.hold(cluster, bytes, Date.now() + patience, () => ended.then(() => 'decided'));
+    const held = room.reserve(cluster, bytes, Date.now() + patience, () => ended.then(() => 'decided'));
     return { held, end };
   };
 }
@@ -43,7 +43,7 @@ it('a body waits until there is room', async () => {
 });
 
 it('a wait ends although the clock stands still', async () => {
-  const room = createRoom(100, () => 0);
-  const second = () => room.hold('a', 40, 50, async () => 'decided');
-  expect(await room.hold('a', 40, 0, second)).toBeUndefined();
+  const room = createMemoryBudget(100, () => 0);
+  const second = () => room.reserve('a', 40, 50, async () => 'decided');
+  expect(await room.reserve('a', 40, 0, second)).toBeUndefined();
 });

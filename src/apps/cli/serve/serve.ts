@@ -4,7 +4,7 @@ import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { openProjectStore, type Project, readStatusToken, readUnsealingKey } from '#fleet/project';
 import { type BundleStore, digestOf, toBytes } from '#runtime/bundle';
-import { createApp, logLine } from '#runtime/serve';
+import { createApp, logLine, NODE_SERVER } from '#runtime/serve';
 import { createPool, listen, renewTls, type Tls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
@@ -71,8 +71,7 @@ export const serve: Verb = defineVerb({
       decider: pool,
       ...settings,
       now: io.now,
-      background: () => true,
-      shareReads: true,
+      platform: NODE_SERVER,
       // A bundle is served from memory: nobody could read what is written there.
       keepsViolations: settings.keepsViolations === true && args.text('bundle') === undefined,
       clusters: clusters ?? settings.clusters ?? [],

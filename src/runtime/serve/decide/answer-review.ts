@@ -43,7 +43,7 @@ export interface ReviewQuestion {
 }
 
 /** A response to a review: `body`, or `rejection`, or both for a review that is denied because nothing can decide it. */
-export interface Answered {
+export interface ReviewAnswer {
   readonly body?: string;
   readonly rejection?: Rejection;
   /** What the log says of the request; absent when it could not be read. */
@@ -64,11 +64,11 @@ export interface Answered {
  * A review that is too large or too complex is denied. As an error it would be left to the `failurePolicy` of the webhook: with `Ignore`,
  * users could get anything admitted by making it large.
  */
-export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Answered {
+export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): ReviewAnswer {
   return { rejection, ...(head ? { body: encodeDenial(head, rejection) } : {}) };
 }
 
-export async function answerReview(input: ReviewQuestion): Promise<Answered> {
+export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer> {
   const { text, listsMatches, failsOpen = false, pair, engine, phase, work, source, images, onNeeds } = input;
   const review = decodeReview(text);
   if (review.kind === 'rejection') return review.code === 413 ? tooMuch(headOf(text), review) : { rejection: review };
@@ -104,7 +104,7 @@ function answerUndecided(
   failsOpen: boolean,
   subject: ReviewSubject,
   reported: (outcome: Outcome) => Partial<ReviewSubject>,
-): Answered {
+): ReviewAnswer {
   const named = skipped
     .slice(0, MOST_NAMED)
     .map(

@@ -10,7 +10,8 @@ import type { Snapshot } from '#runtime/facts';
 import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
 import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
-import { type Answered, answerReview, type ReviewQuestion } from './answer-review.ts';
+import type { PlatformLimits } from '../platform.ts';
+import { answerReview, type ReviewAnswer, type ReviewQuestion } from './answer-review.ts';
 import { deferringAnswerer, FETCH_SHARE, type Fetched } from './deferred-facts.ts';
 import { type EngineChoice, type Engines, enginesOf } from './engines.ts';
 import {
@@ -64,7 +65,7 @@ export interface Decider {
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   /** Calls `onWait` when it begins to wait for the API of the cluster. */
-  decide(task: ReviewTask, onWait?: () => void): Promise<Answered>;
+  decide(task: ReviewTask, onWait?: () => void): Promise<ReviewAnswer>;
 }
 
 export interface LocalDecider extends Decider {
@@ -73,11 +74,7 @@ export interface LocalDecider extends Decider {
   bytesOf(id: string): Uint8Array<ArrayBuffer> | undefined;
 }
 
-export interface DeciderOptions {
-  /** The memory budget for bundles, snapshots and request bodies (`memory.ts`). */
-  readonly memoryBytes?: number;
-  /** Snapshots with more bytes of JSON are refused before they are unpacked. */
-  readonly maxFactsBytes?: number;
+export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'maxFactsBytes' | 'maxConnections'> {
   /** Replaces `loadEngine` in tests. */
   readonly load?: LoadPolicies;
   /** Milliseconds since the epoch. */
@@ -90,8 +87,6 @@ export interface DeciderOptions {
   readonly credentials?: Credentials | undefined;
   /** Whether reviews may wait for each other's requests to registries. */
   readonly sharesRequests?: boolean;
-  /** How many responses of registries one review may wait for at a time, where the platform limits that. */
-  readonly maxConnections?: number;
   /** In place of the platform's `fetch`. */
   readonly registryFetch?: RegistryFetch;
 }
@@ -158,7 +153,7 @@ export function createDecider({
       const onMiss = (one: Miss): void => {
         if (miss !== 'expected' && !(miss === 'behind' && one === 'possible')) miss = one;
       };
-      const withMiss = (answered: Answered): Answered =>
+      const withMiss = (answered: ReviewAnswer): ReviewAnswer =>
         miss ? { ...answered, miss, snapshotDelayMs: note?.delayMs } : answered;
       const bundle = bundles.peek(digest) ?? (await restoreBundle(digest));
       const id = facts?.id;
@@ -196,7 +191,7 @@ export function createDecider({
         images: bundle.attestors && images.source(imageDeadline),
         ...(source && { source }),
       };
-      const ask = (asked: ReviewQuestion): Promise<Answered> =>
+      const ask = (asked: ReviewQuestion): Promise<ReviewAnswer> =>
         task.fetched ? answerOrDefer(asked, task.fetched) : answerReview(asked);
       const first = await ask(question);
       // A snapshot that was withdrawn still denies, but admits nothing.

@@ -9,7 +9,7 @@ import { type Fact, type ImageAnswer, type Needs, NO_FACTS, type ObjectNeed } fr
 import { type JsonObject, parseJson } from '#engine/values';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import { headOf, reject } from '#runtime/review';
-import { type Answered, answerReview, type ReviewQuestion, tooMuch } from './answer-review.ts';
+import { answerReview, type ReviewAnswer, type ReviewQuestion, tooMuch } from './answer-review.ts';
 
 /** What the main thread has fetched for a review, by the keys of the needs. */
 export interface Fetched {
@@ -38,8 +38,8 @@ const KEPT_LISTS = 4;
 export async function withDeferredFacts(
   text: string,
   fetchers: Fetchers,
-  decide: (fetched: Fetched) => Promise<Answered>,
-): Promise<Answered> {
+  decide: (fetched: Fetched) => Promise<ReviewAnswer>,
+): Promise<ReviewAnswer> {
   const images = new Map<string, ImageAnswer>();
   const objects = fetchers.objects && new Map<string, Fact<string>>();
   for (let imageRounds = 0; imageRounds < MAX_IMAGE_ROUNDS; ) {
@@ -62,7 +62,7 @@ class Deferral extends Error {
 }
 
 /** A decider's side: makes an `answerReview` that calls no registry and makes no live look-up, but answers with `deferred`. */
-export function deferringAnswerer(): (question: ReviewQuestion, fetched: Fetched) => Promise<Answered> {
+export function deferringAnswerer(): (question: ReviewQuestion, fetched: Fetched) => Promise<ReviewAnswer> {
   const parsed = listParser();
   const withObjects = (source: FactSource, objects: ReadonlyMap<string, Fact<string>>): FactSource => ({
     ...source,

@@ -4,7 +4,7 @@
  */
 import { unpackedSize } from '#runtime/bundle';
 import { DeadlineError } from '../deadline.ts';
-import { createRoom } from '../http/memory-budget.ts';
+import { createMemoryBudget } from '../http/memory-budget.ts';
 import type { MemoryShares } from './memory.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -48,7 +48,7 @@ const LONGEST_WAIT_MS = 30_000;
 export function createObjectCache(shares: MemoryShares, now: () => number): ObjectCache {
   /** The least recently used first. */
   const entries = new Map<string, Entry>();
-  const room = createRoom(shares.decoding, now);
+  const room = createMemoryBudget(shares.decoding, now);
 
   const use = (id: string, entry = entries.get(id)): void => {
     entries.delete(id);
@@ -78,7 +78,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
     const values = new Map<string, T>();
     const load = async (id: string, bytes: Bytes): Promise<T> => {
       const size = unpackedSize(bytes);
-      const loaded = await room.hold(id, size, now() + LONGEST_WAIT_MS, async () => {
+      const loaded = await room.reserve(id, size, now() + LONGEST_WAIT_MS, async () => {
         // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
         const value = values.get(id) ?? (await decode(bytes, id));
         values.set(id, value);

@@ -5,7 +5,7 @@ import type { Needs, ParamNeed } from '#engine/policy';
 import { FactError, type FactSource, type FactsScope } from '#runtime/facts';
 import type { RegistryReport } from '#runtime/images';
 import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/review';
-import type { Answered } from './answer-review.ts';
+import type { ReviewAnswer } from './answer-review.ts';
 
 export interface ProbeTask {
   readonly report: ProbeReport;
@@ -19,7 +19,7 @@ export async function answerProbe(
   text: string,
   source: FactSource | undefined,
   namespace = 'default',
-): Promise<Answered> {
+): Promise<ReviewAnswer> {
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
   const facts = scope && (await failureOf(source, sampleOf(scope, namespace)));

@@ -1,5 +1,4 @@
 /** Refuses a cluster's token outside its source ranges. */
-import type { Context } from 'hono';
 import { type Cluster, isInRanges } from '#runtime/bundle';
 import type { AppOptions } from '../options.ts';
 import { createTokenCheck } from './token.ts';
@@ -9,11 +8,6 @@ interface Call {
   readonly cluster: string;
   readonly source: string;
   readonly request: Request;
-}
-
-/** The peer of the TCP connection, as `@hono/node-server` passes it on. */
-export function socketAddress({ env }: Context): string | undefined {
-  return env?.incoming?.socket?.remoteAddress;
 }
 
 /**

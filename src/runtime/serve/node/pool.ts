@@ -7,7 +7,7 @@
 import { orAfter } from '#runtime/facts';
 import type { Credentials } from '#runtime/images';
 import { reject } from '#runtime/review';
-import type { Answered } from '../decide/answer-review.ts';
+import type { ReviewAnswer } from '../decide/answer-review.ts';
 import { createDecider, type Decider, type ReviewTask } from '../decide/decider.ts';
 import { FETCH_SHARE, withDeferredFacts } from '../decide/deferred-facts.ts';
 import { liveSources } from '../decide/fact-sources.ts';
@@ -50,7 +50,7 @@ const BACKLOG = 32;
 const HEDGE_MS = 250;
 const CHECK_MS = 30_000;
 
-const UNFINISHED: Readonly<Record<Unfinished, Answered>> = {
+const UNFINISHED: Readonly<Record<Unfinished, ReviewAnswer>> = {
   late: { rejection: reject(504, 'the deadline of the request has passed') },
   shed: { rejection: reject(429, 'the server has more requests than it can decide', 1) },
 };
@@ -83,21 +83,21 @@ export function createPool(options: PoolOptions): Pool {
     thread.loaded.add(id);
   };
 
-  const inThread = (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> =>
+  const inThread = (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | Unfinished> =>
     threads.run(waiting, async (thread, onWait) => {
       await send(thread, 'loadBundle', task.digest);
       await send(thread, 'loadFacts', task.facts?.id);
       // Where the work can run out, the order of the policies decides the verdict. So it is the usual one, also in an overload.
       const whole = { ...task, stopsAtDenial: false, budgetMs: timeLeft(waiting) };
-      const answered = (await thread.call('decide', [whole], onWait)) as Answered;
+      const answered = (await thread.call('decide', [whole], onWait)) as ReviewAnswer;
       if (answered.miss === 'evicted') thread.loaded.delete(task.facts?.id ?? '');
       return answered;
     });
 
-  const inMain = (task: ReviewTask, waiting: Waiting): Promise<Answered | 'shed'> =>
+  const inMain = (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | 'shed'> =>
     turns.run(waiting, () => local.decide({ maxSteps: QUICK_STEPS, ...task, budgetMs: timeLeft(waiting) }));
 
-  const mainFirst = async (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
+  const mainFirst = async (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | Unfinished> => {
     const quick = await inMain(task, waiting);
     if (quick === 'shed' || !quick.isCutShort) return quick;
     slow.set(task.cluster, slowOf(task) + 1);
@@ -105,23 +105,23 @@ export function createPool(options: PoolOptions): Pool {
     return isDenial(quick) && !isDenial(whole) ? quick : whole;
   };
 
-  const threadFirst = async (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
+  const threadFirst = async (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | Unfinished> => {
     const whole = await inThread(task, waiting);
     if (typeof whole !== 'string' || task.text.length > LAST_TRY_LENGTH) return whole;
     const quick = await inMain(task, waiting);
     return quick !== 'shed' && (!quick.isCutShort || isDenial(quick)) ? quick : whole;
   };
 
-  const hedged = async (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
+  const hedged = async (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | Unfinished> => {
     helping += 1;
     const helped = inThread(task, waiting).finally(() => {
       helping -= 1;
     });
-    const early = await orAfter<Answered | Unfinished | 'late'>(HEDGE_MS, helped, () => 'late');
+    const early = await orAfter<ReviewAnswer | Unfinished | 'late'>(HEDGE_MS, helped, () => 'late');
     return typeof early === 'string' ? mainFirst(task, waiting) : early;
   };
 
-  const route = (task: ReviewTask, waiting: Waiting): Promise<Answered | Unfinished> => {
+  const route = (task: ReviewTask, waiting: Waiting): Promise<ReviewAnswer | Unfinished> => {
     if (task.probe && task.text.length <= QUICK_LENGTH) return mainFirst(task, waiting);
     if (task.text.length > QUICK_LENGTH || slowOf(task) >= size) return threadFirst(task, waiting);
     if (turns.backlog() <= BACKLOG || helping >= 2 * size) return mainFirst(task, waiting);
@@ -165,6 +165,6 @@ function waitingFor(cluster: string, budgetMs: number): Waiting {
 }
 
 /** Whether a policy denies. That holds whatever the policies would say that were cut short. */
-function isDenial(answered: Answered | Unfinished): boolean {
+function isDenial(answered: ReviewAnswer | Unfinished): boolean {
   return typeof answered !== 'string' && answered.subject?.allowed === false;
 }

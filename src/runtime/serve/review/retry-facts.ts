@@ -2,9 +2,10 @@
 
 import type { Clusters } from '../clusters/clusters.ts';
 import { FACTS_RETRY_MS } from '../clusters/refresh.ts';
-import type { Answered } from '../decide/answer-review.ts';
+import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
 import type { AppOptions } from '../options.ts';
+import type { PlatformLimits } from '../platform.ts';
 
 /** When no snapshot has come by then, no sender is running. */
 const LONGEST_WAIT_MS = 4_000;
@@ -22,8 +23,8 @@ export async function decideWithFreshFacts(
   {
     maxSnapshotReads: maxReads = Number.POSITIVE_INFINITY,
     sleep = timer,
-  }: Pick<AppOptions, 'maxSnapshotReads' | 'sleep'> = {},
-): Promise<Answered> {
+  }: Pick<AppOptions, 'sleep'> & PlatformLimits = {},
+): Promise<ReviewAnswer> {
   const since = now();
   const deadline = since + task.budgetMs;
   let answered = await decider.decide(task);
@@ -59,7 +60,7 @@ export async function decideWithFreshFacts(
  * the time for the network, and waits no longer than the sender needs for a change.
  */
 function longestWaitMs(
-  { miss, subject, snapshotDelayMs = Number.POSITIVE_INFINITY }: Answered,
+  { miss, subject, snapshotDelayMs = Number.POSITIVE_INFINITY }: ReviewAnswer,
   budgetMs: number,
 ): number {
   if (subject?.allowed !== false || miss === 'evicted') return budgetMs - RESERVE_MS;
@@ -67,6 +68,6 @@ function longestWaitMs(
   return Math.min(budgetMs / 2, miss === 'behind' ? snapshotDelayMs + 2 * FACTS_RETRY_MS : Number.POSITIVE_INFINITY);
 }
 
-function isVerdict({ body, subject }: Answered): boolean {
+function isVerdict({ body, subject }: ReviewAnswer): boolean {
   return body !== undefined && subject?.undecided === undefined;
 }

@@ -1,5 +1,5 @@
 /** Compares the bundle in use with a shadow: another bundle that decides the same reviews without answering them. */
-import type { Answered } from '../decide/answer-review.ts';
+import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
 import type { LogRecord, ReviewSubject } from '../telemetry/log.ts';
 
@@ -8,7 +8,7 @@ export async function compareShadow(
   decider: Decider,
   task: ReviewTask,
   shadow: string,
-  active: Answered,
+  active: ReviewAnswer,
 ): Promise<LogRecord | undefined> {
   if (active.subject?.overloaded) return undefined;
   const other = await decider.decide({ ...task, digest: shadow });
@@ -30,7 +30,7 @@ export async function compareShadow(
 }
 
 /** `allowed`, `allowed, 2 changes, 1 warning`, `denied (Invalid)`, `undecided`. */
-function resultText({ rejection, subject }: Answered): string {
+function resultText({ rejection, subject }: ReviewAnswer): string {
   if (rejection || subject?.undecided !== undefined) return 'undecided';
   const { allowed, reason, operations, warnings }: Partial<ReviewSubject> = subject ?? {};
   return [

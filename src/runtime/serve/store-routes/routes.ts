@@ -45,10 +45,10 @@ const TOO_MANY = reject(429, 'too many requests to the store', 1);
 
 /** `options.store` checks signatures, and `unverified` is the same store without that. */
 export function createStoreRoutes(
-  { store, log, now = Date.now, shareReads = false }: AppOptions,
+  { store, log, now = Date.now, platform }: AppOptions,
   unverified: BundleStore,
 ): (request: Request) => Promise<Response> {
-  const members = createMembers(store, now, shareReads);
+  const members = createMembers(store, now, platform?.sharesReads ?? false);
   const takeTurn = createQuota(now);
   let failure = '';
   const alarm = createTokenAlarm(now, (_, count) => log({ event: 'store-failure', count, message: failure }));

@@ -1,0 +1,55 @@
+/** The routes for operators and their tools: health, readiness, formats, status and metrics. */
+import type { Context, Hono } from 'hono';
+import { DOCUMENT_FORMAT } from '#runtime/bundle';
+import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
+import { mainServing } from '../clusters/state.ts';
+import type { Instance } from '../instance.ts';
+import { gaugesOf, statusOf } from '../telemetry/status-report.ts';
+import { createTokenCheck, NO_TOKENS } from './token.ts';
+
+export function addOperatorRoutes(hono: Hono, instance: Instance): void {
+  const { clusters, metrics, platform, now, statusTokens = [] } = instance;
+  const startedAt = now();
+  const isAccepted = createTokenCheck();
+
+  const withStatusToken = (respond: () => Response) => async (context: Context) => {
+    const token = /^Bearer (.+)$/.exec(context.req.raw.headers.get('authorization') ?? '')?.[1] ?? '';
+    return (await isAccepted(token, [...statusTokens, ...NO_TOKENS])) ? respond() : rejectionResponse(NOT_FOUND);
+  };
+
+  const statusResponse = (): Response => jsonResponse(statusOf(clusters.known(), startedAt, now()));
+
+  const metricsResponse = (): Response => {
+    const headers = { 'content-type': 'text/plain; version=0.0.4' };
+    return new Response(metrics.text(gaugesOf(clusters.known(), now())), { headers });
+  };
+
+  hono.get('/healthz', () => new Response('ok\n'));
+  hono.get('/readyz', () => readinessResponse(instance));
+  hono.get('/status', withStatusToken(statusResponse));
+  hono.get('/metrics', withStatusToken(metricsResponse));
+
+  // The command asks before it writes a newer format. A function that reads only format 1 answers 404 here.
+  hono.get('/formats', (context) =>
+    jsonResponse({ documents: DOCUMENT_FORMAT, ...(!platform.sourceAddress?.(context) && { sourceAddress: false }) }),
+  );
+}
+
+/** Reads what the clusters of `POSTERN_CLUSTERS` run. Never rejects. */
+export async function loadExpectedClusters(instance: Instance): Promise<void> {
+  await Promise.all(clustersWithoutBundle(instance).map(instance.clusters.check));
+}
+
+async function readinessResponse(instance: Instance): Promise<Response> {
+  await loadExpectedClusters(instance);
+
+  const missing = clustersWithoutBundle(instance).length;
+  if (missing === 0) return new Response('ok\n');
+
+  const message = `${missing} of ${instance.expectedClusters.length} clusters have no bundle; the log says why\n`;
+  return new Response(message, { status: 503 });
+}
+
+function clustersWithoutBundle({ clusters, expectedClusters }: Instance): readonly string[] {
+  return expectedClusters.filter((name) => !mainServing(clusters.peek(name)));
+}

@@ -1,0 +1,70 @@
+/** The route that the API server calls: from its HTTP request to the response, and the work that follows a review. */
+import type { Context } from 'hono';
+import { parseCaller } from '#engine/webhook';
+import { rejectionResponse } from '#runtime/review';
+import { after, budgetMs, withDeadline } from '../deadline.ts';
+import type { Instance } from '../instance.ts';
+import { type InBackground, isProbe, type ReviewRequest, type ReviewResult } from '../review/review-request.ts';
+import { reviewSteps } from '../review/review-steps.ts';
+import { recordReview } from '../telemetry/record-review.ts';
+
+/** Where nothing runs after a response, it waits for violations to be written, but no longer than this. */
+const LONGEST_WRITE_MS = 1_000;
+
+export function createReviewRoute(instance: Instance): (context: Context) => Promise<Response> {
+  const { clusters, platform } = instance;
+  const { waitUntil } = platform;
+  const answer = reviewSteps(instance);
+
+  return async (context) => {
+    const review = readReviewRequest(instance, context);
+    const inBackground: InBackground = (work) => (waitUntil ? waitUntil(work, context) : work);
+
+    const answering = answer(review, inBackground);
+    // On Workers a request ends when its client goes away, and would not give back its share of the memory.
+    waitUntil?.(answering, context);
+    const result = await answering;
+
+    if (waitUntil && clusters.isDueSoon(review.cluster)) inBackground(clusters.check(review.cluster));
+    if (!isProbe(review)) recordReview(instance, review, result);
+    await storeViolations(instance, review, inBackground);
+
+    return responseOf(result);
+  };
+}
+
+function readReviewRequest({ platform, now }: Instance, context: Context): ReviewRequest {
+  const { cluster = '', token = '', phase, entry } = context.req.param();
+  const request = context.req.raw;
+  const timeout = /[?&]timeout=([^&#]*)/.exec(request.url)?.[1];
+  const arrivedAt = platform.arrivalTime?.(context) ?? now();
+
+  return {
+    cluster,
+    token,
+    phase: phase === 'mutate' ? 'mutate' : 'validate',
+    ...parseCaller(entry),
+    request,
+    source: platform.sourceAddress?.(context) ?? '',
+    arrivedAt,
+    deadline: arrivedAt + budgetMs(timeout),
+  };
+}
+
+/** Writes violations after the response. Where nothing runs then, the response waits for them, but not for long. */
+async function storeViolations(
+  { violations, platform, now }: Instance,
+  { cluster, deadline }: ReviewRequest,
+  inBackground: InBackground,
+): Promise<void> {
+  if (!violations) return;
+  if (platform.waitUntil) return void inBackground(violations.settle(cluster, true));
+
+  const limit = after(Math.min(LONGEST_WRITE_MS, deadline - now()));
+  await withDeadline(violations.settle(cluster, false), limit).catch(() => undefined);
+}
+
+function responseOf({ body, rejection }: ReviewResult): Response {
+  if (rejection && body === undefined) return rejectionResponse(rejection);
+  return new Response(body ?? '', { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } });
+}

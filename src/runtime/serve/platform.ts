@@ -1,0 +1,43 @@
+/** What differs between the platforms that run the function. Each entry point in `functions/` has one such value. */
+import type { Context } from 'hono';
+
+export interface Platform {
+  /**
+   * Keeps work running after the response. Absent where the platform freezes the instance then, as Lambda does: such
+   * work is done before the response, or not at all.
+   */
+  readonly waitUntil?: (work: Promise<unknown>, context: Context) => void;
+  /** Whether a request may wait for another one's read. Never on Workers: it would hang once the other has ended. */
+  readonly sharesReads?: boolean;
+  /** When the request reached the platform, in milliseconds since the epoch. By default, when it reaches the app. */
+  readonly arrivalTime?: (context: Context) => number | undefined;
+  /** The caller's IP address as the platform saw it, for source ranges. */
+  readonly sourceAddress?: (context: Context) => string | undefined;
+  readonly limits?: PlatformLimits;
+}
+
+export interface PlatformLimits {
+  /** The memory budget for bundles, snapshots and request bodies (`decide/memory.ts`). */
+  readonly memoryBytes?: number;
+  /** Snapshots with more bytes of JSON are refused before they are unpacked. */
+  readonly maxFactsBytes?: number;
+  /** How many responses of registries one review may wait for at a time. */
+  readonly maxConnections?: number;
+  /** The default of `POSTERN_MAX_BODY_BYTES`. */
+  readonly maxBodyBytes?: number;
+  /** The most JSON objects and arrays in a request body. An empty one takes ten times its size in memory. */
+  readonly maxContainers?: number;
+  /**
+   * For a platform that limits the calls of a request: the most snapshots of other clusters that one review refreshes,
+   * and the most times that it reads its own again.
+   */
+  readonly maxSnapshotReads?: number;
+}
+
+/** A long-lived Node process behind `@hono/node-server`. */
+export const NODE_SERVER: Platform = {
+  // The event loop finishes the work by itself.
+  waitUntil: () => undefined,
+  sharesReads: true,
+  sourceAddress: ({ env }) => env?.incoming?.socket?.remoteAddress,
+};

@@ -1,0 +1,51 @@
+/** The first step of a review: the caller must have its cluster's token, and call from that cluster's source ranges. */
+import { isName } from '#runtime/bundle';
+import { NOT_FOUND, type Rejection } from '#runtime/review';
+import { RECHECK_SECONDS } from '../clusters/clusters.ts';
+import { type ClusterState, clusterOf } from '../clusters/state.ts';
+import { createSourceCheck } from '../http/source-check.ts';
+import { createTokenCheck, NO_TOKENS } from '../http/token.ts';
+import { createTokenAlarm } from '../http/token-alarm.ts';
+import type { Instance } from '../instance.ts';
+import { unreadable } from '../telemetry/store-failures.ts';
+import { isProbe, type ReviewRequest } from './review-request.ts';
+
+/** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
+export type Authenticate = (review: ReviewRequest) => Promise<Rejection | undefined>;
+
+export function createAuthenticate({ clusters, metrics, log, now }: Instance): Authenticate {
+  const isAccepted = createTokenCheck();
+  const isFromCluster = createSourceCheck(now, log);
+  const tokenAlarm = createTokenAlarm(now, (cluster, count) => log({ event: 'rejected-token', cluster, count }));
+
+  const hasToken = ({ document }: ClusterState, token: string): Promise<boolean> =>
+    isAccepted(token, document && 'tokens' in document.value ? document.value.tokens : NO_TOKENS);
+
+  /** Unknown clusters, removed ones and wrong tokens are not told apart. */
+  const refuseToken = (cluster: string, { document, failure }: ClusterState): Rejection => {
+    if (!document && failure) return unreadable(failure.message);
+
+    metrics.refused(document ? cluster : undefined);
+    if (document) tokenAlarm.rejected(cluster);
+    return NOT_FOUND;
+  };
+
+  return async (review) => {
+    const { cluster, token, deadline } = review;
+    if (!isName(cluster)) return NOT_FOUND;
+
+    let state = await clusters.current(cluster, deadline - now());
+    let isKnown = await hasToken(state, token);
+
+    // The token can be newer than the state: somebody has just rotated it. And a probe asks about the present.
+    if ((!isKnown && state.document) || isProbe(review)) {
+      state = await clusters.current(cluster, deadline - now(), RECHECK_SECONDS);
+      isKnown = await hasToken(state, token);
+    }
+    if (!isKnown) return refuseToken(cluster, state);
+
+    if (await isFromCluster(review, clusterOf(state)?.sources, isProbe(review))) return undefined;
+    metrics.refused(cluster);
+    return NOT_FOUND;
+  };
+}

@@ -1,0 +1,55 @@
+/** What a decider must know of a review's cluster. Plain values: on Node they can go to another thread. */
+import { clusterVersion } from '#engine/kubernetes';
+import { type Served, urlRoutingOf } from '#runtime/bundle';
+import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
+import type { ReviewTask } from '../decide/decider.ts';
+import type { ProbeTask } from '../decide/probe.ts';
+import { isProbe, type ReviewRequest } from './review-request.ts';
+
+/** So long after its store has last failed, an instance still tells probes that it began with its reserve. */
+const RESERVE_NOTE_MS = 24 * 3_600_000;
+
+export function taskOf(
+  review: ReviewRequest,
+  state: ClusterState,
+  served: Served,
+): Omit<ReviewTask, 'text' | 'budgetMs'> {
+  const { cluster, phase, entry, failsOpen, pair } = review;
+  const { digest, labels } = served;
+  const { facts } = state;
+  const document = clusterOf(state);
+  const version = document && clusterVersion(document);
+
+  return {
+    cluster,
+    phase,
+    entry,
+    failsOpen,
+    digest,
+    ...(pair && { pair }),
+    ...(version && { version }),
+    ...(labels && { labels }),
+    ...(facts && { facts }),
+    ...(isProbe(review) && { probe: probeTaskOf(review, state, served) }),
+  };
+}
+
+function probeTaskOf(
+  { cluster, routing }: ReviewRequest,
+  state: ClusterState,
+  { revision, digest }: Served,
+): ProbeTask {
+  const routings = clusterOf(state)?.routings ?? [];
+  const called = routings.find((listed) => urlRoutingOf(listed) === routing) ?? routings.at(-1);
+  const store = isFailing(state) ? { store: state.failure.message } : {};
+
+  return {
+    report: { cluster, routing: routing ?? '', revision, digest, ...store, ...reserveNote(state) },
+    scope: called?.facts,
+  };
+}
+
+function reserveNote({ reserveRevision, failure, checkedAt = 0 }: ClusterState): { readonly reserve?: number } {
+  const isRecent = failure !== undefined && checkedAt - failure.at < RESERVE_NOTE_MS;
+  return reserveRevision !== undefined && isRecent ? { reserve: reserveRevision } : {};
+}

@@ -1,0 +1,43 @@
+/** Puts an answered review into the metrics, the log and the violations. */
+import { NOT_FOUND } from '#runtime/review';
+import type { Instance } from '../instance.ts';
+import type { ReviewRequest, ReviewResult } from '../review/review-request.ts';
+import type { Result } from './metrics.ts';
+
+export function recordReview(instance: Instance, review: ReviewRequest, answer: ReviewResult): void {
+  const { clusters, expectedClusters, metrics, violations, log, now } = instance;
+  const { cluster, phase, entry, routing, arrivedAt } = review;
+  const { rejection, subject, matched = [], served } = answer;
+
+  // Only clusters that exist are counted and logged: anybody can make up names.
+  const exists = clusters.peek(cluster)?.document || expectedClusters.includes(cluster);
+  if (rejection === NOT_FOUND || !exists) return;
+
+  const result = resultOf(answer);
+  const seconds = (now() - arrivedAt) / 1000;
+  if (subject?.undecided !== undefined) metrics.undecided(cluster, phase);
+  metrics.answered(cluster, phase, result, seconds);
+  metrics.decided(cluster, phase, subject?.decisions ?? []);
+
+  log({
+    event: 'review',
+    cluster,
+    phase,
+    ...(entry === '' ? {} : { entry }),
+    ...(routing === undefined ? {} : { routing }),
+    result,
+    ...(served ? { revision: served.revision, digest: served.digest } : {}),
+    ...(rejection ? { code: rejection.code, message: rejection.message } : {}),
+    ...subject,
+    seconds,
+  });
+
+  violations?.add(cluster, { ...subject, matched, ...(rejection ? { undecided: rejection.message } : {}) });
+}
+
+function resultOf({ body, rejection, subject }: ReviewResult): Result {
+  if (body === undefined)
+    return rejection && rejection.code < 500 && rejection.code !== 429 ? 'invalid' : 'unavailable';
+  if (subject?.undecided !== undefined) return 'unavailable';
+  return subject?.allowed ? 'allowed' : 'denied';
+}
