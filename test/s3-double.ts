@@ -37,6 +37,8 @@ export interface S3Double {
   readonly bucket: string;
   readonly credentials: { readonly accessKeyId: string; readonly secretAccessKey: string };
   readonly region: string;
+  /** What the bucket holds, by key. */
+  readonly objects: Map<string, Stored>;
   /** Faults of the next requests, one each, in their order. */
   readonly faults: Fault[];
   /** The fault of every request, until it is removed. */
@@ -144,6 +146,7 @@ export async function startS3Double(): Promise<S3Double> {
     bucket,
     region,
     credentials,
+    objects,
     faults,
     log,
     close: () =>

@@ -12,7 +12,7 @@ const plugins = await bundledSources(root);
 /** These start servers, or load built functions with their module state. Each file gets its own process. */
 const ISOLATED = ['test/runtime/{store,images}/**/*.test.ts'];
 /** The same, and they take long. `npm run test:fast` leaves them out. */
-const SLOW = ['test/{chaos,compat,dist,e2e,stress}/**/*.test.ts', 'test/runtime/images/{faults,verify}.test.ts'];
+const SLOW = ['test/{chaos,compat,dist,e2e,hosts,stress}/**/*.test.ts', 'test/runtime/images/{faults,verify}.test.ts'];
 /** `npm run test:fast` leaves these out too. Unlike the slow ones, they can share a process. */
 const LONG = [
   // Random policies and objects, most of them compared with another program.

@@ -20,7 +20,7 @@ import {
 } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { s3Store } from '#runtime/store/s3.ts';
-import { functionUrlEvent } from '../e2e/lambda-events.ts';
+import { functionUrlEvent } from '../hosts/lambda-events.ts';
 import { type S3Double, startS3Double } from '../s3-double.ts';
 
 const NAMES = [

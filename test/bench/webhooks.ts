@@ -1,7 +1,6 @@
 /** The webhooks that benchmarks put behind an API server, each in a process of its own. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -9,7 +8,6 @@ import { join } from 'node:path';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import type { CompiledPolicies } from '#engine/policy';
 import { type BundleStore, encodeBundle, publish } from '#runtime/bundle';
-import { functionUrlEvent } from '../e2e/lambda-events.ts';
 import { startLambda, startNode, startWorker } from '../e2e/platforms.ts';
 import { namespace } from '../fleet/operations/manifests.ts';
 import { putCluster, putFacts, TOKEN } from '../runtime/serve/fixtures.ts';
@@ -50,16 +48,10 @@ export async function startPostern(
   platform: 'node' | 'worker' | 'lambda',
   compiled: CompiledPolicies,
 ): Promise<Webhook> {
-  if (platform === 'lambda') {
-    // This sets the environment that the script inherits.
-    const lambda = await startLambda(SETTINGS, functionUrlEvent);
-    await fill(lambda.store, compiled);
-    const front = await startScript('lambda-front.mjs');
-    return { ...front, stop: () => front.stop().then(lambda.stop) };
-  }
-  const { store, listening, stop } = await (platform === 'node' ? startNode : startWorker)(SETTINGS);
+  const start = { node: startNode, worker: startWorker, lambda: startLambda }[platform];
+  const { store, listening, stop } = await start(SETTINGS);
   await fill(store, compiled);
-  const { port = 0, certificate = '', pid = workerdPid() } = listening ?? {};
+  const { port, certificate, pid } = listening;
   return { url: `https://127.0.0.1:${port}${PATH}`, certificate, pid, stop };
 }
 
@@ -68,11 +60,6 @@ async function fill(store: BundleStore, compiled: CompiledPolicies): Promise<voi
   await publish(store, 'stable', await encodeBundle({ compiled }), time);
   await putFacts(store, 'bench', { time, namespaces: [namespace('shop'), namespace('default')], params: {} });
   await putCluster(store, 'bench', [TOKEN], { facts: { source: 'snapshot' } });
-}
-
-function workerdPid(): number {
-  const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
-  return Number(children.find((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8').startsWith('workerd')));
 }
 
 /** The same webhook behind a network with this round-trip time. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
-import { functionUrlEvent } from '../e2e/lambda-events.ts';
+import { functionUrlEvent } from '../hosts/lambda-events.ts';
 import { NODE } from '../short-lived-node.ts';
 
 export async function startFunctionUrl(tls) {

@@ -14,27 +14,23 @@ import {
   publish,
   toBytes,
 } from '#runtime/bundle';
+import { functionUrlEvent, httpApiEvent } from '../hosts/lambda-events.ts';
+import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
+import type { Answer, Sent } from '../hosts/send.ts';
 import { review } from '../runtime/serve/fixtures.ts';
-import { functionUrlEvent, httpApiEvent } from './lambda-events.ts';
-import {
-  type Answer,
-  type Platform,
-  type Sent,
-  type Settings,
-  startLambda,
-  startNode,
-  startWorker,
-} from './platforms.ts';
+import { type Platform, type Settings, startLambda, startNode, startWorker } from './platforms.ts';
 
 const TOKEN = 'a-token-of-at-least-128-bits-0123';
 const STATUS_TOKEN = 'a-token-for-operators';
 const PATH = `/v1/clusters/prod/${TOKEN}`;
 
 const platforms: readonly (readonly [string, (settings: Settings) => Promise<Platform>])[] = [
-  ['Cloudflare Worker with R2', (settings) => startWorker(settings)],
-  ['Cloudflare Worker behind the store Worker', (settings) => startWorker(settings, 'store worker')],
-  ['AWS Lambda behind a function URL with S3', (settings) => startLambda(settings, functionUrlEvent)],
-  ['AWS Lambda behind an HTTP API with S3', (settings) => startLambda(settings, httpApiEvent)],
+  ['Cloudflare Worker with R2', (settings) => startWorker(settings, { binding: 'bucket' })],
+  ['Cloudflare Worker behind the store Worker', (settings) => startWorker(settings)],
+  ...(await ifLambdaRuns(
+    ['AWS Lambda behind a function URL with S3', (settings) => startLambda(settings, functionUrlEvent)],
+    ['AWS Lambda behind an HTTP API with S3', (settings) => startLambda(settings, httpApiEvent)],
+  )),
   ['Node server with a folder', startNode],
 ];
 
@@ -68,6 +64,7 @@ const pod = (container: object, name = 'web'): object => ({
 
 // One instance serves all tests: an early one needs its first review, and the last ones publish other policies.
 describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
+  const isLambda = name.includes('Lambda');
   let platform: Platform;
 
   beforeAll(async () => {
@@ -117,7 +114,7 @@ describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
       body,
       headers: {
         ...headers,
-        ...(name.includes('Lambda') ? {} : { 'content-length': String(Buffer.byteLength(body)) }),
+        'content-length': String(Buffer.byteLength(body)),
       },
     });
   const ask = async (phase: string, changes: object, apiVersion?: string) => {
@@ -227,7 +224,6 @@ describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
     ['a body that is not JSON', 400, { body: '{' }],
     ['another kind', 400, { body: '{"kind":"Pod","apiVersion":"v1"}' }],
     ['a review without request', 400, { body: '{"kind":"AdmissionReview","apiVersion":"admission.k8s.io/v1"}' }],
-    ['a body beyond 32 MiB', 413, { body: `{"a":"${'x'.repeat(32 * 1024 * 1024)}"}` }],
   ])('%s gets %i and a Status', async (_, status, sent) => {
     const whole = {
       method: 'POST',
@@ -247,8 +243,16 @@ describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
     });
   });
 
+  it('a body beyond 32 MiB gets 413, on Lambda from the platform', async () => {
+    const { status, body } = await post(`${PATH}/validate`, `{"a":"${'x'.repeat(32 * 1024 * 1024)}"}`);
+    expect(status).toBe(413);
+    if (!isLambda)
+      expect(JSON.parse(body)).toMatchObject({ kind: 'Status', apiVersion: 'v1', status: 'Failure', code: 413 });
+  });
+
   it.each([
-    ['9 MB', 'x'.repeat(9e6)],
+    // Lambda passes on no more than 6 MB of base64.
+    isLambda ? ['4 MB', 'x'.repeat(4e6)] : ['9 MB', 'x'.repeat(9e6)],
     ['600,000 arrays', Array(600_000).fill([])],
   ])('only the Worker denies a review of %s, which could exceed its memory', async (_, more) => {
     const { response } = await ask('validate', { object: { ...pod({}), more } });

@@ -1,12 +1,12 @@
 /** The built functions verify images in a private registry. */
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { once } from '#engine/values';
 import { clusterKey, digestOf, encodeBundle, publish, toBytes } from '#runtime/bundle';
+import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
 import { attestorOf, compiledOf, reviewOf, rootOf, shipped } from '../runtime/images/documents.ts';
 import { startRegistry } from '../runtime/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../runtime/images/signing.ts';
 import { startSecretsDouble } from '../secrets-double.ts';
-import { functionUrlEvent } from './lambda-events.ts';
 import { startLambda, startNode, startWorker } from './platforms.ts';
 
 const TOKEN = 'a-token-of-at-least-128-bits-0123';
@@ -50,17 +50,13 @@ async function serving({ store, send, stop }) {
 async function lambdaWithSecret() {
   const { secrets, endpoint, close } = await startSecretsDouble();
   onTestFinished(close);
-  onTestFinished(() => vi.unstubAllEnvs());
   secrets.set('registries', settings.POSTERN_REGISTRY_AUTH);
-  vi.stubEnv('POSTERN_REGISTRY_AUTH_SECRET', 'registries');
-  vi.stubEnv('AWS_ENDPOINT_URL_SECRETS_MANAGER', endpoint);
-  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
-  return startLambda({}, functionUrlEvent);
+  return startLambda({ POSTERN_REGISTRY_AUTH_SECRET: 'registries', AWS_ENDPOINT_URL_SECRETS_MANAGER: endpoint });
 }
 
 it.each([
-  ['the Worker', () => startWorker(settings, 'bucket', ['nodejs_compat'])],
-  ['Lambda', lambdaWithSecret],
+  ['the Worker', () => startWorker(settings, { compatibilityFlags: ['nodejs_compat'] })],
+  ...(await ifLambdaRuns(['Lambda', lambdaWithSecret])),
   ['Node', () => startNode(settings)],
 ])('%s verifies keys and identities in both formats', async (_, start) => {
   const ask = await serving(await start());

@@ -17,9 +17,9 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { s3Store } from '#runtime/store/s3.ts';
+import { httpApiEvent } from '../hosts/lambda-events.ts';
 import { review } from '../runtime/serve/fixtures.ts';
 import { startS3Double } from '../s3-double.ts';
-import { httpApiEvent } from './lambda-events.ts';
 
 it('reads the policies of `POSTERN_CLUSTERS`, so that the first review needs no store', async () => {
   const double = await startS3Double();

@@ -1,40 +1,26 @@
 /** The three platforms as a client sees them: somewhere to send requests, and the store behind it. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { Miniflare } from 'miniflare';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { type BundleStore, createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
-import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
-import { s3Store } from '#runtime/store/s3.ts';
-import { startS3Double } from '../s3-double.ts';
-
-export interface Answer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: string;
-  readonly bytes: Buffer;
-}
-
-export interface Sent {
-  readonly method: string;
-  /** Path with its query. */
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: string | Uint8Array;
-}
+import { startLambdaHost } from '../hosts/lambda.ts';
+import { type Answer, type Sent, send } from '../hosts/send.ts';
+import { startWorkerHost } from '../hosts/worker.ts';
+import type { S3Double } from '../s3-double.ts';
 
 export interface Platform {
   readonly store: BundleStore;
+  /** The server of the store, unless that is a folder. */
+  readonly bucket?: S3Double;
   /** The keys of the store that begin with a prefix. */
   keys(prefix: string): Promise<readonly string[]>;
-  /** Where there is a port: where clients of their own can connect. */
-  readonly listening?: {
+  /** Where clients of their own can connect. */
+  readonly listening: {
     readonly port: number;
     readonly certificate: string;
     readonly pid?: number;
@@ -42,10 +28,7 @@ export interface Platform {
     readonly log?: Readable;
   };
   send(sent: Sent): Promise<Answer>;
-  /**
-   * Runs something while the function stands still, and its store is slow afterwards where that is possible. AWS freezes the process
-   * between events; here nothing of it runs then. R2 is part of the process that a Worker runs in, so a Worker is only idle.
-   */
+  /** Runs something while the function is frozen; a Worker is only idle. Afterwards, Lambda's store is slow. */
   frozen(run: () => Promise<void>): Promise<void>;
   /** Resolves when everything has ended; the exit code where there is a process. */
   stop(): Promise<number | undefined>;
@@ -62,50 +45,34 @@ export const TRUST = { POSTERN_PUBLIC_KEYS: signer.publicKey };
 /** Tests and scripts run in the root of the project. */
 const dist = resolve('dist');
 
-const workerIn = (folder: string) => ({
-  modules: true,
-  scriptPath: join(dist, folder, 'index.mjs'),
-  compatibilityDate: '2026-04-01',
-});
+/** The built Worker on its host. It has one isolate, so that a test can ask for that one's state. */
+export async function startWorker(settings: Settings, options = {}): Promise<Platform> {
+  const host = await startWorkerHost({ isolates: 1, ...options });
+  await host.deploy({ ...settings, ...TRUST });
+  return platformOf(host);
+}
 
-/** The built worker in workerd, over TLS. It has the bucket, or the Worker of `wrangler.store.toml` in its place. */
-export async function startWorker(
-  settings: Settings,
-  has: 'bucket' | 'store worker' = 'bucket',
-  compatibilityFlags: string[] = [],
-): Promise<Platform> {
-  const { cert, key } = selfSigned(['127.0.0.1'], Date.now());
-  const bucketBinding = { r2Buckets: { BUNDLES: 'bundles' } };
-  const binding = has === 'bucket' ? bucketBinding : { serviceBindings: { BUNDLES: 'postern-store' } };
-  const miniflare = new Miniflare({
-    workers: [
-      { name: 'postern', ...workerIn('worker'), compatibilityFlags, ...binding, bindings: { ...settings, ...TRUST } },
-      { name: 'postern-store', ...workerIn('worker-store'), ...bucketBinding },
-    ],
-    httpsKey: key,
-    httpsCert: cert,
-    host: '127.0.0.1',
-    port: 0,
-    cf: false,
-    handleRuntimeStdio: (stdout, stderr) => {
-      stdout.resume();
-      stderr.resume();
-    },
-  });
-  const url = await miniflare.ready;
-  const bucket = (await miniflare.getR2Bucket('BUNDLES', 'postern-store')) as unknown as R2BucketLike & {
-    list(options: { prefix: string }): Promise<{ objects: readonly { key: string }[] }>;
-  };
+/** The packaged Lambda function on its host. */
+export async function startLambda(settings: Settings, eventOf?: (sent: Sent) => object): Promise<Platform> {
+  const host = await startLambdaHost({ eventOf });
+  await host.deploy({ ...settings, ...TRUST });
+  await host.warm();
+  return platformOf(host);
+}
+
+function platformOf(host): Platform {
   return {
-    store: signed(r2Store(bucket)),
-    keys: async (prefix) => (await bucket.list({ prefix })).objects.map(({ key }) => key),
-    listening: { port: Number(url.port), certificate: cert },
-    send: (sent) => sendOverTls(Number(url.port), cert, sent),
-    frozen: (run) => run(),
-    stop: async () => {
-      await miniflare.dispose();
-      return undefined;
+    store: signed(host.store),
+    bucket: host.bucket,
+    keys: host.store.list,
+    listening: { port: Number(new URL(host.url).port), certificate: host.certificate, pid: host.pids()[0] },
+    send: (sent) => send(host, sent),
+    frozen: async (run) => {
+      host.bucket.always = undefined;
+      await run();
+      host.bucket.always = 'slow';
     },
+    stop: host.stop,
   };
 }
 
@@ -134,7 +101,7 @@ export async function startNode(settings: Settings, built = join(dist, 'node')):
     store,
     keys: store.list,
     listening: { port, certificate: cert, pid: child.pid ?? 0, log: child.stdout },
-    send: (sent) => sendOverTls(port, cert, sent),
+    send: (sent) => send({ url: `https://127.0.0.1:${port}`, certificate: cert }, sent),
     frozen: async (run) => {
       child.kill('SIGSTOP');
       await run();
@@ -149,51 +116,6 @@ export async function startNode(settings: Settings, built = join(dist, 'node')):
   };
 }
 
-/** The built Lambda handler in this process, given the events that AWS makes of requests. */
-export async function startLambda(settings: Settings, eventOf: (sent: Sent) => object): Promise<Platform> {
-  const double = await startS3Double();
-  Object.assign(process.env, settings, TRUST, {
-    POSTERN_BUCKET: double.bucket,
-    POSTERN_S3_PATH_STYLE: 'true',
-    AWS_ENDPOINT_URL_S3: double.endpoint,
-    AWS_REGION: double.region,
-    AWS_ACCESS_KEY_ID: double.credentials.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: double.credentials.secretAccessKey,
-    AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
-  });
-  const log = console.log;
-  console.log = () => undefined;
-  // A query makes each import a process of its own: Lambda keeps its state in the module.
-  const module = (await import(`${join(dist, 'lambda/index.mjs')}?${new URL(double.endpoint).port}`)) as {
-    handler(
-      event: object,
-    ): Promise<{ statusCode: number; headers: Record<string, string>; body: string; isBase64Encoded: boolean }>;
-  };
-  const store = s3Store({
-    bucket: double.bucket,
-    client: { endpoint: double.endpoint, region: double.region, forcePathStyle: true, credentials: double.credentials },
-  });
-  return {
-    store: signed(store),
-    keys: store.list,
-    send: async (sent) => {
-      const { statusCode, headers, body, isBase64Encoded } = await module.handler(eventOf(sent));
-      const bytes = Buffer.from(body ?? '', isBase64Encoded ? 'base64' : 'utf8');
-      return { status: statusCode, headers, body: bytes.toString('utf8'), bytes };
-    },
-    frozen: async (run) => {
-      double.always = undefined;
-      await run();
-      double.always = 'slow';
-    },
-    stop: async () => {
-      console.log = log;
-      await double.close();
-      return undefined;
-    },
-  };
-}
-
 async function listeningPort(child: ChildProcess): Promise<number> {
   if (!child.stdout) throw new Error('the process has no standard output');
   for await (const line of createInterface(child.stdout)) {
@@ -203,25 +125,4 @@ async function listeningPort(child: ChildProcess): Promise<number> {
     return Number(new URL(record.url ?? '').port);
   }
   throw new Error('the server ended before it listened');
-}
-
-function sendOverTls(port: number, ca: string, { method, path, headers, body }: Sent): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const sending = request({ host: '127.0.0.1', port, ca, method, path, headers, agent: false }, (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('error', reject);
-      response.on('end', () => {
-        const all = Object.entries(response.headers).map(([name, value]) => [name, String(value)]);
-        resolve({
-          status: response.statusCode ?? 0,
-          headers: Object.fromEntries(all),
-          body: Buffer.concat(chunks).toString('utf8'),
-          bytes: Buffer.concat(chunks),
-        });
-      });
-    });
-    sending.on('error', reject);
-    sending.end(body);
-  });
 }

@@ -9,8 +9,8 @@ import { postern } from '#apps/cli/postern.ts';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
+import { httpApiEvent } from '../hosts/lambda-events.ts';
 import { review } from '../runtime/serve/fixtures.ts';
-import { httpApiEvent } from './lambda-events.ts';
 import { startNode } from './platforms.ts';
 
 const PATH = '/v1/clusters/prod/secret/validate';

@@ -1,18 +1,20 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { digestOf, publish, toBytes } from '#runtime/bundle';
 import { build, policy } from '../fleet/operations/manifests.ts';
+import { functionUrlEvent, loadBalancerEvent, restApiEvent } from '../hosts/lambda-events.ts';
+import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
 import { putCluster, review, TOKEN } from '../runtime/serve/fixtures.ts';
-import { functionUrlEvent, loadBalancerEvent, restApiEvent } from './lambda-events.ts';
 import { startLambda, startNode, startWorker } from './platforms.ts';
 
 const FORWARDED = ['x-forwarded-for', 'x-real-ip'];
 
 it.each([
-  // Cloudflare's network replaces cf-connecting-ip; workerd does not.
-  ['the Worker', () => startWorker({}), '127.0.0.1', FORWARDED],
-  ['Lambda', () => startLambda({}, functionUrlEvent), '203.0.113.7', [...FORWARDED, 'cf-connecting-ip']],
-  ['a REST API', () => startLambda({}, restApiEvent), '203.0.113.7', FORWARDED],
-  ['a load balancer', () => startLambda({}, loadBalancerEvent), undefined, FORWARDED],
+  ['the Worker', () => startWorker({}), '127.0.0.1', [...FORWARDED, 'cf-connecting-ip']],
+  ...(await ifLambdaRuns(
+    ['Lambda', () => startLambda({}, functionUrlEvent), '203.0.113.7', [...FORWARDED, 'cf-connecting-ip']],
+    ['a REST API', () => startLambda({}, restApiEvent), '203.0.113.7', FORWARDED],
+    ['a load balancer', () => startLambda({}, loadBalancerEvent), undefined, FORWARDED],
+  )),
   ['the Node server', () => startNode({}), '127.0.0.1', [...FORWARDED, 'cf-connecting-ip']],
 ])('%s takes the source address from the platform, not from the caller', async (_, start, actual, names) => {
   const platform = await start();

@@ -8,10 +8,11 @@ import { createSigningKey, factsKey, publish, readSigningKey } from '#runtime/bu
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
 import { functionStore } from '#runtime/store/function.ts';
 import { build, object, policy, requestOf } from '../fleet/operations/manifests.ts';
+import { functionUrlEvent } from '../hosts/lambda-events.ts';
+import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
 import { putCluster, review, TOKEN, VALIDATE } from '../runtime/serve/fixtures.ts';
 import { documentFor, forAnyKey, newSigner, signedBy } from '../runtime/serve/joined.ts';
 import { storeContract } from '../stores.ts';
-import { functionUrlEvent } from './lambda-events.ts';
 import { type Platform, signed, startLambda, startNode, startWorker, TRUST } from './platforms.ts';
 
 async function startSignedNode(settings = {}) {
@@ -20,13 +21,15 @@ async function startSignedNode(settings = {}) {
 }
 
 describe.each([
-  ['Cloudflare Worker behind the store Worker', () => startWorker({}, 'store worker')],
-  ['AWS Lambda with S3', () => startLambda({}, functionUrlEvent)],
+  ['Cloudflare Worker behind the store Worker', () => startWorker({})],
+  ...(await ifLambdaRuns(['AWS Lambda with S3', () => startLambda({}, functionUrlEvent)])),
   ['Node server with a folder', startSignedNode],
 ])('%s', (name, start) => {
   let platform: Platform;
   beforeAll(async () => {
     platform = await start();
+    // The contract is about conditions, and has eight writers of one key at once.
+    if (platform.bucket) platform.bucket.limitsWrites = false;
   });
   afterAll(() => platform.stop());
 

@@ -1,5 +1,5 @@
 /** Requests as AWS hands them to a function: recorded shapes, filled in. */
-import type { Sent } from './platforms.ts';
+import type { Sent } from './send.ts';
 
 /** API Gateway, HTTP API, payload version 2.0, stage `$default`. */
 export function httpApiEvent(sent: Sent): object {
@@ -13,7 +13,11 @@ export function functionUrlEvent(sent: Sent): object {
 
 /** API Gateway, REST API: payload version 1.0. */
 export function restApiEvent(sent: Sent): object {
-  return firstVersionEvent(sent, { stage: 'prod', identity: { sourceIp: '203.0.113.7' } });
+  return firstVersionEvent(sent, {
+    stage: 'prod',
+    requestTimeEpoch: Date.now(),
+    identity: { sourceIp: '203.0.113.7' },
+  });
 }
 
 /** An Application Load Balancer that passes on the caller's `X-Forwarded-For` as it is. */
@@ -24,7 +28,7 @@ export function loadBalancerEvent(sent: Sent): object {
 
 function firstVersionEvent({ method, path, headers, body }: Sent, requestContext: object): object {
   const all = { host: 'postern.example.com', 'content-length': String(Buffer.byteLength(body)), ...headers };
-  return { httpMethod: method, path, headers: all, requestContext, body, isBase64Encoded: false };
+  return { httpMethod: method, path, headers: all, requestContext, body: String(body), isBase64Encoded: false };
 }
 
 function event({ method, path, headers, body }: Sent, domainName: string, routeKey: string, base64: boolean): object {
@@ -63,9 +67,9 @@ function event({ method, path, headers, body }: Sent, domainName: string, routeK
       routeKey,
       stage: '$default',
       time: '14/Mar/2026:07:24:17 +0000',
-      timeEpoch: 1773473057000,
+      timeEpoch: Date.now(),
     },
-    ...(body === '' ? {} : { body: base64 ? Buffer.from(body).toString('base64') : body }),
+    ...(body === '' ? {} : { body: base64 ? Buffer.from(body).toString('base64') : String(body) }),
     isBase64Encoded: base64 && body !== '',
   };
 }
