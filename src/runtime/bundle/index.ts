@@ -91,6 +91,7 @@ export {
   type BundleStore,
   checkedKey,
   checkSize,
+  type GetOptions,
   type GetResult,
   type PutResult,
 } from './store.ts';

@@ -11,8 +11,8 @@ export interface GetOptions {
   readonly trusted?: readonly string[];
   /** Returns the object as it is stored, without a check of its signature: for a caller that replaces it. */
   readonly isUnverified?: boolean;
-  /** Whether an object from the function's reserve will do when the store fails. */
-  readonly acceptsReserve?: boolean;
+  /** If set, an object from the function's reserve will do when the store fails, or takes longer than this. */
+  readonly reserveAfterMs?: number;
 }
 
 export type GetResult =

@@ -11,6 +11,19 @@ export function budgetMs(timeout: string | undefined): number {
   return Math.min(seconds === undefined ? DEFAULT_SECONDS : Number(seconds), MAX_SECONDS) * 1000 - MARGIN_MS;
 }
 
+/**
+ * When the answer must be there, in milliseconds since the epoch. After a very slow start a review may use half of the
+ * margin: a denial can still arrive then, whereas giving up would admit the request at a webhook that fails open.
+ */
+export function deadlineOf(timeout: string | undefined, arrivedAt: number, now: number): number {
+  return Math.max(arrivedAt + budgetMs(timeout), now + MARGIN_MS / 2);
+}
+
+/** Whether an API server can still be waiting for a request of that time. A replayed event has an older one. */
+export function isPlausibleArrival(arrivedAt: number, now: number): boolean {
+  return arrivedAt <= now && now - arrivedAt <= MAX_SECONDS * 1000;
+}
+
 /** A signal after that time; Node and Workers only take whole milliseconds. */
 export function after(milliseconds: number): AbortSignal {
   return AbortSignal.timeout(Math.max(1, Math.floor(milliseconds)));

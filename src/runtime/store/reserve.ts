@@ -13,8 +13,6 @@ export interface Reserve {
 
 /** Credentials that no longer count are an outage too. */
 const OUTAGES: readonly string[] = ['unavailable', 'denied'] satisfies readonly StoreErrorCode[];
-/** So long an instance waits for an object that is in its reserve. */
-const PATIENCE_MS = 2_000;
 
 /**
  * A store with a reserve. Bundles come from there, because their names are their digests. Other objects only do when the store does not
@@ -27,9 +25,11 @@ export function withReserve(store: BundleStore, { time, objects }: Reserve): Bun
       const text = Object.hasOwn(objects, key) ? objects[key] : undefined;
       if (text === undefined) return store.get(key, options);
       if (key.startsWith(FOLDERS.bundles)) return { kind: 'object', bytes: fromBase64(text), etag: '' };
-      if (!options.acceptsReserve) return store.get(key, options);
-      const { signal } = options;
-      const patience = AbortSignal.timeout(PATIENCE_MS);
+
+      const { signal, reserveAfterMs } = options;
+      if (reserveAfterMs === undefined) return store.get(key, options);
+
+      const patience = AbortSignal.timeout(Math.max(1, Math.floor(reserveAfterMs)));
       try {
         return await store.get(key, { ...options, signal: signal ? AbortSignal.any([signal, patience]) : patience });
       } catch (error) {

@@ -1,11 +1,12 @@
-import { describe, expect, it } from 'vitest';
-import { type BundleStore, clusterKey, publish, StoreError, toBytes } from '#runtime/bundle';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type BundleStore, clusterKey, factsKey, publish, StoreError, toBytes } from '#runtime/bundle';
 import { withReserve } from '#runtime/store/reserve.ts';
 import {
   bundleOf,
   outcome,
   putCluster,
   putDocument,
+  putFacts,
   review,
   STATUS_TOKEN,
   storeWithCluster,
@@ -102,5 +103,61 @@ describe('an instance with a reserve', () => {
     outage.fault = 'fails';
     expect(await ask(VALIDATE.replace(TOKEN, 'wrong'))).toBe(404);
     expect(await ask()).toBe(503);
+  });
+});
+
+describe('while the store hangs, the first review of a cluster with snapshots', () => {
+  /** Resolves to the status, and to the simulated milliseconds from the review's arrival until its answer. */
+  async function firstReview({ timeout, startMs = 0, lacksSnapshot = false, readsAtStart = false }) {
+    const inner = await storeWithCluster({ facts: { source: 'snapshot' } });
+    await putFacts(inner, 'prod', { namespaces: [] });
+    const objects = {};
+    for (const key of await inner.list('')) objects[key] = Buffer.from((await inner.get(key)).bytes).toString('base64');
+    if (lacksSnapshot) delete objects[factsKey('prod')];
+
+    const arrivedAt = Date.parse('2026-01-01T00:00:00Z');
+    let time = arrivedAt + startMs;
+    const timers = [];
+    onTestFinished(() => vi.restoreAllMocks());
+    vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+      const controller = new AbortController();
+      timers.push({ at: time + ms, controller });
+      return controller.signal;
+    });
+
+    // The clock moves from timer to timer, but only while a read of the review hangs.
+    let hasReview = false;
+    const get = async (_, { signal }) => {
+      if (!hasReview) await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await new Promise(setImmediate);
+      while (!signal.aborted) {
+        const next = timers.sort((a, b) => a.at - b.at).shift();
+        time = next.at;
+        next.controller.abort();
+      }
+      throw new StoreError('unavailable', 'no answer');
+    };
+    const { app, post } = await testApp({
+      store: withReserve({ ...inner, get }, { time: TIME, objects }),
+      clusters: ['prod'],
+      now: () => time,
+      platform: { sharesReads: true, arrivalTime: () => arrivedAt },
+    });
+
+    if (readsAtStart) app.warm();
+    hasReview = true;
+    const { status } = await post(`${VALIDATE}?timeout=${timeout}`, review());
+    return { status, ms: time - arrivedAt };
+  }
+
+  it.each([
+    ['waits two seconds once', { timeout: '10s' }, 2100],
+    ['does not wait again for a snapshot that the reserve lacks', { timeout: '10s', lacksSnapshot: true }, 2100],
+    ['waits for half of a short timeout', { timeout: '2s' }, 850],
+    ['waits for half of what a slow start has left', { timeout: '5s', startMs: 2500 }, 3600],
+    ['gives the store half a second even if it is late', { timeout: '5s', startMs: 3800 }, 4400],
+    ['does not wait for the more patient read of the start', { timeout: '2s', readsAtStart: true }, 850],
+  ])('%s', async (_, situation, ms) => {
+    expect(await firstReview(situation)).toEqual({ status: 200, ms });
   });
 });

@@ -19,6 +19,7 @@ import { createHeadWatch, followsHead } from './head-watch.ts';
 import { createLookups } from './lookups.ts';
 import { readCluster } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
+import { LONGEST_WAIT_MS, reserveWaitMs } from './reserve-wait.ts';
 import { createRoutingUse } from './routing-use.ts';
 import { CHECK_TIMEOUT_MS, sharedLoads } from './shared-load.ts';
 import {
@@ -66,6 +67,13 @@ export interface Clusters extends Pick<Refresh, 'rereadFacts'> {
   known(): readonly (readonly [string, ClusterState])[];
 }
 
+interface RunningCheck {
+  readonly since: number;
+  readonly deadline: number | undefined;
+  /** Only where requests may share it. */
+  readonly done?: Promise<ClusterState>;
+}
+
 /** Names without a document are remembered too, but not more of them. */
 const MAX_UNKNOWN = 10_000;
 /** With more unknown routings of a cluster, a new one waits for the next check. */
@@ -78,7 +86,7 @@ export function createClusters(options: ClustersOptions): Clusters {
   const { store, decider, now, refreshSeconds, shareReads, expected, onCheck } = options;
   const states = new Map<string, ClusterState>();
   const unknown = new Map<string, ClusterState>();
-  const checking = new Map<string, { readonly since: number; readonly done?: Promise<ClusterState> }>();
+  const checking = new Map<string, RunningCheck>();
   const refreshMs = refreshSeconds * 1000;
   const loadOnce = sharedLoads(shareReads);
   const lookups = createLookups(store, now, refreshMs, loadOnce);
@@ -136,11 +144,11 @@ export function createClusters(options: ClustersOptions): Clusters {
     maxReads: options.maxSnapshotReads,
   });
 
-  const run = async (name: string, signal: AbortSignal, isAwaited: boolean): Promise<ClusterState> => {
+  const run = async (name: string, signal: AbortSignal, deadline?: number): Promise<ClusterState> => {
     const before = peek(name);
     // A local copy may read only its own channel, so it does not guess one.
     const isFirst = states.size + unknown.size === 0 && store.cluster === undefined;
-    const reading = { store, cache, now, refreshMs, channels, routings: use.recent(name), isFirst, isAwaited };
+    const reading = { store, cache, now, refreshMs, channels, routings: use.recent(name), isFirst, deadline };
     const watching = followsHead(before) && head.refresh(refreshMs / 2, signal);
     const after = keep(name, await readCluster(reading, name, before, signal));
     await watching;
@@ -154,11 +162,19 @@ export function createClusters(options: ClustersOptions): Clusters {
   const isChecking = (name: string): boolean =>
     timeSince(checking.get(name)?.since ?? Number.NEGATIVE_INFINITY, now()) < CHECK_TIMEOUT_MS;
 
-  const begin = (name: string, signal: AbortSignal, isAwaited = false): Promise<ClusterState> => {
+  /** Whether the running check began without a review, as at an instance's start, and would use the reserve too late. */
+  const isTooPatient = (name: string, deadline: number | undefined): boolean => {
+    const running = checking.get(name);
+    if (!running || running.deadline !== undefined || deadline === undefined || mainServing(peek(name))) return false;
+    return running.since + LONGEST_WAIT_MS > now() + reserveWaitMs(deadline - now());
+  };
+
+  /** `deadline` is that of a request which cannot be answered without this check. */
+  const begin = (name: string, signal: AbortSignal, deadline?: number): Promise<ClusterState> => {
     const running = checking.get(name)?.done;
-    if (running && isChecking(name)) return running;
-    const done = run(name, signal, isAwaited).finally(() => checking.delete(name));
-    checking.set(name, { since: now(), ...(shareReads ? { done } : {}) });
+    if (running && isChecking(name) && !isTooPatient(name, deadline)) return running;
+    const done = run(name, signal, deadline).finally(() => checking.delete(name));
+    checking.set(name, { since: now(), deadline, ...(shareReads ? { done } : {}) });
     return done;
   };
 
@@ -168,9 +184,10 @@ export function createClusters(options: ClustersOptions): Clusters {
       held && (ageSeconds === undefined ? stalenessOf(held) <= refreshMs : ageOf(held) <= ageSeconds * 1000);
     if (held && (isFresh || isPausing(held))) return held;
     const signal = after(budgetMs);
+    const deadline = now() + budgetMs;
     if (!held?.document && !expected.includes(name)) await lookups.take(name, signal);
     if (!held || !mainServing(held))
-      return withDeadline(begin(name, shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal, true), signal);
+      return withDeadline(begin(name, shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal, deadline), signal);
     // While the store fails, one request looks after it and the others go on.
     if (isFailing(held) && isChecking(name)) return held;
     // After half of its time, the request is decided from the last good state.
@@ -189,11 +206,12 @@ export function createClusters(options: ClustersOptions): Clusters {
     const misses = use.recent(name).filter((one) => !state.serving?.has(one)).length;
     if (!isListed && isRecent && (!isNew || misses > MAX_MISSES)) return state;
     const signal = after(budgetMs / 2);
+    const deadline = now() + budgetMs / 2;
     // A check that was under way does not know of this routing.
-    const checked = await withDeadline(begin(name, signal, true), signal);
+    const checked = await withDeadline(begin(name, signal, deadline), signal);
     return checked.serving?.has(routing) || isFailing(checked)
       ? checked
-      : withDeadline(begin(name, signal, true), signal);
+      : withDeadline(begin(name, signal, deadline), signal);
   };
 
   return {

@@ -18,6 +18,7 @@ import {
 import type { Cache } from './cache.ts';
 import { readFacts } from './read-facts.ts';
 import { readRetired } from './read-retired.ts';
+import { readsWithReserve } from './reserve-wait.ts';
 import {
   type ClusterState,
   isFailing,
@@ -42,8 +43,8 @@ export interface Reading {
   readonly routings: readonly RoutingId[];
   /** Whether this instance has not looked for any cluster before. */
   readonly isFirst: boolean;
-  /** Whether a request waits for the first bundle of the cluster. */
-  readonly isAwaited: boolean;
+  /** The deadline of the request that waits for the first bundle of the cluster, if one does. */
+  readonly deadline: number | undefined;
 }
 
 /**
@@ -57,14 +58,17 @@ export async function readCluster(
   before: ClusterState | undefined,
   signal: AbortSignal,
 ): Promise<ClusterState> {
-  const { now, cache, channels } = reading;
+  const { now, cache, channels, deadline } = reading;
   let state = before ?? {};
   let checkedAt = now();
   let failure = state.failure;
   let isFromReserve = false;
+  const source = mainServing(state)
+    ? reading.store
+    : readsWithReserve(reading.store, now, deadline ?? Number.POSITIVE_INFINITY);
   const store: Pick<BundleStore, 'get'> = {
     get: async (key, options) => {
-      const got = await reading.store.get(key, { ...options, acceptsReserve: !mainServing(state) });
+      const got = await source.get(key, options);
       if (got.kind === 'object' && got.reserve) {
         isFromReserve = true;
         checkedAt = got.reserve.time;
@@ -143,7 +147,7 @@ class ShadowError extends Error {}
 
 /** Loads what a routing should serve. If that fails, it goes on with what it `held`, and the cause is added to `errors`. */
 async function load(
-  { cache, now, refreshMs, isAwaited }: Reading,
+  { cache, now, refreshMs, deadline }: Reading,
   served: Served,
   held: Serving | undefined,
   errors: unknown[],
@@ -152,7 +156,7 @@ async function load(
   const { revision, digest, labels, shadow, before } = served;
   const isNew = held?.digest !== digest;
   // What runs is only replaced by a bundle that can run completely. A first one has nothing to replace, and a request waits for it.
-  const isChecked = held !== undefined || !isAwaited;
+  const isChecked = held !== undefined || deadline === undefined;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
   const isSwitching =
     before && (isNew || isRelabelled || held?.before) && servedAt(served, now(), refreshMs) === before;

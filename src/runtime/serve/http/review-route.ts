@@ -2,7 +2,7 @@
 import type { Context } from 'hono';
 import { parseCaller } from '#engine/webhook';
 import { rejectionResponse } from '#runtime/review';
-import { after, budgetMs, withDeadline } from '../deadline.ts';
+import { after, deadlineOf, withDeadline } from '../deadline.ts';
 import type { Instance } from '../instance.ts';
 import { type InBackground, isProbe, type ReviewRequest, type ReviewResult } from '../review/review-request.ts';
 import { reviewSteps } from '../review/review-steps.ts';
@@ -47,7 +47,7 @@ function readReviewRequest({ platform, now }: Instance, context: Context): Revie
     request,
     source: platform.sourceAddress?.(context) ?? '',
     arrivedAt,
-    deadline: arrivedAt + budgetMs(timeout),
+    deadline: deadlineOf(timeout, arrivedAt, now()),
   };
 }
 
