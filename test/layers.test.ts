@@ -31,7 +31,11 @@ const FORBIDDEN = [
   [/^src\/engine\/cel\//, /^#(?!engine\/values)/, 'CEL knows nothing of Kubernetes'],
   [/^src\/engine\/(?!policy|webhook)/, /^#engine\/(policy|webhook)/, 'only the top of the engine knows policies'],
   [/^(src\/(engine|runtime)|functions)\//, /^(#compiler|#engine\/cel$|(js-)?yaml$)/, 'the function has no parser'],
-  [/^src\/runtime\/(?!serve\/node\/|settings\/|store\/(fs|s3)\.ts)/, /^(node:|@aws-sdk)/, 'the Worker has no Node'],
+  [
+    /^src\/runtime\/(?!(serve|retry)\/node\/|settings\/|store\/(fs|s3)\.ts)/,
+    /^(node:|@aws-sdk)/,
+    'the Worker has no Node',
+  ],
   [
     /^src\/fleet\/operations\/(render|diff)\//,
     /^node:(?!path$)|\/documents\/(clusters|lease)\.ts$/,

@@ -1,12 +1,14 @@
 /** A watch that is opened again whenever it ends. The API server ends each one after some minutes. */
+
 import type { ClusterClient, Query } from '#authoring/cluster';
 import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/fleet.ts';
+import { backoffMs, retryAfterOf } from '#runtime/retry';
 
 /** The least time from the start of one watch to the start of the next. A watch that lasts this long counts as working. */
 const REOPEN_MS = 2_000;
 /** The time between attempts while watches fail. Each attempt reports a change, so the sender then polls at this interval. */
-const FAILING_MS = 10_000;
+const FAILING = { firstMs: 10_000, longestMs: 10_000 };
 const POLL_MS = 50;
 /** A single failure is normal: the API server restarts, or a version expires. */
 const FAILURES_IN_A_ROW = 2;
@@ -35,8 +37,11 @@ export function keepWatching(
       const earlier = hasWorked() ? [] : failures;
       failures = error instanceof Error ? [...earlier, error.message].slice(-FAILURES_IN_A_ROW) : [];
       isOpen = false;
-      while (!signal.aborted && timeSince(started, fleet.now()) < (failure() ? FAILING_MS : REOPEN_MS))
-        await fleet.sleep(POLL_MS);
+
+      const serverMs = retryAfterOf(error);
+      const isBackingOff = failure() !== undefined || serverMs > 0;
+      const [since, pauseMs] = isBackingOff ? [fleet.now(), backoffMs(FAILING, 1, serverMs)] : [started, REOPEN_MS];
+      while (!signal.aborted && timeSince(since, fleet.now()) < pauseMs) await fleet.sleep(POLL_MS);
     }
   };
   void run();

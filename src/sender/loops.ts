@@ -7,12 +7,12 @@ import { queriesOf } from '#fleet/operations/facts/read.ts';
 import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { WEBHOOK_RESOURCES } from '#fleet/operations/objects/installed.ts';
-import { OtherCluster } from './identity.ts';
 import { keepWatching } from './keep-watching.ts';
+import { pausesAfter } from './pauses.ts';
 import { createProber, type ProberOptions } from './prober.ts';
 import { createAuditor } from './send-audit.ts';
 import type { SentProbe } from './send-probe.ts';
-import { LEAST_PAUSE_MS, type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
+import { type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
 export interface WatchOptions<Result> {
   readonly context: string | undefined;
@@ -35,8 +35,6 @@ interface AuditOptions extends WatchOptions<Audit | undefined> {
   readonly onFailure?: (failure: string | undefined) => void;
 }
 
-/** The pause before the retry of a send that failed. */
-const RETRY_MS = 2_000;
 const POLL_MS = 50;
 
 /** Runs until the signal. Never rejects. */
@@ -108,6 +106,7 @@ async function keepSending<Result>(
   const onChange = (): void => {
     isChanged = true;
   };
+  let failures = 0;
   const firstTurn = fleet.now();
   while (!signal.aborted) {
     isChanged = false;
@@ -124,12 +123,17 @@ async function keepSending<Result>(
         keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal),
       );
     }
-    // A copy of a cluster stays one until somebody merges a change, so it is in no hurry.
-    const isRetried = watched ? watched.isUnsettled : !(result instanceof OtherCluster);
-    // All loops keep to the times of their first turn, also after a turn in between. So they can share a read (cached-store.ts).
-    const untilRegular = Math.max(everyMs - (Math.abs(started - firstTurn) % everyMs), LEAST_PAUSE_MS);
-    const pause = isRetried ? RETRY_MS : untilRegular;
-    while (!signal.aborted && timeSince(started, fleet.now()) < (isChanged || hasNews() ? LEAST_PAUSE_MS : pause))
+
+    const ended = fleet.now();
+    failures = watched ? 0 : failures + 1;
+    const { leastMs, mostMs } = pausesAfter({
+      error: result instanceof Error ? result : undefined,
+      failures,
+      isUnsettled: watched?.isUnsettled ?? false,
+      // All loops keep to the times of their first turn, also after a turn in between. So they can share a read (cached-store.ts).
+      untilRegularMs: everyMs - (Math.abs(started - firstTurn) % everyMs) - timeSince(started, ended),
+    });
+    while (!signal.aborted && timeSince(ended, fleet.now()) < (isChanged || hasNews() ? leastMs : mostMs))
       await fleet.sleep(POLL_MS);
   }
   watching.stop.abort();

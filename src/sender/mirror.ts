@@ -5,10 +5,12 @@
  * It is stricter than the reflector in one way. That resumes its watch after an API server was down. If etcd was restored meanwhile, the
  * watch starts from a version that the server has not reached, and stays silent. So this lists again after any watch that ends early.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ClusterError,
   eventsSince,
+  hasCode,
   type PodApi,
   pagesOf,
   pathOf,
@@ -21,6 +23,7 @@ import {
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { cutterFor } from '#fleet/operations/facts/read.ts';
 import { FactError, tooLarge } from '#runtime/facts';
+import { backoffMs, isBrokenConnection, retryAfterOf } from '#runtime/retry';
 
 export interface MirrorTimes {
   /** The API server ends each watch after this time, which confirms the copy. A watch that stalls is noticed half as long after that. */
@@ -33,8 +36,10 @@ export interface MirrorTimes {
 
 export const MIRROR_TIMES: MirrorTimes = { watchSeconds: 10, retryMs: 2_000, tooLargeRetryMs: 60_000 };
 
-/** While listings work and watches fail, the pause doubles up to so many times `retryMs`. That is 30 seconds, as in client-go. */
+/** While listings or watches fail, the pause doubles up to so many times `retryMs`. That is 30 seconds, as in client-go. */
 const MAX_BACKOFF = 15;
+/** The same while the API server is away or a right is missing. That costs it nothing, and reviews wait for the copy. */
+const MAX_CHEAP_BACKOFF = 4;
 
 export interface Mirror {
   /** Waits while a listing is under way. Rejects with `ClusterError`, or with `FactError` for a look-up that is too large. */
@@ -68,6 +73,8 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
   let confirmedAt = now();
   /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
   let listings = 0;
+  /** Listings in a row that have not succeeded. */
+  let failedListings = 0;
   const readers: (() => void)[] = [];
 
   const enter = (next: typeof state): void => {
@@ -91,11 +98,13 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
 
   const list = async (): Promise<Copy> => {
     confirmedAt = now();
+    failedListings += 1;
     const listed: Copy = { path: await pathOf(api, query), objects: new Map(), length: 0, resourceVersion: '' };
     for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), listed.path)) {
       for (const object of objects) put(listed, object);
       listed.resourceVersion = resourceVersion;
     }
+    failedListings = 0;
     listings += 1;
     return listed;
   };
@@ -121,8 +130,13 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
     const wasCurrent = state !== 'waiting' && !(state instanceof Error);
     if (isOrdinary && wasCurrent && listings === 1) return enter('waiting');
     enter(error);
-    const backoff = Math.min(2 ** Math.max(listings - 1, 0), MAX_BACKOFF);
-    const pause = error instanceof FactError ? times.tooLargeRetryMs : times.retryMs * backoff;
+
+    const isCheap = failedListings > 0 && (isBrokenConnection(error) || hasCode(error, 'forbidden', 'not-served'));
+    const backoff = { firstMs: times.retryMs, longestMs: times.retryMs * (isCheap ? MAX_CHEAP_BACKOFF : MAX_BACKOFF) };
+    const pause =
+      error instanceof FactError
+        ? times.tooLargeRetryMs
+        : backoffMs(backoff, failedListings || listings, retryAfterOf(error));
     await sleep(pause, undefined, { signal }).catch(() => undefined);
   };
 

@@ -15,6 +15,7 @@ import { existingCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from '#fleet/operations/documents/connection.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bundle';
+import { backoffMs } from '#runtime/retry';
 import { keptBy } from './audit-exclusions.ts';
 import { requireOwnCluster } from './identity.ts';
 import { sendInventory } from './send-inventory.ts';
@@ -50,9 +51,12 @@ export function createAuditor(
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
   let exceptedUntil = Number.POSITIVE_INFINITY;
+  let pauseMs = AUDIT_INTERVAL_MS;
   const planRetry = (): void => {
     last = { ...last, at: fleet.now(), failures: last.failures + 1 };
-    onRetry?.(last.at + pauseAfter(last.failures));
+    const backoff = { firstMs: FIRST_RETRY_MS, longestMs: AUDIT_INTERVAL_MS };
+    pauseMs = Math.min(backoffMs(backoff, last.failures), AUDIT_INTERVAL_MS);
+    onRetry?.(last.at + pauseMs);
   };
   return async () => {
     const cluster = await existingCluster(fleet.store, name);
@@ -69,9 +73,10 @@ export function createAuditor(
       connection.inventoryFields,
       connection.auditExcludes,
     ]);
-    const isLate = timeSince(last.at, fleet.now()) >= pauseAfter(last.failures);
+    const isLate = timeSince(last.at, fleet.now()) >= pauseMs;
     const isDue = inputs !== last.inputs || isLate || fleet.now() >= exceptedUntil;
     if (!isDue) return undefined;
+    pauseMs = AUDIT_INTERVAL_MS;
     exceptedUntil = Number.POSITIVE_INFINITY;
     last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
     // An archive of its own, or the sender would keep every bundle that it has ever read.
@@ -97,11 +102,6 @@ export function createAuditor(
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
     return audit;
   };
-}
-
-/** In milliseconds, after so many failures in a row. */
-function pauseAfter(failures: number): number {
-  return failures === 0 ? AUDIT_INTERVAL_MS : Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), AUDIT_INTERVAL_MS);
 }
 
 async function sendAudit(

@@ -1,4 +1,5 @@
 /** The sender's snapshots. Each says how far it can be trusted, and one that can no longer be renewed is withdrawn. */
+
 import { gunzipSync } from 'node:zlib';
 import { objectAt, parseJson, stringAt, timeSince } from '#engine/values';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';
@@ -8,9 +9,8 @@ import type { Fleet } from '#fleet/operations/fleet.ts';
 import { factsKey, StoreError, snapshotSigners } from '#runtime/bundle';
 import { withSenderNote } from '#runtime/facts';
 import { OtherCluster, requireOwnCluster } from './identity.ts';
+import { LEAST_PAUSE_MS } from './pauses.ts';
 
-/** The least time from the start of one send to the start of the next. R2 takes one write a second to one key. */
-export const LEAST_PAUSE_MS = 1_000;
 /** Sends must fail for so long before the snapshot is withdrawn. That is two retries, so that one lost connection withdraws nothing. */
 const WITHDRAW_AFTER_MS = 4_000;
 /** The stored cause of a failure is cut to this many characters. The log has the whole text. */

@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
 import { keepWatching } from '#sender/keep-watching.ts';
+import { withoutJitter } from '../without-jitter.ts';
 
 it('one failed watch is not reported; after two in a row it polls slowly, until a watch ends well', async () => {
+  withoutJitter();
   const [stop, attempts] = [new AbortController(), []];
   let now = 0;
   const fleet = { now: () => now, sleep: async (ms) => (now += ms) };

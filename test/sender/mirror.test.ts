@@ -156,6 +156,35 @@ it('while it may list and not watch, it lists less and less often', async () => 
   expect(times[5] - times[4]).toBeGreaterThan(14 * TIMES.retryMs);
 });
 
+it('while its listings fail, it lists less and less often', async () => {
+  const { api, names } = await start();
+  const times = [];
+  api.fault = ({ searchParams }) =>
+    searchParams.has('limit') ? times.push(performance.now()) && status(500) : undefined;
+
+  await names();
+  await soon(() => times.length).toBeGreaterThan(5);
+
+  expect(times[5] - times[4]).toBeGreaterThan(14 * TIMES.retryMs);
+});
+
+it.each([
+  ['listing', 'limit'],
+  ['watch', 'watch'],
+])('when a %s gets 429, the next one waits for Retry-After', async (_, parameter) => {
+  const { api, names } = await start();
+  const times = [];
+  api.fault = ({ searchParams }, response) => {
+    if (!searchParams.has(parameter) || times.push(performance.now()) > 1) return undefined;
+    response.setHeader('retry-after', '1');
+    return status(429);
+  };
+
+  await soon(names).toBe('a,b');
+
+  expect(times[1] - times[0]).toBeGreaterThan(990);
+});
+
 it('only discovery can say that a resource is not served', async () => {
   const { api, names } = await start();
   const lookup = (resource) => lookupOf([], { apiVersion: 'example.com/v1', resource });

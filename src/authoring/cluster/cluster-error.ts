@@ -11,8 +11,9 @@ export type ClusterErrorCode = 'denied' | 'forbidden' | 'not-served' | 'other';
 
 export class ClusterError extends InputError {
   readonly code: ClusterErrorCode;
-  constructor(code: ClusterErrorCode, message: string) {
+  constructor(code: ClusterErrorCode, message: string, cause?: unknown) {
     super(message);
+    if (cause !== undefined) this.cause = cause;
     this.code = code;
   }
 }

@@ -1,4 +1,5 @@
 /** Requests of a Pod to its own API server, with its service account ("Accessing the Kubernetes API from a Pod" in the Kubernetes manual). */
+
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -6,6 +7,8 @@ import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import type { Io } from '#authoring/output';
 import { JsonError, type JsonObject, objectAt, parseJson, stringAt } from '#engine/values';
+import { isBrokenConnection, parseRetryAfter, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
+import { closeIdleConnections } from '#runtime/retry/node/idle-connections.ts';
 import { ClusterError } from './cluster-error.ts';
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -26,10 +29,13 @@ export type PodApi = (path: string, request?: ApiRequest) => Promise<IncomingMes
 /** An answer of the API server that is no success. */
 export class StatusError extends ClusterError {
   readonly status: number;
-  constructor(status: number, path: string, message: string) {
+  /** The pause that the API server asks for; 0 for none. */
+  readonly retryAfterMs: number;
+  constructor(status: number, path: string, message: string, retryAfterMs = 0) {
     const text = `the API server answered ${status} to ${path.replace(/\?.*/, '')}${message && `: ${message}`}`;
     super(status === 403 ? 'forbidden' : 'other', text);
     this.status = status;
+    this.retryAfterMs = retryAfterMs;
   }
 }
 
@@ -60,6 +66,7 @@ export function podApi(env: Io['env']): PodApi | undefined {
       });
       const timer = setTimeout(() => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
       sent.on('close', () => clearTimeout(timer));
+      sent.on('error', () => closeIdleConnections(agent));
       sent.on('error', reject).on('response', resolve).end(body);
     });
   };
@@ -68,11 +75,15 @@ export function podApi(env: Io['env']): PodApi | undefined {
 
 export function throwUnreachable(error: Error): never {
   if (error instanceof ClusterError) throw error;
-  throw new ClusterError('other', `cannot reach the API server with the Pod's service account: ${error.message}`);
+  throw new ClusterError(
+    'other',
+    `cannot reach the API server with the Pod's service account: ${error.message}`,
+    error,
+  );
 }
 
 /** The whole body. Rejects with `ClusterError` when it is cut short. */
-export async function textOf(response: IncomingMessage): Promise<string> {
+async function textOf(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = await response.toArray().catch(throwUnreachable);
   return Buffer.concat(chunks).toString('utf8');
 }
@@ -81,7 +92,42 @@ export async function textOf(response: IncomingMessage): Promise<string> {
 export async function opened(api: PodApi, path: string, options?: ApiRequest): Promise<IncomingMessage> {
   const response = await api(path, options);
   if (response.statusCode === 200) return response;
-  throw new StatusError(response.statusCode ?? 0, path, stringAt(objectIn(await textOf(response)), 'message'));
+  throw statusError(path, { response, text: await textOf(response) });
+}
+
+interface Exchange {
+  readonly response: IncomingMessage;
+  readonly text: string;
+}
+
+/**
+ * A request that changes nothing, with its whole response. As in client-go, it is repeated after a broken connection,
+ * and after a status that comes with `Retry-After`. Rejects with `ClusterError`.
+ */
+export function exchange(api: PodApi, path: string, options: ApiRequest = {}): Promise<Exchange> {
+  const send = async (): Promise<Exchange> => {
+    const response = await api(path, options);
+    return { response, text: await textOf(response) };
+  };
+
+  return withRetries(send, {
+    afterReply: ({ response: { statusCode = 0, headers } }) =>
+      headers['retry-after'] ? retryForStatus(statusCode, headers['retry-after'], RETRIES.fault) : undefined,
+    afterError: (error) => (isBrokenConnection(error) ? { schedule: RETRIES.fault } : undefined),
+    signal: options.signal,
+  });
+}
+
+/** The body of a GET that succeeds, with the retries of `exchange`. Rejects with `ClusterError`. */
+export async function readBody(api: PodApi, path: string, signal?: AbortSignal): Promise<string> {
+  const result = await exchange(api, path, { signal });
+  if (result.response.statusCode !== 200) throw statusError(path, result);
+  return result.text;
+}
+
+function statusError(path: string, { response, text }: Exchange): StatusError {
+  const retryAfterMs = parseRetryAfter(response.headers['retry-after']);
+  return new StatusError(response.statusCode ?? 0, path, stringAt(objectIn(text), 'message'), retryAfterMs);
 }
 
 /** `undefined` for anything but a JSON object. */

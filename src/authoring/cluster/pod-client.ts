@@ -6,7 +6,7 @@ import type { ClusterClient, Query } from './client.ts';
 import { ClusterError, withoutTokens } from './cluster-error.ts';
 import { infoOfVersion } from './cluster-info.ts';
 import { keptObjects, pageAt, pagePath, type ReadText } from './listing.ts';
-import { objectIn, opened, type PodApi, textOf } from './pod-api.ts';
+import { exchange, objectIn, type PodApi, readBody } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
 import { eventsSince } from './pod-watch.ts';
 
@@ -46,7 +46,7 @@ export function podClient(api: PodApi): ClusterClient {
 }
 
 export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
-  return async (path) => textOf(await opened(api, path, { signal }));
+  return (path) => readBody(api, path, signal);
 }
 
 /**
@@ -66,8 +66,8 @@ async function dryRun(api: PodApi, object: JsonObject): ReturnType<ClusterClient
   const row = BUILTIN_RESOURCES.find((one) => one.kind === kind && apiVersionOf(one) === apiVersion);
   if (!row || row.namespaced) throw new Error(`a Pod makes no dry run of a ${kind}`);
   const path = `${collectionPath({ apiVersion, resource: row.resource })}?dryRun=All&fieldValidation=Ignore`;
-  const response = await api(path, { body: stringifyJson(object) });
-  const answer = objectIn(await textOf(response));
+  const { response, text } = await exchange(api, path, { body: stringifyJson(object) });
+  const answer = objectIn(text);
   const isAdmitted = response.statusCode === 201;
   const warnings = (response.headersDistinct['warning'] ?? []).map(
     (header) => `Warning: ${WARNING.exec(header)?.[1]?.replace(/\\(.)/g, '$1') ?? header}`,

@@ -5,7 +5,7 @@ import { collectionPath, versionPath } from '#runtime/facts';
 import type { Discovery, Query, ServedResource } from './client.ts';
 import { ClusterError } from './cluster-error.ts';
 import { nameSelector } from './listing.ts';
-import { objectIn, opened, type PodApi, StatusError, textOf } from './pod-api.ts';
+import { objectIn, type PodApi, readBody, StatusError } from './pod-api.ts';
 
 interface Group {
   /** Empty for the core group. */
@@ -91,7 +91,7 @@ async function resourcesOf(api: PodApi, group: string, version: string): Promise
 }
 
 async function readDocument(api: PodApi, path: string, kind: string): Promise<JsonObject> {
-  const document = objectIn(await textOf(await opened(api, path)));
+  const document = objectIn(await readBody(api, path));
   if (document && stringAt(document, 'kind') === kind) return document;
   throw new ClusterError('other', `the answer to ${path} is no ${kind}`);
 }

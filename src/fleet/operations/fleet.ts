@@ -1,4 +1,5 @@
 /** What operations on a fleet work with: a store, clusters, the function and a clock. Tests give their own. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -21,6 +22,7 @@ import {
   trustOf,
 } from '#fleet/project';
 import type { BundleStore, Signer } from '#runtime/bundle';
+import { isBrokenConnection, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import { type Reply, type RequestOptions, sendRequest } from '#runtime/serve/node';
 import { type Archive, createArchive } from './bundles/archive.ts';
 import { onSignal } from './signals.ts';
@@ -132,7 +134,7 @@ export async function openFleet(
     cluster: (context) => kubectlClient(toolIo(), context),
     lacksContext: async (context) => context !== '' && (await contexts())?.has(context) === false,
     call: async (path, options) =>
-      sendRequest(`${urlOf(project)}${path}`, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
+      callFunction(`${urlOf(project)}${path}`, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
     certificate: async () => (await trust()).certificate,
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
     origin: once(() => originOf(project, io)),
@@ -163,4 +165,12 @@ export function requireSigner({ signer, project }: Fleet): void {
   throw new InputError(
     'the signing key is missing. Whoever ran `postern init` has it in .postern/signing-key.pem; put it there, or into POSTERN_SIGNING_KEY',
   );
+}
+
+/** The calls of commands change nothing, so each may be repeated. A 503 is the function's own diagnosis, and is final. */
+function callFunction(...request: Parameters<typeof sendRequest>): ReturnType<typeof sendRequest> {
+  return withRetries(() => sendRequest(...request), {
+    afterReply: ({ status, retryAfter }) => (status === 503 ? undefined : retryForStatus(status, retryAfter)),
+    afterError: (error) => (isBrokenConnection(error) ? { schedule: RETRIES.fault } : undefined),
+  });
 }

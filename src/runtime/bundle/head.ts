@@ -4,7 +4,9 @@
  *
  * It has no signature. Whoever can write it can hold updates back, as with any other object of the bucket.
  */
+
 import { timeSince } from '#engine/values';
+import { retryAfterOf, withRetries } from '#runtime/retry';
 import { toBytes } from './document.ts';
 import { StoreError } from './errors.ts';
 import { FOLDERS, HEAD_KEY } from './keys.ts';
@@ -15,8 +17,7 @@ export const HEAD_SETTLE_MS = 60_000;
 /** One change of the head announces the writes that begin within this time. */
 const REUSE_MS = 10_000;
 /** R2 takes one write a second to a key. */
-const RETRY_MS = 1_100;
-const ATTEMPTS = 3;
+const HEAD_RETRIES = { retries: 2, firstMs: 1_000, longestMs: 1_000 };
 
 /** A store that changes the head before it writes a channel or a cluster document. If it cannot, the document is not written. */
 export function withHead(store: BundleStore, now: () => number): BundleStore {
@@ -59,16 +60,19 @@ async function changeHead(store: BundleStore): Promise<void> {
   };
   const etag = await readEtag();
   const bytes = toBytes(`${JSON.stringify({ head: 1, id: crypto.randomUUID() })}\n`);
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const put = await (etag === undefined
-        ? store.putIfAbsent(HEAD_KEY, bytes)
-        : store.putIfMatch(HEAD_KEY, bytes, etag));
-      if (put.kind === 'stored' || (await readEtag()) !== etag) return;
-      throw new StoreError('unavailable', `put \`${HEAD_KEY}\`: another write is under way`);
-    } catch (error) {
-      if (attempt === ATTEMPTS || !(error instanceof StoreError) || error.code !== 'unavailable') throw error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-  }
+
+  const write = async (): Promise<void> => {
+    const put = await (etag === undefined
+      ? store.putIfAbsent(HEAD_KEY, bytes)
+      : store.putIfMatch(HEAD_KEY, bytes, etag));
+    if (put.kind === 'stored' || (await readEtag()) !== etag) return;
+    throw new StoreError('unavailable', `put \`${HEAD_KEY}\`: another write is under way`);
+  };
+
+  await withRetries(write, {
+    afterError(error) {
+      const isTransient = error instanceof StoreError && error.code === 'unavailable';
+      return isTransient ? { schedule: HEAD_RETRIES, afterMs: retryAfterOf(error) } : undefined;
+    },
+  });
 }

@@ -1,8 +1,8 @@
 /** Requests to the API server of a cluster: their retries, and what each kind of failure means. */
 import type { ParamNeed } from '#engine/policy';
 import { isList, isObject, type JsonObject, objectAt, own, parseJson, stringAt } from '#engine/values';
+import { isBrokenConnection, RETRIES, type RetryOptions, retryForStatus, withRetries } from '#runtime/retry';
 import { FactError } from './fact-source.ts';
-import { type RetryRule, withRetries } from './retry.ts';
 import { isTlsFailure } from './tls-failure.ts';
 
 /** A request to the API server: a GET, or a POST when there is a body. */
@@ -17,6 +17,8 @@ export interface ApiCall {
 interface ApiReply {
   readonly status: number;
   readonly text: string;
+  /** The header `Retry-After`. */
+  readonly retryAfter?: string | undefined;
 }
 
 /** Sends a request to the API server of a cluster. Rejects when there is no response in time, and with `ReplyTooLong`. */
@@ -28,29 +30,29 @@ export class ReplyTooLong extends Error {}
 /** `CallApi` with retries and a deadline. Rejects with `FactError`. */
 export type Ask = (call: Omit<ApiCall, 'timeoutMs'>) => Promise<ApiReply>;
 
-const RETRIED_STATUSES: readonly number[] = [429, 500, 502, 503, 504];
-const RETRIED_ERRORS: readonly unknown[] = ['ECONNRESET', 'ECONNREFUSED', 'EPIPE'];
+/** More retries than for a store, because a review has no earlier copy of a live fact to fall back on. */
+const schedule = { ...RETRIES.fault, retries: 5 };
 
-const RETRIES: RetryRule<ApiReply> = {
-  // A reset is most often an idle connection that was closed, so the first pause is short.
-  pausesMs: [0, 50, 150, 400, 1_000],
-  isTransientReply: ({ status }) => RETRIED_STATUSES.includes(status),
-  isTransientError: (error) => RETRIED_ERRORS.includes(codeOf(error)),
+const API_RETRIES: RetryOptions<ApiReply> = {
+  afterReply: ({ status, retryAfter }) => retryForStatus(status, retryAfter, schedule),
+  afterError: (error) => (isBrokenConnection(error) ? { schedule } : undefined),
 };
 
 /** `timeLeft` gives the milliseconds until the deadline of the review. */
 export function askWithin(callApi: CallApi, timeLeft: () => number): Ask {
   return (call) =>
-    withRetries(() => callApi({ ...call, timeoutMs: timeLeft() }), RETRIES, timeLeft).catch((error: unknown) => {
-      const why = error instanceof Error ? error.message : '';
-      if (error instanceof ReplyTooLong)
-        throw new FactError('too-large', `cannot read ${withoutQuery(call.path)}: ${why}`, error);
-      if (isTlsFailure(codeOf(error))) {
-        const message = `the API of the cluster has a certificate that is not trusted (${why}): \`postern sync\` renews its authority`;
-        throw new FactError('untrusted', message, error);
-      }
-      throw new FactError('unavailable', `the API of the cluster does not answer: ${why}`, error);
-    });
+    withRetries(() => callApi({ ...call, timeoutMs: timeLeft() }), { ...API_RETRIES, timeLeft }).catch(
+      (error: unknown) => {
+        const why = error instanceof Error ? error.message : '';
+        if (error instanceof ReplyTooLong)
+          throw new FactError('too-large', `cannot read ${withoutQuery(call.path)}: ${why}`, error);
+        if (isTlsFailure(codeOf(error))) {
+          const message = `the API of the cluster has a certificate that is not trusted (${why}): \`postern sync\` renews its authority`;
+          throw new FactError('untrusted', message, error);
+        }
+        throw new FactError('unavailable', `the API of the cluster does not answer: ${why}`, error);
+      },
+    );
 }
 
 function codeOf(error: unknown): unknown {

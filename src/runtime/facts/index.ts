@@ -5,7 +5,6 @@ export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
 export { projection, tooLarge } from './projection.ts';
 export { readRbac } from './rbac.ts';
-export { type RetryRule, withRetries } from './retry.ts';
 export {
   FACTS_SCOPE,
   type FactsScope,

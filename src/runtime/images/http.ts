@@ -1,8 +1,9 @@
 /** One bounded request to a registry, with its retries. */
 import { type Json, parseJson } from '#engine/values';
-import { isTlsFailure, type RetryRule, withRetries } from '#runtime/facts';
+import { isTlsFailure } from '#runtime/facts';
+import { RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import type { Connections } from './connections.ts';
-import { ImageFailure, isOutageStatus, timeoutFailure, Unavailable, untrustedFailure } from './failure.ts';
+import { ImageFailure, timeoutFailure, Unavailable, untrustedFailure } from './failure.ts';
 import { MAX_BODY_BYTES, type Spend } from './limits.ts';
 
 /** As much of `fetch` as requests to registries need. */
@@ -34,21 +35,16 @@ export interface Reply {
   readonly body: Uint8Array<ArrayBuffer>;
 }
 
-const RETRIES: RetryRule<Reply> = {
-  // Few, because a review can have 64 images, and a registry that is in trouble should not get many times its load.
-  pausesMs: [50, 200, 500],
-  // Registries without the referrers API can answer 501, and a retry would get the same.
-  isTransientReply: ({ status }) => isOutageStatus(status) && status !== 501,
-  isTransientError: (error) => error instanceof Unavailable,
-  retryAfterMs: ({ headers }) => 1_000 * (Number(headers.get('retry-after')) || 0),
-};
-
 /** A request without a response for so long is sent a second time. The first stays open, because the registry may just be slow. */
 const HEDGE_MS = 1_000;
 
 /** The last response, whatever its status. It follows no redirect. Rejects with `ImageFailure`. */
 export function send(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {
-  return withRetries(() => sendOnce(url, sent, bounds), RETRIES, bounds.timeLeft);
+  return withRetries(() => sendOnce(url, sent, bounds), {
+    afterReply: ({ status, headers }) => retryForStatus(status, headers.get('retry-after'), RETRIES.fault),
+    afterError: (error) => (error instanceof Unavailable ? { schedule: RETRIES.fault } : undefined),
+    timeLeft: bounds.timeLeft,
+  });
 }
 
 async function sendOnce(url: URL, sent: Sent, bounds: Bounds): Promise<Reply> {

@@ -1,8 +1,10 @@
 /** The registry logins of a Lambda function. They are read when a registry first asks, so that a start costs nothing. */
+
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { abortable } from '#runtime/bundle';
 import { createCache, singleFlight } from '#runtime/facts';
 import { type Credentials, dockerCredentials, ECR_HOST, ImageFailure } from '#runtime/images';
+import { awsProxyConfig } from '#runtime/store/aws-proxy.ts';
 import { readRegistryAuth } from './registry-auth.ts';
 import { textOf } from './variables.ts';
 
@@ -27,7 +29,8 @@ export function awsRegistryAuth(variables: object): Credentials {
         return value;
       });
     const readSecret = async (): Promise<string | undefined> =>
-      (await new SecretsManagerClient().send(new GetSecretValueCommand({ SecretId }), { abortSignal })).SecretString;
+      (await new SecretsManagerClient(awsProxyConfig()).send(new GetSecretValueCommand({ SecretId }), { abortSignal }))
+        .SecretString;
     const logins = SecretId
       ? dockerCredentials(await cached('the secret of POSTERN_REGISTRY_AUTH_SECRET', readSecret))
       : readRegistryAuth(variables);

@@ -1,7 +1,9 @@
 /** The unsealing key of a Lambda function, from AWS Secrets Manager. */
+
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { abortable } from '#runtime/bundle';
 import type { AppOptions } from '#runtime/serve';
+import { awsProxyConfig } from '#runtime/store/aws-proxy.ts';
 import { readUnsealingKey } from './unsealing-key.ts';
 import { textOf } from './variables.ts';
 
@@ -35,7 +37,9 @@ export function withUnsealingKey<T>(
 
 async function readSecret(name: string): Promise<string> {
   const abortSignal = AbortSignal.timeout(TIMEOUT_MS);
-  const sent = new SecretsManagerClient().send(new GetSecretValueCommand({ SecretId: name }), { abortSignal });
+  const sent = new SecretsManagerClient(awsProxyConfig()).send(new GetSecretValueCommand({ SecretId: name }), {
+    abortSignal,
+  });
   const key = readUnsealingKey({ POSTERN_UNSEALING_KEY: (await abortable(sent, abortSignal)).SecretString });
   if (key === undefined) throw new Error('it holds no string');
   return key;

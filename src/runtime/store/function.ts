@@ -1,4 +1,5 @@
 /** The store as one cluster sees it: through the function's store routes, with signed requests (`bundle/signed-request.ts`). */
+
 import { parseJson, stringAt } from '#engine/values';
 import {
   ANSWER_HEADER,
@@ -19,6 +20,8 @@ import {
   signatureHeaders,
   toEntityTag,
 } from '#runtime/bundle';
+import { isBrokenConnection, RETRIES, retryForStatus } from '#runtime/retry';
+import { retryingStore, StoreUnavailable } from './retrying.ts';
 
 export interface StoreCall {
   readonly method: 'GET' | 'PUT';
@@ -77,7 +80,8 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
     } catch (cause) {
       if (cause instanceof StoreError) throw cause;
       const why = cause instanceof Error ? cause.message : String(cause);
-      throw new StoreError('unavailable', `${operation} \`${key}\`: the request to the function failed; ${why}`, cause);
+      const retry = isBrokenConnection(cause) ? { schedule: RETRIES.fault } : undefined;
+      throw new StoreUnavailable(`${operation} \`${key}\`: the request to the function failed; ${why}`, retry, cause);
     }
   };
 
@@ -92,7 +96,7 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
       throw await refusal('put', key, response);
     });
 
-  return {
+  return retryingStore({
     cluster,
     get: (key, { ifNoneMatch, maxBytes, signal } = {}) =>
       guarded('get', key, async () => {
@@ -113,7 +117,7 @@ export function functionStore(options: FunctionStoreOptions): BundleStore {
     putIfAbsent: (key, bytes) => put(key, bytes, { 'if-none-match': '*' }),
     putIfMatch: (key, bytes, etag) => put(key, bytes, { 'if-match': toEntityTag(etag) }),
     list: (prefix) => Promise.reject(new StoreError('denied', `list \`${prefix}\`: a cluster may not list the store`)),
-  };
+  });
 }
 
 function isAnswer({ status, headers }: Response, expected: number): boolean {
@@ -127,5 +131,14 @@ async function refusal(operation: string, key: string, response: Response): Prom
     .then((text) => stringAt(parseJson(text), 'message'))
     .catch(() => '');
   const why = message.replace(/^postern: /, '') || 'something else than the function answered';
-  return new StoreError(CODES[status] ?? 'unavailable', `${operation} \`${key}\`: ${why} (${status})`);
+  const text = `${operation} \`${key}\`: ${why} (${status})`;
+  const code = CODES[status];
+  if (code) return new StoreError(code, text);
+
+  // The function's own 503 comes after its retries of the bucket. More of them here would multiply those.
+  const isExhausted = status === 503 && message.startsWith('postern: ');
+  return new StoreUnavailable(
+    text,
+    isExhausted ? undefined : retryForStatus(status, response.headers.get('retry-after')),
+  );
 }

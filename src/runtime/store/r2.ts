@@ -1,5 +1,8 @@
 /** A store in a Cloudflare R2 bucket, through the Worker's binding. */
+
 import { abortable, type BundleStore, checkedKey, checkSize, StoreError } from '#runtime/bundle';
+import { type Retry, retryForStatus } from '#runtime/retry';
+import { retryingStore, StoreUnavailable } from './retrying.ts';
 
 /** The part of Cloudflare's `R2Bucket` that postern uses. */
 export interface R2BucketLike {
@@ -47,7 +50,7 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
       return etags;
     });
 
-  return {
+  return retryingStore({
     get: (key, options = {}) =>
       guarded('get', key, async () => {
         const condition =
@@ -66,7 +69,7 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
     putIfMatch: (key, bytes, etag) => put(key, bytes, { etagMatches: etag }),
     list: async (prefix) => [...(await listEtags(prefix)).keys()],
     listEtags,
-  };
+  });
 }
 
 const noBinding = (): never => {
@@ -81,7 +84,19 @@ async function guarded<T>(operation: string, key: string, run: () => Promise<T>)
     if (cause instanceof StoreError) throw cause;
     const message = cause instanceof Error ? cause.message : String(cause);
     // R2 ends its messages with its error code.
-    const [code = ''] = / \(\d+\)$/.exec(message) ?? [];
-    throw new StoreError('unavailable', `${operation} \`${key}\`: the request to R2 failed${code}; ${message}`, cause);
+    const [suffix = '', code] = / \((\d+)\)$/.exec(message) ?? [];
+    const text = `${operation} \`${key}\`: the request to R2 failed${suffix}; ${message}`;
+    throw new StoreUnavailable(text, retryFor(Number(code ?? 0)), cause);
   }
+}
+
+/**
+ * The HTTP status of the errors that can pass, by their code (https://developers.cloudflare.com/r2/api/error-codes/).
+ * An error without a code did not come from R2 itself, such as "Network connection lost."
+ */
+const TRANSIENT_STATUSES: Readonly<Record<number, number>> = { 0: 502, 10001: 500, 10043: 503, 10058: 429 };
+
+function retryFor(code: number): Retry | undefined {
+  const status = TRANSIENT_STATUSES[code];
+  return status === undefined ? undefined : retryForStatus(status);
 }

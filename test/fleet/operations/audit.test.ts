@@ -1,4 +1,5 @@
 /** The sender's audits: what they hold, when they are due, how they read, and how a reader judges them. */
+
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
@@ -10,6 +11,7 @@ import { auditKey, clusterKey, createSigningKey, readSigningKey, signedStore, to
 import { createAuditor, watchAudits } from '#sender';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
+import { withoutJitter } from '../../without-jitter.ts';
 import { compile, exception, namespace, object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 
@@ -366,6 +368,7 @@ describe('the sender audits', () => {
   });
 
   it('again after a gap or a failure, with growing pauses, also between its turns', async () => {
+    withoutJitter();
     const [stop, started, turns] = [new AbortController(), world.now(), []];
     const seconds = () => Math.round((world.now() - started) / 1000);
     const restore = failPages(new ClusterError('forbidden', 'no'), ({ served }) => served.resource === 'pods');

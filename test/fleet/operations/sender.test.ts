@@ -11,6 +11,7 @@ import { watchFacts } from '#sender';
 import { sendStatus } from '#sender/send-probe.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { newSigner } from '../../runtime/serve/joined.ts';
+import { withoutJitter } from '../../without-jitter.ts';
 import { object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 
@@ -155,6 +156,7 @@ describe('doctor', () => {
 });
 
 it('retries a failed send, and a watch that ends at once, after a pause', async () => {
+  withoutJitter();
   const [stop, started, results, watches] = [new AbortController(), world.now(), [], []];
   prod.isDown = true;
   prod.client.watch = async () => watches.push(world.now()) === 2 && stop.abort();

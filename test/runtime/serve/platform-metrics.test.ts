@@ -26,6 +26,8 @@ it('a new instance logs and counts why the store fails, and tells callers the co
   const store = r2Store({ get: () => Promise.reject(new Error('get: private detail (10001)')) });
   const { post, points, logs } = await measured({ store });
   expect((await (await post(VALIDATE, review())).json()).message).toMatch(/: the request to R2 failed \(10001\)$/);
+  // The channel is read beside the cluster's document, with retries of its own.
+  await expect.poll(() => logs.length, { timeout: 30_000 }).toBe(2);
   expect(logs.splice(0)).toContainEqual({
     event: 'store-failure',
     count: 1,

@@ -1,6 +1,7 @@
-import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import { type Agent, globalAgent as httpAgent, type IncomingMessage, request as requestHttp } from 'node:http';
+import { globalAgent as httpsAgent, request as requestHttps } from 'node:https';
 import { ReplyTooLong } from '#runtime/facts';
+import { closeIdleConnections, closeStaleConnections } from '#runtime/retry/node/idle-connections.ts';
 import type { StoreCall } from '#runtime/store/function.ts';
 import { proxyAgent, USER_AGENT } from './proxy.ts';
 
@@ -22,6 +23,8 @@ export interface Reply {
   readonly text: string;
   /** The time of the server, as its header says it. */
   readonly date: string;
+  /** The header `Retry-After`. */
+  readonly retryAfter?: string | undefined;
 }
 
 const MAX_REPLY_BYTES = 32 * 1024 * 1024;
@@ -37,7 +40,8 @@ export async function sendRequest(url: string, options: RequestOptions): Promise
     method: body === undefined ? 'GET' : 'POST',
     headers: { ...headers, ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
   });
-  return { status: response.statusCode ?? 0, text: bytes.toString('utf8'), date: response.headers.date ?? '' };
+  const { date = '', 'retry-after': retryAfter } = response.headers;
+  return { status: response.statusCode ?? 0, text: bytes.toString('utf8'), date, retryAfter };
 }
 
 /** Calls a store route like `fetch`. `certificate` is PEM; without it, the authorities that Node trusts count. */
@@ -62,7 +66,9 @@ interface Exchange extends Omit<RequestOptions, 'body'> {
 function exchange(url: string, options: Exchange): Promise<{ response: IncomingMessage; bytes: Buffer }> {
   const { method, headers, body, certificate, timeoutMs, signal, onData } = options;
   const isPlain = url.startsWith('http:');
-  const agent = options.agent ?? (isPlain ? undefined : proxyAgent());
+  const agent = options.agent ?? (isPlain ? httpAgent : (proxyAgent() ?? httpsAgent));
+  closeStaleConnections(agent);
+
   return new Promise((resolve, reject) => {
     const send = isPlain ? requestHttp : requestHttps;
     const sent = send(url, {
@@ -70,7 +76,7 @@ function exchange(url: string, options: Exchange): Promise<{ response: IncomingM
       headers: { 'user-agent': USER_AGENT, ...headers },
       signal,
       ...(certificate === undefined ? {} : { ca: certificate }),
-      ...(agent ? { agent } : {}),
+      agent,
     });
     // A request that waits for a free connection reports its end only when it gets one, so this does not wait for that.
     const fail = (error: Error): void => {
@@ -88,6 +94,7 @@ function exchange(url: string, options: Exchange): Promise<{ response: IncomingM
     };
     signal?.addEventListener('abort', onAbort);
     sent.on('close', cleanUp);
+    sent.on('error', () => closeIdleConnections(agent));
     sent.on('error', cleanUp).on('error', reject);
     sent.on('response', (response) => {
       const chunks: Buffer[] = [];

@@ -1,0 +1,39 @@
+/** How long a loop of the sender waits between two turns. */
+import { StoreError } from '#runtime/bundle';
+import { type Backoff, backoffMs, retryAfterOf } from '#runtime/retry';
+import { OtherCluster } from './identity.ts';
+
+/**
+ * R2 takes one write a second for a key. The pause counts from the end of a turn: from its start, the write after a
+ * slow one would come too early.
+ */
+export const LEAST_PAUSE_MS = 1_000;
+
+/** It stays short, because after an outage reviews decide by the old snapshot until the next turn. */
+const AFTER_FAILURES: Backoff = { firstMs: 2_000, longestMs: 8_000 };
+
+interface Turn {
+  readonly error: Error | undefined;
+  /** Failed turns in a row, with this one. */
+  readonly failures: number;
+  /** The result should be confirmed soon. */
+  readonly isUnsettled: boolean;
+  readonly untilRegularMs: number;
+}
+
+/** Milliseconds from the end of a turn: `leastMs` if something changes, and `mostMs` if nothing does. */
+export function pausesAfter(turn: Turn): { readonly leastMs: number; readonly mostMs: number } {
+  const { error, failures, isUnsettled, untilRegularMs } = turn;
+
+  // A copy of a cluster stays one until somebody merges a change, so it is in no hurry.
+  if (!error || error instanceof OtherCluster) {
+    const mostMs = isUnsettled ? AFTER_FAILURES.firstMs : Math.max(untilRegularMs, LEAST_PAUSE_MS);
+    return { leastMs: LEAST_PAUSE_MS, mostMs };
+  }
+
+  // The pause grows only after the second retry, which withdraws a snapshot that cannot be renewed.
+  const mostMs = backoffMs(AFTER_FAILURES, failures - 1, retryAfterOf(error));
+  // A change shows that the API server is back, but says nothing about the store.
+  const isStoreDown = error instanceof StoreError && error.code === 'unavailable';
+  return { leastMs: isStoreDown ? mostMs : LEAST_PAUSE_MS, mostMs };
+}
