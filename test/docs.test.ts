@@ -64,7 +64,7 @@ describe.each(PAGES)('%s', (page) => {
       const flags = [...rest.matchAll(/ --([a-z][a-z-]*)/g)].map(([, flag = '']) => flag);
       return (
         name !== undefined &&
-        name !== 'help' &&
+        !['help', 'version'].includes(name) &&
         !(verb && flags.every((flag) => flag === 'help' || Object.hasOwn(verb.flags, flag)))
       );
     });
@@ -144,6 +144,7 @@ it('docs/reference/lint.md has a row for each code of a warning, and no other', 
   expect(written.filter((code) => !rows.includes(code))).toEqual([]);
   const elsewhere = [
     'yaml-boolean',
+    'yaml-tag',
     'invisible-character',
     'exception-without-policy',
     'exception-expired',

@@ -1,6 +1,8 @@
 /** Opens the bundle in a file. */
 
+import { stat } from 'node:fs/promises';
 import { readBytes } from '#authoring/files';
+import { shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { OpenBundle } from '#fleet/operations';
@@ -10,7 +12,7 @@ import { decidingLike } from './kubernetes-version.ts';
 
 /** Opens a bundle in a file. Throws `InputError`. */
 export async function openBundleFile(path: string): Promise<OpenBundle> {
-  const bytes = new Uint8Array(await readBytes(path));
+  const bytes = await readBundleBytes(path);
   return named(path, async () => {
     const bundle = await decodeBundle(bytes, undefined);
     // Refuses malformed policies before anything else reads them.
@@ -30,6 +32,23 @@ export async function engineOfFile(
 ): Promise<Engine> {
   const { bundle } = await openBundleFile(path);
   return named(path, async () => load(decidingLike(bundle.compiled, kubernetes)));
+}
+
+/** RFC 1952: the first byte of gzip data. No text begins with it. */
+const GZIP_ID = 0x1f;
+
+/** Throws `InputError`, with the fix if the path has the sources of policies. */
+async function readBundleBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
+  const compile = shellCommand(['postern', 'compile', path, '--out', 'policies.json.gz']);
+  const fix = `give policies with -f in place of --bundle, or make a bundle with \`${compile}\``;
+
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isDirectory()) throw new InputError(`\`${path}\` is a folder, not a bundle: ${fix}`);
+
+  const bytes = await readBytes(path);
+  if (bytes[0] !== GZIP_ID && bytes.includes('apiVersion'))
+    throw new InputError(`\`${path}\` is YAML or JSON, not a bundle: ${fix}`);
+  return new Uint8Array(bytes);
 }
 
 /** Puts the name of the file before an error. */

@@ -2,7 +2,15 @@
 
 import { admission } from '#authoring/check';
 import { compileSources, readFactsFile, readManifests, readText, sourceOf } from '#authoring/files';
-import { type ExitCode, type Io, oneLine, patchLines, printDiagnostics, storyLines } from '#authoring/output';
+import {
+  type ExitCode,
+  type Io,
+  oneLine,
+  patchLines,
+  printDiagnostics,
+  shellCommand,
+  storyLines,
+} from '#authoring/output';
 import { combined, explainerOf, storyOf } from '#authoring/simulate';
 import type { Explainer } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
@@ -51,9 +59,9 @@ export const evaluate: Verb = defineVerb({
     const text = await readText(path, io);
     const review = decodeReview(text);
     if (review.kind === 'rejection') {
-      const hint =
-        /\bapiVersion\b/.test(text) && !text.includes('AdmissionReview') ? '; for manifests use `postern check`' : '';
-      throw new InputError(`\`${path}\` is not an AdmissionReview: ${review.message}${hint}`);
+      const isManifest = /\bapiVersion\b/.test(text) && !text.includes('AdmissionReview');
+      const reason = isManifest ? `for manifests use \`${checkCommand(path, args)}\`` : review.message;
+      throw new InputError(`\`${path}\` is not an AdmissionReview: ${reason}`);
     }
     const factsPath = args.text('facts');
     const source: FactSource | undefined =
@@ -74,6 +82,13 @@ export const evaluate: Verb = defineVerb({
     return decided.allowed ? 0 : 1;
   },
 });
+
+/** The command that judges a manifest by the same policies. */
+function checkCommand(path: string, args: Arguments<'bundle' | 'policies'>): string {
+  const bundle = args.text('bundle');
+  const policies = bundle === undefined ? args.texts('policies').flatMap((source) => ['-f', source]) : ['-b', bundle];
+  return shellCommand(['postern', 'check', path, ...policies]);
+}
 
 async function engineFrom(
   args: Arguments<'bundle' | 'cluster' | 'project' | 'explain' | 'kubernetes' | 'policies'>,
@@ -100,5 +115,5 @@ function printSummary({ verdict, patch }: ReturnType<typeof combined>, io: Io): 
   );
   for (const warning of warnings) io.out(`warning: ${oneLine(warning)}\n`);
   for (const [key, value] of Object.entries(auditAnnotations)) io.out(`audit: ${key}: ${oneLine(value)}\n`);
-  for (const line of patchLines(allowed ? patch : [], io)) io.out(`${line}\n`);
+  for (const line of patchLines(allowed ? patch : [], io, Number.POSITIVE_INFINITY)) io.out(`${line}\n`);
 }

@@ -24,7 +24,7 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
     io.err(await overviewText(false));
     return 2;
   }
-  if (name === '--version' || name === '-V') {
+  if (['version', '--version', '-V'].includes(name)) {
     io.out(`${RELEASE}\n`);
     return 0;
   }

@@ -1,3 +1,4 @@
+export { deadRules } from './dead-rules.ts';
 export { fleetSlips } from './fleet-slips.ts';
 export { correct, type Linted, lintAll } from './lint-sources.ts';
 export { findTraps } from './traps/index.ts';

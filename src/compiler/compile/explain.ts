@@ -9,6 +9,7 @@ import { nearest } from '#engine/kubernetes';
 import type { ExpressionIssue } from './compile-expression.ts';
 import { declaredFields, VARIABLES } from './declared-types.ts';
 import { type ExpressionRange, placeOf } from './place.ts';
+import { explainWordOperator, NEGATION_HELP } from './word-operators.ts';
 
 export interface Explanation extends ExpressionRange {
   readonly code: ExpressionIssue['code'];
@@ -55,7 +56,9 @@ export function explain(issue: ExpressionIssue, context: ExplanationContext): Ex
   const row = EXPLANATIONS[issue.code] as (issue: ExpressionIssue, context: ExplanationContext) => Row;
   const explained = row(issue, context);
   const fix = explained.fix ?? (explained.help === DECISION_HELP ? allowed(context.source) : undefined);
-  return { code: issue.code, ...placeOf(context.source, issue.offset), ...explained, fix };
+  const explanation = { code: issue.code, ...placeOf(context.source, issue.offset), ...explained, fix };
+  if (!SYNTAX_ERRORS.has(issue.code)) return explanation;
+  return { ...explanation, ...explainWordOperator(explanation, context.source) };
 }
 
 /** A row can replace the place that follows from the issue's offset. */
@@ -208,6 +211,7 @@ function unexpectedToken({ kind, text, start }: Token, expected: readonly TokenK
 
 /** Help for names that exist in other hosts of CEL, in other versions, or in other expressions of a policy. */
 const MISSING_NAMES: ReadonlyMap<string, string> = new Map([
+  ['not', NEGATION_HELP],
   ['math', 'Kubernetes does not include the math library'],
   ['base64', 'Kubernetes does not include the base64 library'],
   ['cel', 'Kubernetes does not include `cel.bind`: define a variable of the policy'],

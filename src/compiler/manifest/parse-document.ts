@@ -2,6 +2,7 @@
 import { JsonError, parseJson } from '#engine/values';
 import { invisibleFault } from './invisible-fault.ts';
 import { exceedsYamlLimit } from './split-documents.ts';
+import { negationFault } from './unquoted-negation.ts';
 import { parseYaml, SyntaxFault } from './yaml-events.ts';
 import { buildNodes, type Remark, type YamlNode } from './yaml-nodes.ts';
 
@@ -17,7 +18,9 @@ export interface ParsedDocument {
 export function parseDocument(text: string): ParsedDocument | SyntaxFault {
   const parsed = parseAsWritten(text);
   if (!(parsed instanceof SyntaxFault)) return parsed;
-  return invisibleFault(text, (other) => !(parseAsWritten(other) instanceof SyntaxFault)) ?? parsed;
+
+  const parses = (other: string): boolean => !(parseAsWritten(other) instanceof SyntaxFault);
+  return invisibleFault(text, parses) ?? negationFault(text, parsed) ?? parsed;
 }
 
 function parseAsWritten(text: string): ParsedDocument | SyntaxFault {

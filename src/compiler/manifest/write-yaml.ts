@@ -18,12 +18,18 @@ const NOT_A_STRING = /^(?:<<|=|[-+]?_*(?:0_*[box][-+\da-f_]+|[\d_]*\.?[\d_]+\.?(
 /** Helm deletes this text from all that it renders. */
 const NO_VALUE = '<no value>';
 
+/** The command escapes this start of a CI system's log command in all output. Only double quotes keep the value then. */
+const LOG_COMMAND = /##(?:vso|teamcity)?\[/i;
+
+function needsQuotes(text: string): boolean {
+  return NOT_A_STRING.test(text) || LOG_COMMAND.test(text) || text.includes(NO_VALUE);
+}
+
 function documentText({ object, comments }: Commented): string {
   const document = new Document(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
   visit(document, {
     Scalar: (_, scalar) => {
-      if (typeof scalar.value === 'string' && (NOT_A_STRING.test(scalar.value) || scalar.value.includes(NO_VALUE)))
-        scalar.type = 'QUOTE_DOUBLE';
+      if (typeof scalar.value === 'string' && needsQuotes(scalar.value)) scalar.type = 'QUOTE_DOUBLE';
     },
     Seq: (_, list) => {
       list.flow = list.items.every(isScalar);

@@ -22,7 +22,7 @@ interface Entry {
 
 /** Something that kubectl accepts and that its author probably did not mean. */
 export interface Remark {
-  readonly code: 'duplicate-key' | 'invisible-character' | 'yaml-boolean';
+  readonly code: 'duplicate-key' | 'invisible-character' | 'yaml-boolean' | 'yaml-tag';
   readonly node: YamlNode;
 }
 
@@ -106,7 +106,9 @@ class Builder {
     let merged: Set<string> | undefined;
     while (!this.#closes()) {
       const isMerge = this.#isMergeKey();
-      const [key, node] = [this.#node(depth + 1), this.#node(depth + 1)];
+      const key = this.#node(depth + 1);
+      this.#remarkOnTag(key);
+      const node = this.#node(depth + 1);
       if (isMerge && key.value === '<<') {
         merged ??= new Set();
         for (const entry of this.#mergedEntries(key, node)) {
@@ -123,6 +125,15 @@ class Builder {
       setOwn(value, name, node.value);
     }
     return { value, start, end: start, entries };
+  }
+
+  /** Remarks on the next value if it is an expression whose `!` has become a tag. */
+  #remarkOnTag(key: YamlNode): void {
+    const event = this.#parsed.events[this.#next];
+    if (event?.type !== EVENT_ID.SCALAR || event.tagStart < 0) return;
+
+    if (/expression$/i.test(String(key.value)) && !this.#tag(event).startsWith('!!'))
+      this.#remark('yaml-tag', { value: null, start: event.tagStart, end: event.tagEnd });
   }
 
   /** Whether the next key merges, if it is `<<`. */

@@ -15,6 +15,7 @@ import type { Places } from './manifest.ts';
 import { parseDocument } from './parse-document.ts';
 import { scalarOffsets } from './scalar-offsets.ts';
 import { type DocumentText, DocumentTooLarge, splitDocuments } from './split-documents.ts';
+import { UNQUOTED_NEGATION } from './unquoted-negation.ts';
 import { SyntaxFault } from './yaml-events.ts';
 import type { Remark, YamlNode } from './yaml-nodes.ts';
 
@@ -66,6 +67,7 @@ function unreadable(message: string, span: Span): YamlFile {
 
 function diagnosticOf({ code, node }: Remark, span: Span): Diagnostic | readonly Diagnostic[] {
   if (code === 'duplicate-key') return { severity: 'error', code, message: 'the key is repeated', span };
+  if (code === 'yaml-tag') return { severity: 'warning', code, ...UNQUOTED_NEGATION, span };
   if (code === 'invisible-character') return invisibleIn(span);
   const message = `kubectl reads \`${span.source.text.slice(span.start, span.end)}\` as ${node.value}`;
   return { severity: 'warning', code, message, span, help: 'put it in quotes if it is a string' };

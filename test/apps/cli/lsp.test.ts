@@ -52,7 +52,7 @@ beforeAll(async () => {
   const file = join(folder, 'policy.yaml');
   await writeFile(file, '');
   uri = pathToFileURL(file).href;
-  const server = spawn(NODE, ['dist/postern.mjs', 'lsp'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const server = spawn(NODE, ['dist/postern.mjs', 'lsp', '--stdio'], { stdio: ['pipe', 'pipe', 'inherit'] });
   ended = new Promise((resolve) => server.once('exit', resolve));
   connection = createProtocolConnection(new StreamMessageReader(server.stdout), new StreamMessageWriter(server.stdin));
   published.push(new Promise((resolve) => connection.onNotification(PublishDiagnosticsNotification.type, resolve)));

@@ -298,7 +298,7 @@ describe('bad input', () => {
     [
       'a bundle that is not gzip',
       () => ['eval', '-b', at('policy.yaml'), at('web.json')],
-      /policy\.yaml`: the bytes are not whole gzip data/,
+      /policy\.yaml` is YAML or JSON, not a bundle/,
     ],
     [
       'a bundle cut short',
@@ -393,7 +393,7 @@ describe('bad input', () => {
       () => ['serve', '--bundle', at('bundle.json.gz'), '--http', '--cluster', 'A'],
       /invalid cluster name `A`/,
     ],
-    ['a broken bundle to serve', () => ['serve', '--bundle', at('policy.yaml'), '--http'], /not whole gzip data/],
+    ['a broken bundle to serve', () => ['serve', '--bundle', at('policy.yaml'), '--http'], /not a bundle/],
     ['nothing to test', () => ['test'], /no file or folder is given/],
     ['an empty folder to test', async () => ['test', await mkdtemp(at('empty-'))], /found no YAML or JSON file/],
     ['tests that are not YAML', async () => ['test', await testsFile('tests: [')], /tests\.yaml:1:9: error: /],

@@ -10,7 +10,11 @@ export const lsp: Verb = defineVerb({
     'A language server for the expressions in policies. An editor starts it and talks to it over standard input and output.',
     'docs/guides/testing.md has the settings for VS Code and Neovim.',
   ].join(' '),
-  flags: {},
+  flags: {
+    stdio: { help: 'changes nothing; many editors add it' },
+    // The library of the protocol reads this one from the command line itself.
+    clientProcessId: { value: 'pid', help: 'end when this process has ended', hidden: true },
+  },
   examples: [['postern lsp', 'what an editor starts']],
   async run(_, io): Promise<ExitCode> {
     // Other verbs do not wait for this library to load.

@@ -16,12 +16,15 @@ import { BUILTIN_RESOURCES, fieldText, linkNative, POLICY_GROUP } from '#engine/
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { absentFields } from './absent-fields.ts';
 import { foughtController } from './controllers.ts';
+import { nameBeforeGeneration } from './generated-names.ts';
 import { expressionInMessage } from './message-texts.ts';
-import { missingParent, repeatedChange, replacedMap } from './mutations.ts';
+import { missingParent, replacedMap } from './mutations.ts';
 import { namespaceInConditions, nullObjects } from './null-objects.ts';
+import { selectorWithoutLabels } from './object-selectors.ts';
 import { patternInLoop } from './patterns.ts';
 import { initContainers } from './pod-containers.ts';
 import { readingsOf } from './readings.ts';
+import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
 import { subresourceGaps } from './subresources.ts';
 import type { Found, Trap, TrapPolicy } from './trap.ts';
@@ -43,10 +46,12 @@ export const TRAPS: readonly Trap[] = [
   blockedFinalizers,
   paramBlocksDeletion,
   subresourceGaps,
+  nameBeforeGeneration,
+  selectorWithoutLabels,
 ];
 
 /** The traps in the policies among the documents. Give all documents together: policies can write the same field. */
-export function findTraps(documents: readonly PolicyDocument[]): readonly Diagnostic[] {
+export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): readonly Diagnostic[] {
   const native = linkNative(builtinNative());
   const custom = documents.filter(isDefinition).flatMap((one) => customResource(one) ?? []);
   const served = servedResources(custom);
@@ -65,7 +70,7 @@ export function findTraps(documents: readonly PolicyDocument[]): readonly Diagno
       return { document, spec, bindings, hasNamespacedParams, matched, native, ...readingsOf(expressionsOf(document)) };
     });
   return policies.flatMap((policy) =>
-    TRAPS.flatMap(({ code, find }) =>
+    traps.flatMap(({ code, find }) =>
       find(policy, policies).map((found) => diagnosticOf(policy.document, code, found)),
     ),
   );

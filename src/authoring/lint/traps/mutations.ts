@@ -1,9 +1,7 @@
-/** Mutations that fail, delete or repeat. */
-import { children, type Expr } from '#engine/cel';
+/** Mutations that fail or delete. */
 import { fieldsAt, isTested, mayBeAbsent } from './field-presence.ts';
-import type { Readings } from './readings.ts';
-import type { Trap, TrapPolicy } from './trap.ts';
-import { type WrittenField, writtenFields } from './written-fields.ts';
+import type { Trap } from './trap.ts';
+import { writtenFields } from './written-fields.ts';
 
 /** RFC 6902: the parent of an added member must exist. */
 export const missingParent: Trap = {
@@ -56,55 +54,6 @@ export const replacedMap: Trap = {
       ];
     }),
 };
-
-/** k8s: mutations can run again on their own result (`reinvocationPolicy`). */
-export const repeatedChange: Trap = {
-  code: 'repeated-change',
-  find: (policy) => {
-    if (policy.expressions.some(({ use, expr }) => use === 'matchCondition' || asks(expr))) return [];
-    return writtenFields(policy.expressions).flatMap((written) => {
-      if (!written.patch?.appends && !growsFromItself(written, policy)) return [];
-      const { expression, node } = written;
-      return [
-        {
-          place: { expression, node },
-          message: 'each time that the policy runs, it changes the object again',
-          help: 'test first whether the object has the change already',
-        },
-      ];
-    });
-  },
-};
-
-const QUESTIONS: ReadonlySet<string> = new Set([
-  '@in',
-  '_==_',
-  '_!=_',
-  'contains',
-  'endsWith',
-  'matches',
-  'startsWith',
-]);
-
-/** Whether an expression asks for the state of the object. */
-function asks(expr: Expr): boolean {
-  if (expr.kind === 'select' && expr.test) return true;
-  return (expr.kind === 'call' && QUESTIONS.has(expr.name)) || children(expr).some(asks);
-}
-
-/** Whether the new value of a text or a number is made of the old one: `"registry/" + c.image`. */
-function growsFromItself({ expression, steps, value }: WrittenField, policy: TrapPolicy): boolean {
-  const types = fieldsAt(steps, policy).map(({ type }) => type.kind);
-  if (types.length === 0 || types.some((kind) => kind === 'list' || kind === 'map' || kind === 'struct')) return false;
-  const isSum = value?.kind === 'call' && (value.name === '_+_' || value.name === '_*_');
-  const reads = (expr: Expr): boolean =>
-    readsOf(policy, expr).includes(`object.${steps.join('.')}`) || children(expr).some(reads);
-  return isSum && expression.expr !== value && reads(value);
-}
-
-function readsOf({ reads }: Readings, node: Expr): readonly string[] {
-  return reads.filter((one) => one.node === node).map(({ path }) => path);
-}
 
 function parentOf(steps: readonly string[]): readonly string[] {
   const last = steps.at(-1) ?? '';
