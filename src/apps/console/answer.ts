@@ -1,5 +1,8 @@
 /** What the playground answers: plain data, which a worker can send to its page. */
+import type { DiffLine } from '#authoring/output/diff-lines.ts';
 import type { DocumentName, Situation } from './situation.ts';
+
+export type { DiffLine };
 
 export interface Played {
   readonly problems: readonly Problem[];
@@ -44,11 +47,6 @@ export interface Decided {
 
 export interface ClientLine {
   readonly kind: 'command' | 'warning' | 'error' | 'output';
-  readonly text: string;
-}
-
-export interface DiffLine {
-  readonly kind: 'added' | 'removed' | 'same' | 'gap';
   readonly text: string;
 }
 

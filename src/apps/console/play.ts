@@ -1,5 +1,6 @@
 /** Plays a situation: makes the request, lets the policies of the cluster decide it, and explains the answer. */
 
+import { changesOf } from '#authoring/output/object-changes.ts';
 import { admission, combined, podOf, type Submission, submit } from '#authoring/simulate';
 import { loadManifests, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
@@ -8,7 +9,7 @@ import type { Decided, PartView, Played, Problem } from './answer.ts';
 import { type Cluster, readCluster } from './cluster.ts';
 import { kubectlLines } from './kubectl.ts';
 import { placeOf, problemOf, startOf } from './places.ts';
-import { changesOf, type Viewer, viewer } from './policy-views.ts';
+import { type Viewer, viewer } from './policy-views.ts';
 import type { Situation } from './situation.ts';
 import { testText } from './test-text.ts';
 

@@ -1,13 +1,12 @@
 /** What each policy did, as plain data with places in the document. */
 
 import { type Application, type Part, type Step, tellingTurns, valueText } from '#compiler/explain';
-import { type Manifest, writeYaml } from '#compiler/manifest';
+import type { Manifest } from '#compiler/manifest';
 import { CelError } from '#engine/cel/runtime.ts';
 import type { Source } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
-import { type JsonObject, stringifyJson } from '#engine/values';
+import { stringifyJson } from '#engine/values';
 import type { DiffLine, Effect, EvaluationView, ExpressionView, PartView, PolicyView } from './answer.ts';
-import { diffLines } from './diff-lines.ts';
 import { placeOf } from './places.ts';
 
 export interface Viewer {
@@ -140,13 +139,4 @@ function pathOf(field: string): FieldPath {
 function labelOf({ field, name }: Step): string {
   const [, section = ''] = pathOf(field);
   return name === undefined ? field.replace(/^spec\.|\.expression$/g, '') : `${section}.${name}`;
-}
-
-/** The lines of YAML that differ. */
-export function changesOf(before: JsonObject, after: JsonObject): readonly DiffLine[] {
-  return diffLines(yamlOf(before), yamlOf(after));
-}
-
-function yamlOf(object: JsonObject): string {
-  return writeYaml([{ object, comments: [] }]).trimEnd();
 }

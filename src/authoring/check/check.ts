@@ -5,13 +5,13 @@ import { assumptionNote } from './assumed-namespace.ts';
 import type { PolicySet } from './judge.ts';
 import { judgeAll } from './judge-all.ts';
 import { isFormat, printSeriousSkips, REPORTS } from './reports.ts';
-import { exitCodeFor, type Result, type Status, statusOf } from './results.ts';
+import { exitCodeFor, type Result, reportCopy, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
 import { type Reporter, textReporter } from './text-report.ts';
 
 /** Judges all objects, and writes the report in a format of `REPORTS`, or else as text. Rejects with `InputError`. */
 export async function checkObjects(targets: Targets, policies: PolicySet, format: string, io: Io): Promise<ExitCode> {
-  const reporter = reporterFor(format, io);
+  const reporter = reporterFor(format, policies, io);
   const statuses = new Set<Status>();
   const assumed = assumptionNote(io);
   for await (const results of judgeAll(targets, policies, io)) {
@@ -25,13 +25,11 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
   return exitCodeFor(statuses);
 }
 
-function reporterFor(format: string, io: Io): Reporter {
+function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
   if (!isFormat(format)) return textReporter(io);
   const results: Result[] = [];
   return {
-    // A copy, because the strings of a result keep the text of its file alive.
-    add: (more) =>
-      void results.push(...structuredClone(more.map((result) => ({ ...result, patch: [], violators: [] })))),
+    add: (more) => void results.push(...more.map((result) => reportCopy(result, policies))),
     end() {
       io.out(REPORTS[format](results, new Date(io.now()).toISOString()));
       printSeriousSkips(results, io);

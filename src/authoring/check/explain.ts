@@ -1,13 +1,14 @@
 /** `postern check --explain`: the whole story of each object. */
 
 import { type ExitCode, type Io, oneLine, paint, plainStory, storyLines } from '#authoring/output';
-import { explainerOf, storyOf } from '#authoring/simulate';
+import { changesOf, formatChange } from '#authoring/output/object-changes.ts';
+import { type Admission, explainerOf, storyOf } from '#authoring/simulate';
 import type { Application } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './assumed-namespace.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge.ts';
-import { json, skippedRow } from './reports.ts';
-import { exitCodeFor, isSkipped, type Result, type Status, statusOf } from './results.ts';
+import { json, patchFields, skippedRow } from './reports.ts';
+import { exitCodeFor, isSkipped, type Result, reportCopy, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
 import { titleOf } from './text-report.ts';
 
@@ -16,6 +17,8 @@ interface Story {
   readonly dependent: string | undefined;
   readonly isRestart: true | undefined;
   readonly applications: readonly Application[];
+  /** Absent if the request is undecided. */
+  readonly admission: Admission | undefined;
 }
 
 /** With `isWhole`, policies without an objection show their expressions too. Rejects with `InputError`. */
@@ -30,15 +33,17 @@ export async function explainObjects(
   const stories: Story[] = [];
   const judge = judgeFor(await setupFor(targets, policies), io.err, {
     engine,
-    watch: (answer, dependent, isRestart) =>
-      stories.push({ dependent, isRestart, applications: answer.kind === 'undecided' ? [] : storyOf(engine, answer) }),
+    watch: (answer, dependent, isRestart) => {
+      const admission = answer.kind === 'undecided' ? undefined : answer;
+      stories.push({ dependent, isRestart, admission, applications: admission ? storyOf(engine, admission) : [] });
+    },
   });
   const rows: object[] = [];
   const statuses = new Set<Status>();
   const assumed = assumptionNote(io);
   for await (const subject of targets.subjects()) {
     const result = await judge(subject);
-    if (format === 'json') rows.push(rowOf(result, stories.splice(0)));
+    if (format === 'json') rows.push(rowOf(reportCopy(result, policies), stories.splice(0)));
     else io.out(`${statuses.size === 0 ? '' : '\n\n'}${linesOf(result, stories.splice(0), isWhole, io).join('\n')}\n`);
     statuses.add(statusOf(result));
     assumed.add(result);
@@ -54,17 +59,26 @@ function linesOf(one: Result, stories: readonly Story[], isWhole: boolean, io: I
   return [
     titleOf(one, io),
     ...notes.map((note) => `  ${oneLine(note)}`),
-    ...stories.flatMap(({ dependent, isRestart, applications }) => [
+    ...stories.flatMap(({ dependent, isRestart, applications, admission }) => [
       ...(isRestart ? ['', paint(io, 'bold', '── A restart ──')] : []),
       ...(dependent ? ['', paint(io, 'bold', `── The ${dependent}s that it would create ──`)] : []),
       ...storyLines(applications, isWhole, io),
+      ...(admission ? changeLines(admission, io) : []),
     ]),
   ];
 }
 
+/** Also for a denied object, because the validations have seen these changes. */
+function changeLines({ original, mutated }: Admission, io: Io): readonly string[] {
+  if (!original || !mutated?.object || mutated.patch.length === 0) return [];
+
+  const lines = changesOf(original, mutated.object).map((line) => `  ${formatChange(line, io)}`);
+  return ['', paint(io, 'bold', 'All changes:'), ...lines];
+}
+
 function rowOf(one: Result, stories: readonly Story[]): object {
   return {
-    ...(isSkipped(one) ? skippedRow(one) : { object: one.name, result: one.result }),
+    ...(isSkipped(one) ? skippedRow(one) : { object: one.name, result: one.result, ...patchFields(one) }),
     stories: stories.map(({ dependent, isRestart, applications }) => ({
       isAboutPods: dependent === 'Pod',
       dependent,

@@ -5,7 +5,7 @@ import { failuresText, type InCluster } from './fleet-check.ts';
 import type { PolicySet } from './judge.ts';
 import { judgeAll } from './judge-all.ts';
 import { isFormat, json, jsonRow, printSeriousSkips, REPORTS } from './reports.ts';
-import { isSkipped, type Result, type Status, skipped, statusOf } from './results.ts';
+import { isSkipped, type Result, reportCopy, type Status, skipped, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
 import { findingsText, skippedText } from './text-report.ts';
 
@@ -29,8 +29,7 @@ export async function checkCluster(targets: Targets, policies: PolicySet, format
     for (const result of batch) {
       statuses.add(statusOf(result));
       if (!isSkipped(result)) count++;
-      // A copy, because the strings of a result can keep the text of its page alive.
-      if (format !== 'text' || result.result !== 'allowed') results.push(structuredClone({ ...result, patch: [] }));
+      if (format !== 'text' || result.result !== 'allowed') results.push(reportCopy(result, policies));
     }
   }
   return { results, statuses, count };

@@ -23,6 +23,7 @@ export { leftOutEngine, refuseRead } from './left-out-engine.ts';
 export { type LoggedReview, readLogLine, subjectsOfLine, targetOfLine, withoutObject } from './log-line.ts';
 export { meantPath } from './misspelt-path.ts';
 export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
+export { printManifests } from './print-manifests.ts';
 export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';
 export { REPORTS, reportsWith } from './reports.ts';

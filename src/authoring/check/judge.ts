@@ -203,6 +203,9 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   const isUnlabelled =
     namespace !== '' && !context.knowsLabels(String(namespace)) && answers.some((answer) => answer.dependsOnLabels);
   const subject = { object: reference, ...(place ? { place } : {}) };
+  const dependentPatches = answers.flatMap(({ dependent, patch }) =>
+    dependent && patch?.length ? [{ dependent, patch }] : [],
+  );
   return {
     name: nameOf(object),
     subject,
@@ -218,6 +221,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
     ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),
     patch: own.patch ?? [],
+    ...(dependentPatches.length > 0 && { dependentPatches }),
   };
 }
 
@@ -265,6 +269,8 @@ interface Answer {
   /** Why the API server cannot decode the object. */
   readonly refusal?: string;
   readonly patch?: readonly DiffOperation[] | undefined;
+  /** As in `Finding`. */
+  readonly dependent?: string | undefined;
 }
 
 /** Where a request comes from. */
@@ -349,6 +355,7 @@ async function ask(
       dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
       stored: result.validated ?? request.object,
       patch: result.allowed ? patch : [],
+      dependent,
     };
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;

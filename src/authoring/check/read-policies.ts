@@ -1,5 +1,5 @@
 import { compileSources, partMatcher, readManifests } from '#authoring/files';
-import { fleetSlips } from '#authoring/lint';
+import { deadRules, fleetSlips } from '#authoring/lint';
 import { type Io, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import type { ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
@@ -27,6 +27,6 @@ export async function readPolicies(
     throw new InputError(`the policies in ${where} do not compile`);
   }
   if (compiled.validating.length + compiled.mutating.length === 0) throw new InputError(`found no policy in ${where}`);
-  printWithoutEffect([...diagnostics, ...fleetSlips(documents, declared)], io);
+  printWithoutEffect([...diagnostics, ...fleetSlips(documents, declared)], io, deadRules(documents, diagnostics));
   return { compiled, objects };
 }

@@ -1,9 +1,10 @@
 /** The results of `postern check` in the formats of other tools. Each is one text. */
 
+import { randomUUID } from 'node:crypto';
 import { sep } from 'node:path';
 import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
 import { openReports, type PolicyClasses } from './open-reports.ts';
-import { type FileLine, isFailure, isSkipped, type Result, type Skipped, textOf } from './results.ts';
+import { type FileLine, isFailure, isSkipped, type Judged, type Result, type Skipped, textOf } from './results.ts';
 import { skippedText } from './text-report.ts';
 
 export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'openreports' | 'wgpolicy';
@@ -40,15 +41,23 @@ export function reportsWith(results: readonly Result[], time: string, classes: P
   return json(openReports(results, time, 'openreports.io/v1alpha1', 'Report', classes));
 }
 
+/** Indented JSON. A patch can have a 64-bit integer, which `JSON.stringify` refuses, so that passes as a marked string. */
 export function json(value: unknown): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
+  const mark = randomUUID();
+  const text = JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? `${mark}${item}` : item), 2);
+  return `${text.replace(new RegExp(`"${mark}(-?\\d+)"`, 'g'), '$1')}\n`;
 }
 
 /** A result in JSON output. */
 export function jsonRow(one: Result): object {
   if (isSkipped(one)) return skippedRow(one);
   const { name, subject, result, findings, assumedNamespace } = one;
-  return { object: name, ...subject.place, result, findings, assumedNamespace };
+  return { object: name, ...subject.place, result, findings, assumedNamespace, ...patchFields(one) };
+}
+
+/** What mutations change, in JSON output. An object without changes has neither field. */
+export function patchFields({ patch = [], dependentPatches }: Judged): object {
+  return { ...(patch.length > 0 && { patch }), dependentPatches };
 }
 
 /** A skip in JSON output. It has the fields of a judged object too. */

@@ -3,7 +3,7 @@
 import type { ExitCode } from '#authoring/output';
 import type { DiffOperation } from '#engine/jsonpatch';
 import type { Decision, NamedObject } from '#engine/policy';
-import { type JsonObject, stringAt } from '#engine/values';
+import { type JsonObject, stringAt, withBareNumbers } from '#engine/values';
 import type { Values } from './draft-values.ts';
 
 export interface FileLine {
@@ -41,6 +41,14 @@ export interface Judged {
   readonly assumedUnlabelled?: string;
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];
+  /** The same for the objects that controllers would create for it, if they change. */
+  readonly dependentPatches?: readonly DependentPatch[];
+}
+
+export interface DependentPatch {
+  /** As in `Finding`. */
+  readonly dependent: string;
+  readonly patch: readonly DiffOperation[];
 }
 
 export interface Violator extends NamedObject {
@@ -92,6 +100,23 @@ export function skipped(
 
 export function isSkipped(one: Result | ObjectToJudge): one is Skipped {
   return 'reason' in one;
+}
+
+/**
+ * A copy that a report can keep, or a thread can send: its strings do not keep the text of a file alive, and its numbers
+ * are plain. A patch can copy a value of a Secret, so for `withoutDetails` its values are `null`.
+ */
+export function reportCopy(result: Result, { withoutDetails }: { readonly withoutDetails?: boolean } = {}): Result {
+  if (isSkipped(result)) return structuredClone(result);
+
+  const plain = (patch: readonly DiffOperation[] = []): readonly DiffOperation[] =>
+    patch.map((operation) =>
+      operation.op === 'remove'
+        ? operation
+        : { ...operation, value: withoutDetails ? null : withBareNumbers(operation.value) },
+    );
+  const dependentPatches = result.dependentPatches?.map(({ dependent, patch }) => ({ dependent, patch: plain(patch) }));
+  return structuredClone({ ...result, patch: plain(result.patch), ...(dependentPatches && { dependentPatches }) });
 }
 
 export function resultOf(findings: readonly Finding[]): Judged['result'] {

@@ -22,6 +22,7 @@ export function textReporter(io: Io): Reporter {
   const results = new Map<string, number>();
   const policies = new Map<string, Counts>();
   const skips: Skipped[] = [];
+  const changes = new Map<string, number>();
   let count = 0;
   return {
     add(more) {
@@ -31,6 +32,7 @@ export function textReporter(io: Io): Reporter {
       for (const one of judged) {
         results.set(one.result, (results.get(one.result) ?? 0) + 1);
         countFindings(one, policies);
+        for (const change of changeLabels(one)) changes.set(change, (changes.get(change) ?? 0) + 1);
       }
       const text = judged.map((one) => findingsText(one, io)).join('');
       if (text !== '') io.out(text);
@@ -42,9 +44,21 @@ export function textReporter(io: Io): Reporter {
         .map((name) => [name || '(none)', ...(policies.get(name) ?? []).map(String)]);
       if (rows.length > 0) io.out(`\n${table([['POLICY', 'DENIES', 'WARNS', 'AUDITS'], ...rows])}\n`);
       const parts = Object.keys(COLOURS).flatMap((word) => (results.has(word) ? [`${results.get(word)} ${word}`] : []));
-      io.out(`${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${skippedCount(skips)}\n`);
+      const changed = [...changes.keys()]
+        .sort()
+        .map((change) => `; ${changes.get(change)} ${change}`)
+        .join('');
+      io.out(
+        `${plural(count, 'object')}: ${parts.join(', ') || 'nothing was judged'}${changed}${skippedCount(skips)}\n`,
+      );
     },
   };
+}
+
+/** How the summary counts an object that mutations change: `changed`, `with changed Pods`. */
+function changeLabels({ patch = [], dependentPatches = [] }: Judged): ReadonlySet<string> {
+  const ofDependents = dependentPatches.map(({ dependent }) => `with changed ${dependent}s`);
+  return new Set(patch.length > 0 ? ['changed', ...ofDependents] : ofDependents);
 }
 
 /** Empty for an object without findings. */

@@ -5,10 +5,10 @@ import { parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Io } from '#authoring/output';
 import { decidingLike, statedVersion } from '#engine/policy';
 import { judgeEach, judgeFor, type Setup } from './judge.ts';
-import { isSkipped, type ObjectToJudge, type Result, type Skipped } from './results.ts';
+import { type ObjectToJudge, type Result, reportCopy, type Skipped } from './results.ts';
 
 export interface Thread {
-  /** The results have no `patch`. Rejects when the thread fails. */
+  /** Rejects when the thread fails. */
   judge(batch: readonly (ObjectToJudge | Skipped)[]): Promise<readonly Result[]>;
   /** The number of batches that it has not answered. */
   pending(): number;
@@ -51,5 +51,5 @@ export async function runJudgeThread(): Promise<void> {
   const { compiled, kubernetes, celCosts, ...setup } = workerData as Setup & ReturnType<typeof statedVersion>;
   const judge = judgeFor({ ...setup, compiled: decidingLike(compiled, kubernetes, celCosts) }, reply);
   for await (const [batch] of on(parentPort, 'message'))
-    reply((await judgeEach(judge, batch)).map((one) => (isSkipped(one) ? one : { ...one, patch: [] })));
+    reply((await judgeEach(judge, batch)).map((result) => reportCopy(result)));
 }

@@ -27,10 +27,13 @@ const WITHOUT_EFFECT = [
   'unknown-cluster',
 ];
 
-/** Prints which documents do not apply where they seem to. For verbs that leave all other warnings to `postern lint`. */
-export function printWithoutEffect(diagnostics: readonly Diagnostic[], io: Io): void {
+/**
+ * Prints which documents do not apply where they seem to, and then all of `more`. For verbs that leave the other warnings
+ * to `postern lint`.
+ */
+export function printWithoutEffect(diagnostics: readonly Diagnostic[], io: Io, more: readonly Diagnostic[] = []): void {
   const found = diagnostics.filter(({ code }) => WITHOUT_EFFECT.includes(code));
-  printDiagnostics(found, io);
+  printDiagnostics([...found, ...more], io);
 }
 
 /** A diagnostic for reports in JSON. */

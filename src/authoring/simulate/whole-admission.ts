@@ -12,6 +12,8 @@ export interface Admission {
   /** The outcome that decides: of the phase that denied, else of the last one. */
   readonly outcome: Outcome;
   readonly mutated: Outcome | undefined;
+  /** What the mutating phase got. */
+  readonly original: JsonObject | undefined;
   /** The object in the end; absent when the request has none or is denied. */
   readonly object: JsonObject | undefined;
   /** What the validating phase got: the object as it would be stored. */
@@ -32,14 +34,15 @@ export async function admission(
   source: FactSource | undefined,
   { phases = ['mutate', 'validate'], prepare = (object) => object }: AdmissionOptions = {},
 ): Promise<Admission | Undecided> {
-  let object = request.object ?? undefined;
+  const original = request.object ?? undefined;
+  let object = original;
   let mutated: Outcome | undefined;
   if (phases.includes('mutate')) {
     const decided = await decide({ engine, source, phase: 'mutate', request });
     if ('kind' in decided) return decided;
     mutated = decided.outcome;
     if (!mutated.verdict.allowed || !phases.includes('validate'))
-      return { mutated, ...result(mutated, mutated.object) };
+      return { original, mutated, ...result(mutated, mutated.object) };
     object = mutated.object ?? object;
   }
   const prepared = object && prepare(object);
@@ -50,10 +53,10 @@ export async function admission(
     phase: 'validate',
     request: Object.assign({}, request, { name, object: prepared ?? null }),
   });
-  return 'kind' in decided ? decided : { mutated, validated: prepared, ...result(decided.outcome, object) };
+  return 'kind' in decided ? decided : { original, mutated, validated: prepared, ...result(decided.outcome, object) };
 }
 
-function result(outcome: Outcome, object: JsonObject | undefined): Omit<Admission, 'mutated'> {
+function result(outcome: Outcome, object: JsonObject | undefined): Omit<Admission, 'original' | 'mutated'> {
   const { allowed } = outcome.verdict;
   return { kind: 'admission', allowed, outcome, object: allowed ? object : undefined };
 }

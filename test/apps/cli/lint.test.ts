@@ -184,7 +184,7 @@ describe('files', () => {
     const pod = await write('pod.yaml', 'apiVersion: v1\nkind: Pod\n');
     const { code, err } = await run('eval', '-f', join(folder, 'all/a.yaml'), pod);
     expect(code).toBe(2);
-    expect(err).toContain('for manifests use `postern check`');
+    expect(err).toMatch(/for manifests use `postern check \S+pod\.yaml -f \S+a\.yaml`/);
   });
 });
 

@@ -7,6 +7,7 @@ import {
   explainObjects,
   type LoggedReview,
   type PolicySet,
+  printManifests,
   REPORTS,
   readLogLine,
   readPolicies,
@@ -63,7 +64,12 @@ export const check: Verb = defineVerb({
       value: 'name',
       help: 'with --draft-exceptions: their owner; by default the label `team` of the namespace, or its name',
     },
-    output: { short: 'o', value: 'format', choices: ['text', ...Object.keys(REPORTS)], help: 'format of the report' },
+    output: {
+      short: 'o',
+      value: 'format',
+      choices: ['text', ...Object.keys(REPORTS), 'yaml'],
+      help: 'format of the report; yaml prints the manifests with the changes of the policies',
+    },
   },
   examples: [
     ['postern check deploy/', 'would my manifests be admitted?'],
@@ -75,6 +81,7 @@ export const check: Verb = defineVerb({
     ['postern check --explain pod.yaml -f policies/latest-tag', 'why does this policy deny it, or why not?'],
     ['postern check --decision \'{"event":"review",…}\' --context prod', 'the same for a line of the log'],
     ['postern check deploy/ --old main/deploy/', 'would the changes be admitted?'],
+    ['postern check deploy/ -o yaml | kubectl apply -f -', 'apply them with the mutations'],
     ['postern check deploy/ -o github', 'in GitHub Actions'],
   ],
   async run(args, io): Promise<ExitCode> {
@@ -87,6 +94,10 @@ export const check: Verb = defineVerb({
     if (args.given('outage') && (isOther || !['text', 'json'].includes(format)))
       throw new InputError(
         '--outage writes text or json, and goes without --explain, --decision and --draft-exceptions',
+      );
+    if (format === 'yaml' && (isOther || args.paths.length === 0))
+      throw new InputError(
+        '-o yaml prints the manifests of files, and goes without --context, --all, --explain, --decision and --draft-exceptions',
       );
     if (args.given('all') || args.given('selector')) {
       const project = await readProject(args);
@@ -106,6 +117,7 @@ export const check: Verb = defineVerb({
     if (expires !== undefined) return draftExceptions(targets, policies, await draftOptions(expires), io);
     if (args.given('outage'))
       return checkOutage(targets, policies, { options: await outageOptions(), isJson: format === 'json' }, io);
+    if (format === 'yaml') return printManifests(targets, policies, io);
     if (!line && !args.given('explain')) return checkObjects(targets, policies, format, io);
     const chosen = line ? await targetOfLine(line, targets, options.user, io) : targets;
     return explainObjects(chosen, policies, { format, isWhole: args.given('verbose') }, io);

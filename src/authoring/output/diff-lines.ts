@@ -1,5 +1,9 @@
 /** The lines that differ between two texts, each with some of the lines around it. */
-import type { DiffLine } from './answer.ts';
+
+export interface DiffLine {
+  readonly kind: 'added' | 'removed' | 'same' | 'gap';
+  readonly text: string;
+}
 
 /** So many lines around a change are shown. */
 const CONTEXT = 3;
