@@ -8,7 +8,7 @@ custom:
   # The bucket with POSTERN_PREFIX.
   root: ${self:custom.bucket}
   # "true" keeps what policies denied or warned of in the bucket, for `postern report`.
-  violations: ${env:POSTERN_VIOLATIONS, 'false'}
+  violations: ${env:POSTERN_VIOLATIONS, 'true'}
 
 provider:
   name: aws

@@ -58,7 +58,7 @@ describe('packaging, offline', () => {
       const osls = join(root, 'node_modules/osls/bin/serverless.js');
       await run(NODE, [osls, 'package', '--package', join(folder, 'lambda')], {
         cwd: root,
-        env: { ...env(), AWS_REGION: 'eu-west-1', ...(POSTERN_VIOLATIONS === 'true' ? { POSTERN_VIOLATIONS } : {}) },
+        env: { ...env(), AWS_REGION: 'eu-west-1', ...(POSTERN_VIOLATIONS === 'false' ? { POSTERN_VIOLATIONS } : {}) },
       });
       const template = JSON.parse(
         await readFile(join(folder, 'lambda/cloudformation-template-update-stack.json'), 'utf8'),

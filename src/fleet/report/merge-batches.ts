@@ -12,7 +12,7 @@ export function createMerger(): BatchMerger {
   const matched = new Map<string, number>();
   /** Many objects get the same message. One copy of it is kept. */
   const messages = new Map<string, string>();
-  let [reviews, dropped] = [0, 0];
+  let [reviews, dropped, throttled] = [0, 0, 0];
 
   const addViolation = (violation: Violation): void => {
     const { time, count, policy, binding, check, action, operation, resource, namespace, name } = violation;
@@ -39,9 +39,16 @@ export function createMerger(): BatchMerger {
     add(batch) {
       reviews += batch.reviews;
       dropped += batch.dropped;
+      throttled += batch.throttled ?? 0;
       for (const [policy, count] of batch.matched) matched.set(policy, count + (matched.get(policy) ?? 0));
       batch.violations.forEach(addViolation);
     },
-    result: () => ({ reviews, dropped, matched, violations: [...violations.values()] }),
+    result: () => ({
+      reviews,
+      dropped,
+      ...(throttled > 0 && { throttled }),
+      matched,
+      violations: [...violations.values()],
+    }),
   };
 }

@@ -28,6 +28,8 @@ export interface Summary {
   readonly reviews: number;
   /** Violations that the function could not keep. */
   readonly dropped: number;
+  /** How often an instance of Lambda reached its limit of writes, so that further violations can be missing. */
+  readonly throttled: number;
   /** Files that could not be read. */
   readonly unreadable: number;
   readonly policies: readonly PolicySummary[];
@@ -84,6 +86,7 @@ export function summaryOf(
     clusters: clusters.map(({ cluster }) => cluster),
     reviews: sum(batches.map(({ reviews }) => reviews)),
     dropped: sum(batches.map(({ dropped }) => dropped)),
+    throttled: sum(batches.map(({ throttled = 0 }) => throttled)),
     unreadable: sum(clusters.map(({ unreadable }) => unreadable)),
     policies: counts(objects, ({ policy }) => policy).map((count) => ({
       ...count,

@@ -34,6 +34,11 @@ export interface ViolationBatch {
   readonly matched: ReadonlyMap<string, number>;
   /** Violations that did not fit. */
   readonly dropped: number;
+  /**
+   * How often a frozen instance reached its limit of writes, and kept the violations of the next 20 seconds in memory.
+   * Never 0. It is of store format 7, and older readers ignore it.
+   */
+  readonly throttled?: number;
 }
 
 /** More bytes of a batch are not read. Functions write far less. */
@@ -50,8 +55,11 @@ export async function encodeViolations(batch: ViolationBatch): Promise<Uint8Arra
 }
 
 /** A batch before compression. */
-export function violationsText({ violations, reviews, matched, dropped }: ViolationBatch): string {
-  const lines = [{ violations: FORMAT, reviews, matched: Object.fromEntries(matched), dropped }, ...violations];
+export function violationsText({ violations, reviews, matched, dropped, throttled }: ViolationBatch): string {
+  const lines = [
+    { violations: FORMAT, reviews, matched: Object.fromEntries(matched), dropped, throttled },
+    ...violations,
+  ];
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
 
@@ -71,9 +79,11 @@ export function parseViolations(text: string): ViolationBatch {
     throw new BundleError('newer-format', 'a newer version of postern wrote the violations');
   if (format !== FORMAT) throw new BundleError('corrupt', 'the violations do not say their version');
   const matched = objectAt(sums, 'matched') ?? {};
+  const throttled = countAt(sums, 'throttled');
   return {
     reviews: countAt(sums, 'reviews'),
     dropped: countAt(sums, 'dropped'),
+    ...(throttled > 0 && { throttled }),
     matched: new Map(Object.keys(matched).map((policy) => [policy, countAt(matched, policy)])),
     violations: lines.map(readViolation),
   };

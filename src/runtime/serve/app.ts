@@ -3,7 +3,7 @@ import { Hono } from 'hono/tiny';
 import { STORE_PATH } from '#runtime/bundle';
 import { NOT_FOUND, reject, rejectionResponse } from '#runtime/review';
 import { addOperatorRoutes, loadExpectedClusters } from './http/operator-routes.ts';
-import { createReviewRoute } from './http/review-route.ts';
+import { catchUpOnViolations, createReviewRoute } from './http/review-route.ts';
 import { createInstance } from './instance.ts';
 import type { AppOptions } from './options.ts';
 import { createStoreRoutes } from './store-routes/routes.ts';
@@ -29,6 +29,8 @@ export function createApp(options: AppOptions): App {
   const reviewRoute = createReviewRoute(instance);
   hono.post(REVIEW_PATH, reviewRoute);
   hono.post(`${REVIEW_PATH}/:entry{[a-z0-9.-]+}`, reviewRoute);
+
+  hono.on(['GET', 'PUT'], '*', catchUpOnViolations(instance));
 
   // In a store without signatures, anybody who can write to it could add a key. A local copy is no store for others.
   if (store.unverified && store.cluster === undefined) {

@@ -42,6 +42,7 @@ export function createInstance(options: AppOptions): Instance {
     ? createViolationLog({
         store,
         now,
+        isFrozen: !platform.waitUntil,
         onLoss: (cluster, count, message) => log({ event: 'lost-violations', cluster, count, message }),
       })
     : undefined;

@@ -166,3 +166,16 @@ test('--prune deletes old violations from a folder, and nothing else', async () 
   ]);
   expect((await readdir(join(folder, 'store'))).sort()).toEqual(['bundles', 'channels', 'clusters', 'violations']);
 });
+
+test('when an instance reached its limit of writes, the report says so, also from its roll-up', async () => {
+  expect(await report()).not.toContain('can be missing');
+  await rm(join(folder, 'store/violations/prod/rollups'), { recursive: true, force: true });
+  const bytes = await encodeViolations({ ...batch(), throttled: 1 });
+  await fileStore(join(folder, 'store')).putIfAbsent(
+    violationsKey('prod', Date.parse('2026-11-29T10:00Z'), 'z'),
+    bytes,
+  );
+
+  expect(await report()).toContain('violations can be missing: the function reached its limit of writes 1 time');
+  expect(await report('-o', 'json')).toMatch(/"throttled": ?1/);
+});

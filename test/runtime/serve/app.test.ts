@@ -964,6 +964,24 @@ describe('violations', () => {
     expect(await keptIn(store)).toHaveLength(1);
   });
 
+  it('that wait in a frozen instance are written by any later call', async () => {
+    const store = await storeWithCluster();
+    let time = 0;
+    const { post, app } = await testApp({
+      store,
+      keepsViolations: true,
+      ...warning,
+      runsAfter: false,
+      now: () => time,
+    });
+    for (const _ of ['new', 'repeated']) await post(VALIDATE, review());
+    expect(await keptIn(store)).toHaveLength(1);
+
+    time += 20_000;
+    await app.fetch(new Request('https://postern.test/healthz'));
+    expect(await keptIn(store)).toHaveLength(2);
+  });
+
   it('a store that hangs does not hold the response', async () => {
     const hanging = { ...(await storeWithCluster()), putIfAbsent: () => new Promise<never>(() => undefined) };
     const { post } = await testApp({ store: hanging, keepsViolations: true, ...warning, runsAfter: false });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Decision } from '#engine/policy';
 import { decodeViolations, type ViolationBatch } from '#runtime/bundle';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
@@ -18,10 +18,10 @@ const decision = (action: Decision['action'], message = 'no', policy = 'tags'): 
 });
 
 /** A log whose clock only moves with `tick`. */
-function testLog(store = memoryStore()) {
+function testLog(store = memoryStore(), isFrozen = true) {
   let time = Date.parse('2026-12-17T09:59:50Z');
   const losses: unknown[] = [];
-  const log = createViolationLog({ store, now: () => time, onLoss: (...loss) => losses.push(loss) });
+  const log = createViolationLog({ store, now: () => time, isFrozen, onLoss: (...loss) => losses.push(loss) });
   return {
     ...log,
     losses,
@@ -44,7 +44,7 @@ describe('what is kept', () => {
   it('the first violation is written at once, by cluster and hour', async () => {
     const { add, settle, keys, batches } = testLog();
     add('prod', { ...pod, matched: ['tags', 'probes'], decisions: [{ ...decision('Deny'), binding: 'all' }] });
-    await settle('prod', false);
+    await settle('prod');
     expect(await keys()).toEqual([expect.stringMatching(/^violations\/prod\/2026-12-17t09\/\d{4}\.ndjson\.gz$/)]);
     const { matched: _, ...request } = pod;
     expect(await batches()).toEqual([
@@ -112,37 +112,73 @@ describe('what is kept', () => {
 });
 
 describe('when it is written', () => {
-  it('warnings, at most every 20 seconds for a cluster', async () => {
-    const { add, settle, tick, batches } = testLog();
-    const warn = async (message: string) => {
-      add('prod', { ...pod, decisions: [decision('Warn', message)] });
-      await settle('prod', false);
-    };
-    await warn('one');
-    await warn('two');
-    expect(await batches()).toHaveLength(1);
-    tick(20);
-    await warn('three');
-    expect((await batches()).map(({ violations }) => violations.length)).toEqual([1, 2]);
-    tick(-7200); // the clock was set back
-    await warn('four');
-    expect(await batches()).toHaveLength(3);
+  const report = (log, name, action = 'Warn') => {
+    log.add('prod', { ...pod, name, decisions: [decision(action)] });
+    return log.settle('prod');
+  };
+
+  it('where work can follow a response, at most every 20 seconds for a cluster', async () => {
+    const log = testLog(memoryStore(), false);
+    await report(log, 'one');
+    void report(log, 'two');
+    log.tick(20);
+    await report(log, 'three');
+    expect((await log.batches()).map(({ violations }) => violations.length)).toEqual([1, 2]);
+
+    log.tick(-7200); // the clock was set back
+    await report(log, 'four');
+    expect(await log.batches()).toHaveLength(3);
   });
 
-  it('denials at once, 30 ahead of that rate, where nothing runs after a response', async () => {
-    const { add, settle, batches } = testLog();
-    for (let count = 0; count < 40; count++) {
-      add('prod', { ...pod, decisions: [decision('Deny')] });
-      await settle('prod', false);
-    }
-    expect(await batches()).toHaveLength(31);
+  it.each(['Deny', 'Warn', 'Audit'])(
+    'when frozen, a new %s at once, and its repetitions with a later call',
+    async (action) => {
+      const log = testLog();
+      for (const name of ['web', 'cart', 'web', 'web']) await report(log, name, action);
+      await log.catchUp();
+      expect(await log.batches()).toHaveLength(2);
+
+      log.tick(20);
+      await log.catchUp();
+      expect((await log.batches()).at(-1).violations).toMatchObject([{ name: 'web', count: 2 }]);
+    },
+  );
+
+  it('when frozen, a repetition at once if it is the first of its hour', async () => {
+    const log = testLog();
+    await report(log, 'web');
+    log.tick(10);
+    await report(log, 'web');
+
+    expect(await log.batches()).toHaveLength(2);
+  });
+
+  it('when frozen, a repetition at once if the first write failed', async () => {
+    const store = memoryStore();
+    const log = testLog({ ...store, putIfAbsent: vi.fn(store.putIfAbsent).mockRejectedValueOnce(new Error('down')) });
+    await report(log, 'web');
+    await report(log, 'web');
+
+    expect(await log.batches()).toMatchObject([{ dropped: 1, violations: [{ name: 'web' }] }]);
+  });
+
+  it('when frozen, a flood gets 300 writes, the last of which says so, and a later call writes the rest', async () => {
+    const log = testLog();
+    for (let index = 0; index < 350; index++) await report(log, `web-${index}`);
+    const burst = await log.batches();
+    expect(burst).toHaveLength(300);
+    expect(burst.filter(({ throttled }) => throttled)).toMatchObject([{ violations: [{ name: 'web-299' }] }]);
+
+    log.tick(20);
+    await log.catchUp();
+    expect((await log.batches()).at(-1).violations).toHaveLength(50);
   });
 
   it('a policy that matches for the first time is news; further matches wait for 10 minutes', async () => {
     const { add, settle, tick, batches } = testLog();
     const match = async (policy: string) => {
       add('prod', { ...pod, matched: [policy] });
-      await settle('prod', false);
+      await settle('prod');
       return (await batches()).length;
     };
     expect(await match('tags')).toBe(1);
@@ -157,7 +193,7 @@ describe('when it is written', () => {
 
   it('a cluster without reviews costs nothing', async () => {
     const { settle, flush, keys } = testLog();
-    await settle('made-up', true);
+    await settle('made-up');
     await flush();
     expect(await keys()).toEqual([]);
   });
@@ -203,7 +239,7 @@ describe('bounds', () => {
         return result;
       },
     };
-    const { add, flush, losses, batches } = testLog(failing);
+    const { add, flush, losses, batches } = testLog(failing, false);
     for (const message of ['one', 'two', 'three']) {
       add('prod', { ...pod, matched: ['tags'], decisions: [decision('Deny', message)] });
       await flush();

@@ -39,7 +39,7 @@ export async function recordedViolations(
       return none(
         `${cluster} has no records of the last ${DAYS} days; the function keeps them if POSTERN_VIOLATIONS is true`,
       );
-    if (found.unreadable + found.batch.dropped > 0)
+    if (found.unreadable + found.batch.dropped + (found.batch.throttled ?? 0) > 0)
       io.err(`some violations of ${cluster} were not kept or cannot be read, so the draft can lack violators\n`);
     const only = args.text('namespace');
     return found.batch.violations.filter(({ namespace }) => only === undefined || namespace === only);

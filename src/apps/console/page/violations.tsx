@@ -82,6 +82,9 @@ export function Violations() {
           Not counted: {summary.dropped} dropped violations, {summary.unreadable} unreadable files.
         </p>
       )}
+      {summary && summary.throttled > 0 && (
+        <p class="note">Violations can be missing: the function reached its limit of writes.</p>
+      )}
       {summary && <DayChart days={byDay(rows, Number(days), Date.now())} />}
       {summary && (
         <WorkloadTable

@@ -1,5 +1,5 @@
 /** The route that the API server calls: from its HTTP request to the response, and the work that follows a review. */
-import type { Context } from 'hono';
+import type { Context, MiddlewareHandler } from 'hono';
 import { parseCaller } from '#engine/webhook';
 import { rejectionResponse } from '#runtime/review';
 import { after, deadlineOf, withDeadline } from '../deadline.ts';
@@ -58,10 +58,20 @@ async function storeViolations(
   inBackground: InBackground,
 ): Promise<void> {
   if (!violations) return;
-  if (platform.waitUntil) return void inBackground(violations.settle(cluster, true));
+  if (platform.waitUntil) return void inBackground(violations.settle(cluster));
 
   const limit = after(Math.min(LONGEST_WRITE_MS, deadline - now()));
-  await withDeadline(violations.settle(cluster, false), limit).catch(() => undefined);
+  await withDeadline(Promise.all([violations.settle(cluster), violations.catchUp()]), limit).catch(() => undefined);
+}
+
+/** For the other routes of a frozen instance. With a prefilter, the calls of senders can be all that it gets for hours. */
+export function catchUpOnViolations({ violations, platform }: Instance): MiddlewareHandler {
+  return async (_context, next) => {
+    await next();
+    if (!violations || platform.waitUntil) return;
+
+    await withDeadline(violations.catchUp(), after(LONGEST_WRITE_MS)).catch(() => undefined);
+  };
 }
 
 function responseOf({ body, rejection }: ReviewResult): Response {

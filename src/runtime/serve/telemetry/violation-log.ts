@@ -2,9 +2,13 @@
  * Collects what policies object to, and writes it to the store in batches. Equal violations are one with a count: a controller that is
  * denied tries again and again.
  *
- * **Bounds.** An instance writes every 20 seconds for a cluster (but see `takesEarlyWrite`), and a batch has room for some text. All instances together
+ * **Bounds.** An instance writes every 20 seconds for a cluster, and a batch has room for some text. All instances together
  * write at most `VIOLATION_SLOTS` batches for one hour of a cluster: a batch takes a free key at random, and without one it is dropped. What is
  * dropped is counted, and a later batch has the number.
+ *
+ * **Frozen instances.** Lambda may never run an instance again, so there a new record is written before the response, and
+ * only the counts of repetitions wait. That too is bounded (`write-allowance.ts`). The batch that reaches the bound is
+ * marked as `throttled`, because nothing may be left to say that later records were lost.
  *
  * Only plain values are kept between requests, and each write belongs to the request that begins it: on Workers, a request must not
  * wait for a promise of another one.
@@ -21,11 +25,15 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import type { ReviewSubject } from './log.ts';
+import { createStoredRecords } from './stored-records.ts';
+import { createWriteAllowance, type WriteAllowance } from './write-allowance.ts';
 
 export interface ViolationLogOptions {
   readonly store: Pick<BundleStore, 'putIfAbsent'>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
+  /** Whether nothing runs after a response. */
+  readonly isFrozen: boolean;
   /** Called when a batch was dropped, with the number of its violations. */
   readonly onLoss: (cluster: string, count: number, message: string) => void;
 }
@@ -37,23 +45,29 @@ export interface Reviewed extends Partial<ReviewSubject> {
 
 export interface ViolationLog {
   add(cluster: string, review: Reviewed): void;
-  /** Writes what is due for a cluster. With `mayWait` it waits until the rest is due, and writes that too. Never rejects. */
-  settle(cluster: string, mayWait: boolean): Promise<void>;
+  /** Writes what is due for a cluster. Unless it is frozen, it waits until the rest is due, and writes that too. Never rejects. */
+  settle(cluster: string): Promise<void>;
+  /** Writes the overdue news of some clusters. A frozen instance has no timers, so each of its calls does that. Never rejects. */
+  catchUp(): Promise<void>;
   /** Writes everything now. Never rejects. */
   flush(): Promise<void>;
 }
 
 /** The pause between two batches. Workers let work go on for 30 seconds after a response. */
 const PAUSE_MS = 20_000;
-const EARLY_WRITES = 30;
 /** The pause without news: a violation, or a policy that matches for the first time. */
 const QUIET_PAUSE_MS = 10 * 60_000;
 /** Characters of the violations in one batch, before compression. */
 const MAX_BATCH_TEXT = 200_000;
 /** Characters of the violations of all clusters. A Worker has 128 MB for everything. */
 const MAX_TEXT = 4_000_000;
-/** How many keys a batch tries. */
-const MAX_ATTEMPTS = 5;
+/** How many keys a batch tries. A Worker has few calls to spare. Frozen instances write more, so fewer keys are free. */
+const MAX_ATTEMPTS = { running: 5, frozen: 12 };
+/** The most clusters that one call catches up on. */
+const MAX_CATCH_UP = 8;
+
+/** The message of a loss that a bound has caused, and not the store. */
+export const HOUR_IS_FULL = 'the hour has no room for more';
 
 /** What was collected for one cluster since its last batch. */
 interface Collected {
@@ -65,15 +79,17 @@ interface Collected {
   violations: Map<string, Violation>;
   textLength: number;
   hasNews: boolean;
+  /** Some of the news is no repetition of what is stored. */
+  hasNewRecord: boolean;
   writtenAt: number;
   /** A request waits until then to write. Later it may be gone, so this is a time and not a flag. */
   awaitedUntil: number;
-  /** When the bucket of `takesEarlyWrite` is full again. */
-  refilledAt: number;
+  readonly allowance: WriteAllowance;
 }
 
-export function createViolationLog({ store, now, onLoss }: ViolationLogOptions): ViolationLog {
+export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLogOptions): ViolationLog {
   const clusters = new Map<string, Collected>();
+  const stored = createStoredRecords();
   let textLength = 0;
 
   const count = (collected: Collected, key: string, violation: Violation): void => {
@@ -94,7 +110,7 @@ export function createViolationLog({ store, now, onLoss }: ViolationLogOptions):
     const counted = new Map([...matched].filter(([, times]) => times > 0));
     for (const policy of counted.keys()) matched.set(policy, 0);
     textLength -= collected.textLength;
-    const empty = { reviews: 0, dropped: 0, violations: new Map(), textLength: 0, hasNews: false };
+    const empty = { reviews: 0, dropped: 0, violations: new Map(), textLength: 0, hasNews: false, hasNewRecord: false };
     Object.assign(collected, { ...empty, writtenAt: now(), awaitedUntil: Number.NEGATIVE_INFINITY });
     return { reviews, dropped, matched: counted, violations: [...violations.values()] };
   };
@@ -104,49 +120,79 @@ export function createViolationLog({ store, now, onLoss }: ViolationLogOptions):
     const lost = violations.reduce((sum, violation) => sum + violation.count, 0);
     collected.reviews += reviews;
     collected.dropped += dropped + lost;
+    collected.hasNews ||= collected.dropped > 0;
     for (const [policy, times] of matched) addMatches(collected, policy, times);
     return lost;
   };
 
+  /** False if the keys that it tried are taken. */
+  const putBatch = async (cluster: string, time: number, batch: ViolationBatch): Promise<boolean> => {
+    const bytes = await encodeViolations(batch);
+    for (let attempt = 0; attempt < MAX_ATTEMPTS[isFrozen ? 'frozen' : 'running']; attempt++) {
+      const slot = String(Math.floor(Math.random() * VIOLATION_SLOTS)).padStart(4, '0');
+      if ((await store.putIfAbsent(violationsKey(cluster, time, slot), bytes)).kind === 'stored') return true;
+    }
+    return false;
+  };
+
   const write = async (cluster: string, collected: Collected): Promise<void> => {
     if (collected.reviews === 0) return;
+    if (isFrozen && collected.hasNewRecord) collected.allowance.spend();
+
     const time = now();
-    const batch = take(collected);
-    let why = 'the hour has no room for more';
-    try {
-      const bytes = await encodeViolations(batch);
-      for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-        const slot = String(Math.floor(Math.random() * VIOLATION_SLOTS)).padStart(4, '0');
-        if ((await store.putIfAbsent(violationsKey(cluster, time, slot), bytes)).kind === 'stored') return;
-      }
-    } catch (error) {
-      why = error instanceof Error ? error.message : String(error);
-    }
-    onLoss(cluster, giveBack(collected, batch), why);
+    const keys = [...collected.violations.keys()];
+    const batch = { ...take(collected), ...(collected.allowance.isEmpty() && { throttled: 1 }) };
+    const failure = await putBatch(cluster, time, batch).then(
+      (isStored) => (isStored ? undefined : HOUR_IS_FULL),
+      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    );
+
+    if (failure !== undefined) onLoss(cluster, giveBack(collected, batch), failure);
+    else if (isFrozen) for (const key of keys) stored.add(cluster, key, time);
   };
+
+  const untilDueMs = ({ hasNews, writtenAt }: Collected): number =>
+    (hasNews ? PAUSE_MS : QUIET_PAUSE_MS) - timeSince(writtenAt, now());
 
   return {
     add(cluster, review) {
-      const collected = clusters.get(cluster) ?? nothingCollected();
+      const collected = clusters.get(cluster) ?? nothingCollected(now);
       clusters.set(cluster, collected);
-      if (!review.dryRun) collected.reviews += 1;
-      for (const policy of review.matched) if (addMatches(collected, policy, 1)) collected.hasNews = true;
+
+      for (const policy of review.matched) {
+        const isFirstMatch = addMatches(collected, policy, 1);
+        collected.hasNews ||= isFirstMatch;
+        collected.hasNewRecord ||= isFirstMatch;
+      }
       if (review.dryRun) return;
+
+      collected.reviews += 1;
       collected.dropped += review.moreDecisions ?? 0;
       const time = new Date(now()).toISOString();
-      for (const what of violationsOf(review)) count(collected, JSON.stringify(what), { time, ...what, count: 1 });
+      for (const violation of violationsOf(review)) {
+        const key = JSON.stringify(violation);
+        count(collected, key, { time, ...violation, count: 1 });
+        collected.hasNewRecord ||= !stored.has(cluster, key, now());
+      }
     },
-    async settle(cluster, mayWait) {
+    async settle(cluster) {
       const collected = clusters.get(cluster);
       if (!collected) return;
-      const { hasNews, writtenAt, awaitedUntil } = collected;
-      const pause = (hasNews ? PAUSE_MS : QUIET_PAUSE_MS) - timeSince(writtenAt, now());
-      if (pause > 0 && (mayWait || !takesEarlyWrite(collected, now()))) {
-        if (!mayWait || !hasNews || awaitedUntil >= now()) return;
-        collected.awaitedUntil = now() + pause;
-        await elapsed(pause);
-      }
+
+      const pauseMs = untilDueMs(collected);
+      const isUrgent = isFrozen && collected.hasNewRecord && !collected.allowance.isEmpty();
+      if (pauseMs <= 0 || isUrgent) return write(cluster, collected);
+      if (isFrozen || !collected.hasNews || collected.awaitedUntil >= now()) return;
+
+      collected.awaitedUntil = now() + pauseMs;
+      await elapsed(pauseMs);
       await write(cluster, collected);
+    },
+    async catchUp() {
+      const overdue = [...clusters].filter(
+        ([, collected]) => collected.hasNews && collected.reviews > 0 && untilDueMs(collected) <= 0,
+      );
+      await Promise.all(overdue.slice(0, MAX_CATCH_UP).map(([cluster, collected]) => write(cluster, collected)));
     },
     async flush() {
       await Promise.all([...clusters].map(([cluster, collected]) => write(cluster, collected)));
@@ -154,19 +200,7 @@ export function createViolationLog({ store, now, onLoss }: ViolationLogOptions):
   };
 }
 
-/**
- * Where nothing runs after a response, a denial would wait for the next request, and with a prefilter there may be none. So denials are
- * written at once, from a token bucket that gains one write with each pause.
- */
-function takesEarlyWrite(collected: Collected, now: number): boolean {
-  const refilledAt = Math.max(collected.refilledAt, now) + PAUSE_MS;
-  if (refilledAt > now + EARLY_WRITES * PAUSE_MS) return false;
-  if (![...collected.violations.values()].some(({ action }) => action === 'Deny' || action === 'Error')) return false;
-  collected.refilledAt = refilledAt;
-  return true;
-}
-
-function nothingCollected(): Collected {
+function nothingCollected(now: () => number): Collected {
   return {
     reviews: 0,
     dropped: 0,
@@ -174,9 +208,10 @@ function nothingCollected(): Collected {
     violations: new Map(),
     textLength: 0,
     hasNews: false,
+    hasNewRecord: false,
     writtenAt: Number.NEGATIVE_INFINITY,
     awaitedUntil: Number.NEGATIVE_INFINITY,
-    refilledAt: Number.NEGATIVE_INFINITY,
+    allowance: createWriteAllowance(now),
   };
 }
 

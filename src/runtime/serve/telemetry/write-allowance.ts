@@ -1,0 +1,24 @@
+/** How many batches of a cluster's violations one frozen instance may write ahead of its regular pace: a token bucket. */
+
+/** Enough for a large deployment, and a small part of the `VIOLATION_SLOTS` of an hour. */
+export const BURST_WRITES = 300;
+const MS_PER_WRITE = 20_000;
+
+export interface WriteAllowance {
+  isEmpty(): boolean;
+  /** Uses up one write, if one is left. */
+  spend(): void;
+}
+
+/** `now` gives milliseconds. */
+export function createWriteAllowance(now: () => number): WriteAllowance {
+  let fullAt = Number.NEGATIVE_INFINITY;
+  const isEmpty = (): boolean => fullAt - now() > (BURST_WRITES - 1) * MS_PER_WRITE;
+
+  return {
+    isEmpty,
+    spend() {
+      if (!isEmpty()) fullAt = Math.max(fullAt, now()) + MS_PER_WRITE;
+    },
+  };
+}
