@@ -30,7 +30,7 @@ interface R2ObjectLike {
 }
 
 /** The store in a bucket; `undefined` when the Worker has no such binding. R2 is strongly consistent: the next read sees a write. */
-export function r2Store(bound: R2BucketLike | undefined): BundleStore {
+export function r2Store(bound: R2BucketLike | undefined, sleep?: (milliseconds: number) => Promise<void>): BundleStore {
   const bucket = bound ?? UNBOUND;
   const put = (key: string, bytes: Uint8Array<ArrayBuffer>, onlyIf: R2Condition) =>
     guarded('put', key, async () => {
@@ -50,7 +50,7 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
       return etags;
     });
 
-  return retryingStore({
+  const singleAttempts: BundleStore = {
     get: (key, options = {}) =>
       guarded('get', key, async () => {
         const condition =
@@ -69,7 +69,8 @@ export function r2Store(bound: R2BucketLike | undefined): BundleStore {
     putIfMatch: (key, bytes, etag) => put(key, bytes, { etagMatches: etag }),
     list: async (prefix) => [...(await listEtags(prefix)).keys()],
     listEtags,
-  });
+  };
+  return retryingStore(singleAttempts, sleep);
 }
 
 const noBinding = (): never => {

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { analyticsSink, cloudWatchSink, withMetrics } from '#runtime/serve';
+import { withFailureLog } from '#runtime/serve/telemetry/store-failures.ts';
 import { r2Store } from '#runtime/store/r2.ts';
 import { outcome, review, storeWithCluster, testApp, VALIDATE } from './fixtures.ts';
 
@@ -66,4 +67,37 @@ it('CloudWatch gets admitted reviews as a sum, and everything else at once', () 
       { _aws: { Timestamp: time, CloudWatchMetrics: metrics }, cluster: 'prod', ...values },
     ]);
   }
+});
+
+it.each([
+  ['at the end of a wait for facts', 200, 0],
+  ['after two seconds of silence', 2_000, 1],
+  ['at the timeout of a check', 10_000, 1],
+  ['when a frozen instance wakes', 60_000, 0],
+])('a read that is cut off %s, after %i ms, counts %i failures of the store', async (_, waitedMs, failures) => {
+  const [logs, caller] = [[], new AbortController()];
+  let time = 0;
+  const silent = r2Store({ get: () => new Promise(() => undefined) });
+  const store = withFailureLog({ store: silent, log: (record) => logs.push(record), now: () => time });
+
+  const reading = store.get('facts/prod.json.gz', { signal: caller.signal });
+  time += waitedMs;
+  caller.abort();
+
+  await expect(reading).rejects.toMatchObject({ code: 'unavailable' });
+  expect(logs).toHaveLength(failures);
+});
+
+it.each([
+  ['a full hour', false, async () => ({ kind: 'conflict' })],
+  ['a write that fails', true, () => Promise.reject(new Error('down'))],
+])('violations that are lost to %s count as a failure of the store: %s', async (_, expected, putIfAbsent) => {
+  const store = { ...(await storeWithCluster()), putIfAbsent };
+  const { post, settle, points, logs } = await measured({ store, keepsViolations: true });
+
+  await post(VALIDATE, review());
+  await settle();
+
+  expect(logs.at(-1).event).toBe('lost-violations');
+  expect(points.includes('StoreFailures,prod,1')).toBe(expected);
 });

@@ -1,7 +1,9 @@
 /** Metrics that the platform adds up over all instances, made from the records of the log. docs/reference/interfaces.md lists them. */
+
 import { timeSince } from '#engine/values';
 import type { AppOptions } from '../options.ts';
 import type { LogRecord } from './log.ts';
+import { HOUR_IS_FULL } from './violation-log.ts';
 
 /** Takes the values of one record by metric. `cluster` is empty when the record is about none. */
 type MetricSink = (cluster: string, values: Readonly<Record<string, number>>) => void;
@@ -31,8 +33,10 @@ function valuesOf(record: LogRecord): Readonly<Record<string, number>> | undefin
       };
     case 'check':
       return record.result === 'failed' ? { StoreFailures: 1 } : undefined;
-    case 'store-failure':
     case 'lost-violations':
+      // Users can fill an hour with violations, while the store works.
+      return record.message === HOUR_IS_FULL ? undefined : { StoreFailures: 1 };
+    case 'store-failure':
       return { StoreFailures: 1 };
     case 'rejected-token':
     case 'rejected-source':

@@ -1,8 +1,21 @@
 /** Makes failed reads of the store visible, also in an instance that knows no cluster yet. */
+import { timeSince } from '#engine/values';
 import type { BundleStore } from '#runtime/bundle';
 import { type Rejection, reject } from '#runtime/review';
+import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
+
+/** A store that works answers well within this time. */
+const SLOW_READ_MS = 1_500;
+
+/**
+ * Whether the store is to blame for a read that its caller gave up after this time. A review that waits for a newer
+ * snapshot cuts its last read off at any moment. And a read outlasts the longest timeout only in a frozen instance.
+ */
+function isStoreSilent(waitedMs: number): boolean {
+  return waitedMs >= SLOW_READ_MS && waitedMs < CHECK_TIMEOUT_MS + SLOW_READ_MS;
+}
 
 /** A store that logs its failed reads, at most once a minute for each of its folders: anybody can cause reads. */
 export function withFailureLog({ store, log, now = Date.now }: AppOptions): BundleStore {
@@ -16,7 +29,13 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
   };
   return {
     ...store,
-    get: (key, options) => store.get(key, options).catch((error: unknown) => failed(key, error)),
+    get(key, options) {
+      const started = now();
+      return store.get(key, options).catch((error: unknown) => {
+        if (options?.signal?.aborted && !isStoreSilent(timeSince(started, now()))) throw error;
+        return failed(key, error);
+      });
+    },
     list: (prefix) => store.list(prefix).catch((error: unknown) => failed(prefix, error)),
     ...(listEtags && { listEtags: (prefix) => listEtags(prefix).catch((error: unknown) => failed(prefix, error)) }),
   };
