@@ -16,7 +16,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     cel: { file: 'scripts/bench-cel.mjs', about: 'CEL beside other libraries', nodeFlags: ['--expose-gc'] },
     check: { file: 'test/bench/check.ts', about: '`postern check` on many manifests' },
     cluster: { file: 'scripts/bench-cluster.mjs', about: 'latency and CPU in front of a real API server' },
-    cold: { file: 'scripts/bench-cold-start.mjs', about: 'the first answer of a new instance' },
+    cold: { file: 'test/bench/cold-start.ts', about: 'the first denial of a new instance' },
     growth: { file: 'scripts/bench-growth.mjs', about: 'one server with many policies and clusters' },
     images: { file: 'test/bench/images.ts', about: 'reviews that verify signatures' },
     lookups: { file: 'test/bench/lookups.ts', about: 'reviews that look up other objects' },

@@ -1,131 +1,82 @@
-/** What the cold start benchmark serves: the shipped policies, one review, and a bucket that is part of the script. */
-
-import { readFile } from 'node:fs/promises';
-import { compileSources } from '#authoring/files/compile-sources.ts';
-import { buildRequest, kindsOf } from '#authoring/simulate';
-import { stringifyJson } from '#engine/values';
-import {
-  bundleKey,
-  channelKey,
-  clusterKey,
-  createSigningKey,
-  digestOf,
-  encodeBundle,
-  encodeChannel,
-  factsKey,
-  gzip,
-  readSigningKey,
-  signedStore,
-  toBytes,
-} from '#runtime/bundle';
-import { memoryStore } from '#runtime/store/memory.ts';
-import { s3Store } from '#runtime/store/s3.ts';
-import { functionUrlEvent } from '../hosts/lambda-events.ts';
-import { type S3Double, startS3Double } from '../s3-double.ts';
-
-const NAMES = [
-  'default-resource-requests',
-  'host-namespaces',
-  'image-registries',
-  'inject-sidecar',
-  'latest-tag',
-  'privileged-containers',
-  'required-labels',
-  'security-context-defaults',
-];
-
-export interface Fixture {
-  readonly path: string;
-  readonly review: string;
-  /** The objects of the bucket, in base64. */
-  readonly objects: Readonly<Record<string, string>>;
-  /** The key that signed them. */
-  readonly publicKey: string;
-}
-
-/** The policies compiled, and a pod's creation to validate. */
-export async function fixture(): Promise<Fixture> {
-  const files = NAMES.flatMap((name) => [`policies/${name}/policy.yaml`, `policies/${name}/binding.yaml`]);
-  const paths = [...files, 'policies/image-registries/params.yaml'];
-  const sources = await Promise.all(paths.map(async (name) => ({ name, text: await readFile(name, 'utf8') })));
-  const { compiled } = await compileSources(sources);
-  if (!compiled) throw new Error('the policies do not compile');
-  const bundle = await encodeBundle({ compiled });
-  const token = 'benchmark';
-  const cluster = {
-    cluster: 1,
-    channel: 'stable',
-    tokens: [await digestOf(toBytes(token))],
-    facts: { source: 'snapshot' },
-  };
-  const namespaces = [
-    {
-      apiVersion: 'v1',
-      kind: 'Namespace',
-      metadata: { name: 'default', labels: { 'kubernetes.io/metadata.name': 'default' } },
-    },
-  ];
-  const signer = await readSigningKey(await createSigningKey());
-  const bucket = memoryStore();
-  const store = signedStore(bucket, { trusted: [signer.publicKey], signer });
-  const documents: readonly (readonly [string, Uint8Array<ArrayBuffer>])[] = [
-    [bundleKey(bundle.digest), bundle.bytes],
-    [channelKey('stable'), encodeChannel({ revision: 1, digest: bundle.digest, createdAt: '' })],
-    [clusterKey('prod'), toBytes(JSON.stringify(cluster))],
-    [factsKey('prod'), gzip(toBytes(JSON.stringify({ facts: 1, time: '2026-01-01T00:00:00Z', namespaces })))],
-  ];
-  const objects: [string, string][] = [];
-  for (const [key, bytes] of documents) {
-    await store.putIfAbsent(key, bytes);
-    const stored = await bucket.get(key);
-    if (stored.kind === 'object') objects.push([key, Buffer.from(stored.bytes).toString('base64')]);
-  }
-  const container = { name: 'app', image: 'registry.example.com/app:1', resources: {} };
-  const object = {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'web' },
-    spec: { containers: [container] },
-    status: {},
-  };
-  const request = buildRequest({ object }, kindsOf({}));
-  return {
-    path: `/v1/clusters/prod/${token}/validate`,
-    review: stringifyJson({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request }),
-    objects: Object.fromEntries(objects),
-    publicKey: signer.publicKey,
-  };
-}
-
-/** An S3 server with the objects, and the event that AWS makes of the review. */
-export async function lambdaFixture({ objects, path, review }: Fixture): Promise<{ server: S3Double; event: object }> {
-  const server = await startS3Double();
-  const { bucket, endpoint, region, credentials } = server;
-  const store = s3Store({ bucket, client: { endpoint, region, credentials, forcePathStyle: true } });
-  for (const [key, text] of Object.entries(objects))
-    await store.putIfAbsent(key, new Uint8Array(Buffer.from(text, 'base64')));
-  const headers = { 'content-type': 'application/json' };
-  return { server, event: functionUrlEvent({ method: 'POST', path, headers, body: review }) };
-}
-
 /**
- * The worker's source with a bucket in it: loaded isolates have no bindings of their own. The bucket needs `latencyMs` for each object.
+ * `npm run bench -- cold [--rounds 7] [--other <dist>] [--project <folder>]`: the CPU time of a new instance, from the
+ * start of its process to its first denial, on the hosts of test/hosts. Linux only.
+ *
+ * `--other` measures another build in the same run. `--project` keeps the project there for the next run.
  */
-export function withBucket(
-  source: string,
-  { objects, publicKey }: Pick<Fixture, 'objects' | 'publicKey'>,
-  latencyMs: number,
-): string {
-  const exported = /export\s*\{\s*([\w$]+) as default\s*\};?\s*$/.exec(source);
-  if (!exported) throw new Error('the worker has no default export where it was expected');
-  const bucket = `
-const objects = ${JSON.stringify(objects)};
-const BUNDLES = { async get(key) {
-  if (${latencyMs} > 0) await new Promise((resolve) => setTimeout(resolve, ${latencyMs}));
-  if (!Object.hasOwn(objects, key)) return null;
-  const bytes = Uint8Array.from(atob(objects[key]), (char) => char.charCodeAt(0));
-  return { etag: key, size: bytes.length, arrayBuffer: async () => bytes.buffer };
-} };
-export default { fetch: (request, env, context) => ${exported[1]}.fetch(request, { BUNDLES, POSTERN_PUBLIC_KEYS: ${JSON.stringify(publicKey)} }, context) };`;
-  return source.slice(0, exported.index) + bucket;
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { loadavg, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { startLambdaHost } from '../hosts/lambda.ts';
+import { send } from '../hosts/send.ts';
+import { startWorkerHost } from '../hosts/worker.ts';
+import { coldFixture } from './cold/fixture.ts';
+
+const text = { type: 'string' } as const;
+const { rounds = 7, other, project } = parseArgs({ options: { rounds: text, other: text, project: text } }).values;
+
+const scratch = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+const fixture = await coldFixture(resolve(project ?? join(scratch, 'project')));
+
+/** Milliseconds of all threads of a process. The first field of `schedstat` has nanoseconds. */
+function cpuMs(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'));
+  return threads.reduce((sum, line) => sum + Number.parseInt(line, 10) / 1e6, 0);
 }
+
+async function measure(host, { code, variables, isProbed }) {
+  await host.deploy({ POSTERN_PUBLIC_KEYS: fixture.publicKey, POSTERN_LOG_LEVEL: 'warn', ...variables }, code);
+  await host.warm?.();
+  if (isProbed) await send(host, fixture.probe);
+  const [pid] = host.pids();
+  const start = cpuMs(pid);
+
+  const { body } = await send(host, fixture.violation);
+  const total = cpuMs(pid);
+  if (!body.includes('"allowed":false')) throw new Error(`no denial: ${body} ${JSON.stringify(host.logs)}`);
+
+  await send(host, fixture.violation);
+  return { start, first: total - start, total, next: cpuMs(pid) - total };
+}
+
+/** Runs the candidates in turns, and prints their medians. The ratio is to the total of `baseline`. */
+async function compare(title: string, host, baseline: string, candidates) {
+  for (const key of await fixture.store.list('')) await host.store.putIfAbsent(key, (await fixture.store.get(key)).bytes);
+
+  const runs = Object.fromEntries(Object.keys(candidates).map((name) => [name, []]));
+  try {
+    for (let round = 0; round < Number(rounds); round++)
+      for (const [name, candidate] of Object.entries(candidates)) runs[name].push(await measure(host, candidate));
+  } finally {
+    await host.stop();
+  }
+
+  const median = (name, field) => runs[name].map((run) => run[field]).sort((a, b) => a - b)[Math.floor(rounds / 2)];
+  console.log(`\n| ${title} | start | first denial | both | times ${baseline} | next denial |\n|---|---|---|---|---|---|`);
+  for (const name of Object.keys(runs)) {
+    const [start, first, total, next] = ['start', 'first', 'total', 'next'].map((field) => median(name, field).toFixed());
+    console.log(`| ${name} | ${start} | ${first} | ${total} | ${(total / median(baseline, 'total')).toFixed(2)} | ${next} |`);
+  }
+}
+
+const builds = (codeIn) => ({
+  postern: { code: codeIn('dist'), variables: { POSTERN_VIOLATIONS: 'false' } },
+  'postern, storing the violation': { code: codeIn('dist'), variables: { POSTERN_VIOLATIONS: 'true' } },
+  'postern, with a probe in the start': { code: codeIn('dist'), isProbed: true },
+  ...(other && { 'the other build': { code: codeIn(other) } }),
+});
+const handler = (folder, file) => ({ task: resolve(folder), Handler: `${file}.handler`, MemorySize: 1024 });
+
+await compare('Lambda', await startLambdaHost(), 'the floor', {
+  'an empty handler': { code: handler('test/bench/cold', 'empty') },
+  'the floor': { code: handler('test/bench/cold', 'floor') },
+  ...builds((dist) => handler(dist, 'lambda/index')),
+});
+await compare('Worker', await startWorkerHost({ isolates: 1 }), other ? 'the other build' : 'an empty Worker', {
+  'an empty Worker': { code: 'test/bench/cold/worker' },
+  ...builds((dist) => join(dist, 'worker')),
+});
+
+console.log(`\nCPU milliseconds, medians of ${rounds}; load average ${loadavg()[0].toFixed(1)}`);
+rmSync(scratch, { recursive: true });

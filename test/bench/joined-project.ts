@@ -39,7 +39,7 @@ export async function measured(command: string, cwd: string, ...args: readonly s
 }
 
 /** Fills an empty folder. The clusters differ in their credentials, and in one label with three values. */
-export async function writeProject(command: string, folder: string, clusters: number, leftOut: string): Promise<void> {
+export async function writeProject(command: string, folder: string, clusters: number, leftOut = ''): Promise<void> {
   await measured(command, folder, 'init', '.', '--url', `https://127.0.0.1:${await freePort()}`);
   rmSync(join(folder, 'policies'), { recursive: true });
   const shipped = readdirSync(join(command, '../../policies'));
@@ -68,13 +68,19 @@ export async function serve(command: string, cwd: string): Promise<() => void> {
   return () => server.kill();
 }
 
+/** A cluster in memory that has applied its exported webhooks. It calls them through `fetch`. */
+export function clusterWithWebhooks(folder: string, name: string, fetch) {
+  const cluster = fakeCluster(name, fetch, KUBERNETES);
+  const webhooks = JSON.stringify(webhooksIn(readFileSync(join(folder, 'out', name, 'webhooks.yaml'), 'utf8')));
+  cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder({}), tokenOf(name))));
+  return cluster;
+}
+
 /** Each cluster, which is one in memory, applies its webhooks. The real sender's code then stores its snapshot and its probe. */
 export async function runSenders(folder: string): Promise<void> {
   const fleet = await openFleet(await loadProject(folder), terminal());
   const run = async (name: string) => {
-    const cluster = fakeCluster(name, (url, { body }) => callFunction(fleet, url, body), KUBERNETES);
-    const webhooks = JSON.stringify(webhooksIn(readFileSync(join(folder, 'out', name, 'webhooks.yaml'), 'utf8')));
-    cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder({}), tokenOf(name))));
+    const cluster = clusterWithWebhooks(folder, name, (url, { body }) => callFunction(fleet, url, body));
     const inCluster = { ...fleet, cluster: () => cluster.client };
     await sendFacts(inCluster, name);
     await sendProbe(inCluster, name);
@@ -83,6 +89,6 @@ export async function runSenders(folder: string): Promise<void> {
   await pMap(Object.keys(fleet.project.clusters), run, { concurrency: 16 });
 }
 
-function callFunction(fleet, url: string, body: string) {
+export function callFunction(fleet, url: string, body: string) {
   return fleet.call(new URL(url).pathname, { body, headers: { 'content-type': 'application/json' } });
 }

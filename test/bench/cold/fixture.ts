@@ -1,0 +1,70 @@
+/** What a cold instance meets: the store of a real project with one joined cluster, and that cluster's calls. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { terminal } from '#apps/cli/terminal.ts';
+import { sendFacts } from '#fleet/operations/facts/send.ts';
+import { openFleet } from '#fleet/operations/fleet.ts';
+import { loadProject } from '#fleet/project';
+import { fileStore } from '#runtime/store/fs.ts';
+import { sendProbe } from '#sender/send-probe.ts';
+import { compliantTemplate } from '../../compiler/prefilter/workloads.ts';
+import { namespace } from '../../fleet/operations/manifests.ts';
+import { callFunction, clusterWithWebhooks, measured, runSenders, serve, writeProject } from '../joined-project.ts';
+
+const COMMAND = resolve('dist/postern.mjs');
+const CLUSTER = 'cluster-0';
+const NAMESPACES = 100;
+
+/** Makes the project in `folder`, unless that exists. The snapshot is always new. */
+export async function coldFixture(folder: string) {
+  const isNew = !existsSync(folder);
+  if (isNew) {
+    mkdirSync(folder, { recursive: true });
+    await writeProject(COMMAND, folder, 1);
+  }
+
+  const stop = await serve(COMMAND, folder);
+  try {
+    if (isNew) {
+      // The webhooks wait for the sender's facts, and come with the second sync.
+      await measured(COMMAND, folder, 'sync');
+      await runSenders(folder);
+      await measured(COMMAND, folder, 'sync');
+    }
+    return { store: fileStore(join(folder, 'store')), ...(await recordCalls(folder)) };
+  } finally {
+    stop();
+  }
+}
+
+async function recordCalls(folder: string) {
+  const fleet = await openFleet(await loadProject(folder), terminal());
+  const calls = [];
+  const cluster = clusterWithWebhooks(folder, CLUSTER, (url, { body }) => {
+    const path = `${new URL(url).pathname}?timeout=30s`;
+    calls.push({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body });
+    return callFunction(fleet, url, body);
+  });
+  for (let index = 0; index < NAMESPACES; index++) cluster.put(namespace(`team-${index}`), networkPolicy(`team-${index}`));
+
+  const inCluster = { ...fleet, cluster: () => cluster.client };
+  await sendFacts(inCluster, CLUSTER);
+  await sendProbe(inCluster, CLUSTER);
+  const probe = calls.at(-1);
+
+  const { message } = await cluster.create(privilegedPod());
+  if (!message.includes('privileged')) throw new Error(`the Pod is not denied as expected: ${message}`);
+  return { publicKey: fleet.project.publicKeys[0], probe, violation: calls.at(-1) };
+}
+
+function networkPolicy(namespace: string) {
+  const spec = { podSelector: {}, policyTypes: ['Ingress'] };
+  return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'default', namespace }, spec };
+}
+
+function privilegedPod() {
+  const { metadata, spec } = compliantTemplate('web');
+  spec.restartPolicy = 'Never';
+  spec.containers[0].securityContext.privileged = true;
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name: 'web', namespace: 'team-0' }, spec };
+}
