@@ -4,13 +4,12 @@
  * Each test goes on from the one before.
  *
  * moto makes no function URL, alarm, bucket policy or stack output, and drops the function's architecture and log settings. It runs functions only in
- * Docker, so the archive runs in a process of this Node. osls is that of this repository: the steps with npm are left out.
+ * Docker, so the archive runs on the host of test/hosts. osls is that of this repository: the steps with npm are left out.
  */
 import { createHash } from 'node:crypto';
 import { appendFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import { unzipSync } from 'fflate';
+import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, inject, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { selfSigned } from '#apps/cli/certificate.ts';
@@ -18,13 +17,16 @@ import { policy } from '../fleet/operations/manifests.ts';
 import { roleIn } from '../fleet/scaffold/iam.ts';
 import { runIn, TEMPLATE } from '../fleet/scaffold/packaged.ts';
 import { GO_SETTINGS } from '../go-settings.ts';
+import { startLambdaHost } from '../hosts/lambda.ts';
+import { unpackArchive } from '../hosts/lambda-archive.ts';
+import { eventByCaller } from '../hosts/lambda-events.ts';
+import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { startCluster } from './cluster.ts';
-import { startFunctionUrl } from './function-url.ts';
 import { interpolate, runs } from './production/expressions.ts';
 import { soon } from './soon.ts';
 
-const python = await awsPrograms();
+const python = (await lambdaRuntime()) && (await awsPrograms());
 const it = test.skipIf(!python);
 const PATH = `${python}:${inject('programs')}:${process.env.PATH}`;
 let [parent, cluster, account, lambda, deployed, resources] = [];
@@ -39,15 +41,11 @@ const shell = (folder, line, variables = {}) =>
     ...variables,
   });
 
-function coldStart(changes = {}) {
-  const env = {
-    ...deployed.Environment.Variables,
-    ...account.as('function'),
-    AWS_LAMBDA_FUNCTION_NAME: deployed.FunctionName,
-    AWS_LAMBDA_LOG_FORMAT: resources.AdmissionLambdaFunction.Properties.LoggingConfig.LogFormat,
-    ...changes,
-  };
-  return lambda.coldStart(at('task'), deployed.Handler, env);
+async function coldStart(changes = {}) {
+  const { LoggingConfig } = resources.AdmissionLambdaFunction.Properties;
+  const variables = { ...deployed.Environment.Variables, ...account.as('function'), ...changes };
+  await lambda.deploy(variables, { ...deployed, LoggingConfig, task: at('task') });
+  await lambda.warm();
 }
 
 /** Runs the shell steps of a job with the role that it assumes, and returns the output of the last. */
@@ -118,10 +116,7 @@ async function startDeployed() {
   await shell('.', `aws s3 cp s3://${bucket}${new URL(Code.Location).pathname} deployed.zip`);
   const archive = await readFile(at('deployed.zip'));
   expect(createHash('sha256').update(archive).digest('base64')).toBe(deployed.CodeSha256);
-  for (const [name, bytes] of Object.entries(unzipSync(archive))) {
-    await mkdir(dirname(at('task', name)), { recursive: true });
-    await writeFile(at('task', name), bytes);
-  }
+  await unpackArchive(at('deployed.zip'), at('task'));
   await coldStart();
 }
 
@@ -133,7 +128,7 @@ beforeAll(async () => {
   [cluster, account, lambda] = await Promise.all([
     startCluster(inject('programs')),
     startAccount(python),
-    startFunctionUrl(tls),
+    startLambdaHost({ tls, eventOf: eventByCaller }),
   ]);
 });
 afterAll(async () => {

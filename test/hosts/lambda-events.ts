@@ -11,6 +11,13 @@ export function functionUrlEvent(sent: Sent): object {
   return event(sent, 'abc123.lambda-url.eu-central-1.on.aws', '$default', true);
 }
 
+/** The same, for tests of source ranges. All callers are on this machine, but only the API server keeps that address. */
+export function eventByCaller(sent: Sent): object {
+  const made = functionUrlEvent(sent);
+  if (sent.headers['user-agent'] !== 'kube-apiserver-admission') made.requestContext.http.sourceIp = '198.51.100.1';
+  return made;
+}
+
 /** API Gateway, REST API: payload version 1.0. */
 export function restApiEvent(sent: Sent): object {
   return firstVersionEvent(sent, {

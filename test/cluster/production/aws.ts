@@ -1,19 +1,20 @@
 /** An AWS account: a real S3 server behind the gateway that enforces IAM policies, stacks of roles, and the packaged function. */
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { unzipSync } from 'fflate';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { parse } from 'yaml';
 import { allows, rightsOf, roleIn } from '../../fleet/scaffold/iam.ts';
 import { packageLambda } from '../../fleet/scaffold/packaged.ts';
+import { startLambdaHost } from '../../hosts/lambda.ts';
+import { unpackArchive } from '../../hosts/lambda-archive.ts';
+import { eventByCaller } from '../../hosts/lambda-events.ts';
 import { startGateway } from '../aws-account.ts';
-import { startFunctionUrl } from '../function-url.ts';
 import { startS3Server } from '../s3-server.ts';
 import { awsCli, emptyAccount } from './aws-cli.ts';
 import { byCommand } from './stand-ins.ts';
 
 export async function startAws(folder, programs, tls) {
-  const [s3, lambda] = await Promise.all([startS3Server(programs), startFunctionUrl(tls)]);
+  const [s3, lambda] = await Promise.all([startS3Server(programs), startLambdaHost({ tls, eventOf: eventByCaller })]);
   const gateway = await startGateway(Number(new URL(s3.endpoint).port), s3.credentials.accessKeyId);
   const trusts = new Map();
   const packages = new Map();
@@ -29,10 +30,7 @@ export async function startAws(folder, programs, tls) {
     const task = join(folder, `task-${createHash('sha256').update(Buffer.concat(sources)).digest('hex')}`);
     if (packages.has(task)) return packages.get(task);
     const Resources = await packageLambda(cwd, { AWS_REGION: s3.region });
-    for (const [name, bytes] of Object.entries(unzipSync(await readFile(join(cwd, '.serverless/admission.zip'))))) {
-      await mkdir(dirname(join(task, name)), { recursive: true });
-      await writeFile(join(task, name), bytes);
-    }
+    await unpackArchive(join(cwd, '.serverless/admission.zip'), task);
     const { rights } = roleIn({ Resources }, 'IamRoleLambdaExecution', { 'AWS::Region': s3.region });
     return packages.set(task, { task, rights, ...Resources.AdmissionLambdaFunction.Properties }).get(task);
   }
@@ -46,14 +44,11 @@ export async function startAws(folder, programs, tls) {
     state.deployed = wanted;
     state.functions[wanted.FunctionName] = wanted.Environment.Variables;
     gateway.roles.set('function', wanted.rights);
-    await lambda.coldStart(wanted.task, wanted.Handler, {
-      ...wanted.Environment.Variables,
-      ...network,
-      ...as('function'),
-      AWS_REGION: s3.region,
-      AWS_LAMBDA_FUNCTION_NAME: wanted.FunctionName,
-      AWS_LAMBDA_LOG_FORMAT: wanted.LoggingConfig.LogFormat,
-    });
+    await lambda.deploy(
+      { ...wanted.Environment.Variables, ...network, ...as('function'), AWS_REGION: s3.region },
+      wanted,
+    );
+    await lambda.warm();
     return 'Service deployed\n';
   }
 

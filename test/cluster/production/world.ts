@@ -10,6 +10,7 @@ import { stringify } from 'yaml';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { condaPrograms } from '../../conda.ts';
 import { GO_SETTINGS } from '../../go-settings.ts';
+import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { missing } from '../../missing.ts';
 import { imageOf, releasedPackage } from '../../released-package.ts';
 import { startCluster } from '../cluster.ts';
@@ -25,7 +26,7 @@ import { startIsolation } from './isolation.ts';
 import { mustBash } from './shell.ts';
 import { startStandIns } from './stand-ins.ts';
 
-const installed = await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2');
+const installed = (await lambdaRuntime()) && (await condaPrograms('bubblewrap=0.11.1', 'jq=1.8.2'));
 const canSandbox =
   installed && spawnSync(join(installed, 'bwrap'), ['--unshare-user', '--ro-bind', '/', '/', 'true']).status === 0;
 /** Absent without micromamba, and where the system allows no user namespaces: the tests are then skipped. */
