@@ -8,7 +8,7 @@ import {
   type Platform,
   withMetrics,
 } from '#runtime/serve';
-import { readRegistryAuth, readSettings, trustedStore } from '#runtime/settings';
+import { misconfiguredApp, readRegistryAuth, readSettings, trustedStore, writeToConsole } from '#runtime/settings';
 import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
 import reserve from './reserve.mjs';
@@ -38,18 +38,28 @@ const WORKERS: Platform = {
   },
 };
 
-// INVARIANT: the app holds plain values only. A promise in it would hang the requests that wait for another one's.
-let app: App | undefined;
-
-export default {
-  fetch(request: Request, env: Env, context: Parameters<App['fetch']>[2]): Response | Promise<Response> {
-    app ??= createApp({
+function configure(env: Env): Pick<App, 'fetch'> {
+  const metrics = env.METRICS && analyticsSink(env.METRICS);
+  try {
+    const settings = readSettings(env);
+    return createApp({
       store: trustedStore(withReserve(r2Store(env.BUNDLES), reserve), env),
       decider: createDecider({ ...WORKERS.limits, credentials: readRegistryAuth(env) }),
       platform: WORKERS,
-      ...readSettings(env),
-      log: withMetrics(readSettings(env).log, env.METRICS && analyticsSink(env.METRICS)),
+      ...settings,
+      log: withMetrics(settings.log, metrics),
     });
+  } catch (error) {
+    return misconfiguredApp(error, '`[vars]` in wrangler.toml', withMetrics(writeToConsole, metrics));
+  }
+}
+
+// INVARIANT: the app holds plain values only. A promise in it would hang the requests that wait for another one's.
+let app: Pick<App, 'fetch'> | undefined;
+
+export default {
+  fetch(request: Request, env: Env, context: Parameters<App['fetch']>[2]): Response | Promise<Response> {
+    app ??= configure(env);
     return app.fetch(request, env, context);
   },
 };

@@ -21,7 +21,9 @@ const fixture = await coldFixture(resolve(project ?? join(scratch, 'project')));
 
 /** Milliseconds of all threads of a process. The first field of `schedstat` has nanoseconds. */
 function cpuMs(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'));
+  const threads = readdirSync(`/proc/${pid}/task`).map((id) =>
+    readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'),
+  );
   return threads.reduce((sum, line) => sum + Number.parseInt(line, 10) / 1e6, 0);
 }
 
@@ -42,7 +44,8 @@ async function measure(host, { code, variables, isProbed }) {
 
 /** Runs the candidates in turns, and prints their medians. The ratio is to the total of `baseline`. */
 async function compare(title: string, host, baseline: string, candidates) {
-  for (const key of await fixture.store.list('')) await host.store.putIfAbsent(key, (await fixture.store.get(key)).bytes);
+  for (const key of await fixture.store.list(''))
+    await host.store.putIfAbsent(key, (await fixture.store.get(key)).bytes);
 
   const runs = Object.fromEntries(Object.keys(candidates).map((name) => [name, []]));
   try {
@@ -53,10 +56,16 @@ async function compare(title: string, host, baseline: string, candidates) {
   }
 
   const median = (name, field) => runs[name].map((run) => run[field]).sort((a, b) => a - b)[Math.floor(rounds / 2)];
-  console.log(`\n| ${title} | start | first denial | both | times ${baseline} | next denial |\n|---|---|---|---|---|---|`);
+  console.log(
+    `\n| ${title} | start | first denial | both | times ${baseline} | next denial |\n|---|---|---|---|---|---|`,
+  );
   for (const name of Object.keys(runs)) {
-    const [start, first, total, next] = ['start', 'first', 'total', 'next'].map((field) => median(name, field).toFixed());
-    console.log(`| ${name} | ${start} | ${first} | ${total} | ${(total / median(baseline, 'total')).toFixed(2)} | ${next} |`);
+    const [start, first, total, next] = ['start', 'first', 'total', 'next'].map((field) =>
+      median(name, field).toFixed(),
+    );
+    console.log(
+      `| ${name} | ${start} | ${first} | ${total} | ${(total / median(baseline, 'total')).toFixed(2)} | ${next} |`,
+    );
   }
 }
 

@@ -2,14 +2,15 @@
 import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { Miniflare } from 'miniflare';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
-import { httpApiEvent } from '../hosts/lambda-events.ts';
+import { startLambdaHost } from '../hosts/lambda.ts';
+import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
+import { send } from '../hosts/send.ts';
+import { startWorkerHost } from '../hosts/worker.ts';
 import { review } from '../runtime/serve/fixtures.ts';
 import { startNode } from './platforms.ts';
 
@@ -52,32 +53,13 @@ const untagged = {
 const decided = { response: { allowed: true, warnings: [expect.stringContaining('without a fixed version')] } };
 
 it('a Worker', async () => {
-  const outage = `import { WorkerEntrypoint } from 'cloudflare:workers';
-    export default class extends WorkerEntrypoint { async get() { throw new Error('outage'); } }`;
-  const common = { modules: true, compatibilityDate: '2026-04-01' } as const;
-  const miniflare = new Miniflare({
-    cf: false,
-    handleRuntimeStdio: (stdout, stderr) => {
-      stdout.resume();
-      stderr.resume();
-    },
-    workers: [
-      {
-        ...common,
-        name: 'postern',
-        modulesRoot: join(folder, 'worker'),
-        scriptPath: join(folder, 'worker/index.mjs'),
-        bindings: { POSTERN_PUBLIC_KEYS: publicKey },
-        serviceBindings: { BUNDLES: 'outage' },
-      },
-      { ...common, name: 'outage', script: outage },
-    ],
-  });
-  const url = new URL(PATH, await miniflare.ready);
-  const response = await fetch(url, { method: 'POST', headers, body: review(untagged) });
-  expect(await response.json()).toMatchObject(decided);
-  await miniflare.dispose();
-}, 60_000);
+  const host = await startWorkerHost({ isolates: 1, errorRate: 1 });
+  onTestFinished(host.stop);
+  await host.deploy({ POSTERN_PUBLIC_KEYS: publicKey }, join(folder, 'worker'));
+
+  const { body } = await send(host, { method: 'POST', path: PATH, headers, body: review(untagged) });
+  expect(JSON.parse(body)).toMatchObject(decided);
+});
 
 /** A bucket that does not answer: nothing listens there. */
 const bucket = () => ({
@@ -95,11 +77,12 @@ it('a Node server', async () => {
   await server.stop();
 });
 
-it('a Lambda function', async () => {
-  onTestFinished(() => void vi.unstubAllEnvs().restoreAllMocks());
-  for (const [name, value] of Object.entries({ ...bucket(), POSTERN_BUCKET: 'bundles' })) vi.stubEnv(name, value);
-  vi.spyOn(console, 'log').mockImplementation(() => undefined);
-  const { handler } = await import(pathToFileURL(join(folder, 'lambda/index.mjs')).href);
-  const { body } = await handler(httpApiEvent({ method: 'POST', path: PATH, headers, body: review(untagged) }));
+it.skipIf(!(await lambdaRuntime()))('a Lambda function', async () => {
+  const host = await startLambdaHost();
+  onTestFinished(host.stop);
+  host.bucket.always = 'hang';
+  await host.deploy({ POSTERN_PUBLIC_KEYS: publicKey }, { task: folder, Handler: 'lambda/index.handler' });
+
+  const { body } = await send(host, { method: 'POST', path: `${PATH}?timeout=30s`, headers, body: review(untagged) });
   expect(JSON.parse(body)).toMatchObject(decided);
 });

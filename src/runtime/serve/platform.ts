@@ -13,6 +13,8 @@ export interface Platform {
   readonly arrivalTime?: (context: Context) => number | undefined;
   /** The caller's IP address as the platform saw it, for source ranges. */
   readonly sourceAddress?: (context: Context) => string | undefined;
+  /** Makes the 200 with a verdict, where there is a cheaper way than `new Response`. */
+  readonly verdictResponse?: (body: string, headers: Readonly<Record<string, string>>) => Response;
   readonly limits?: PlatformLimits;
 }
 

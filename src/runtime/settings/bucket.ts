@@ -3,7 +3,7 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import type { BundleStore } from '#runtime/bundle';
 import { requireConditionalWrites } from '#runtime/store/conditional-writes.ts';
 import { s3Store } from '#runtime/store/s3.ts';
-import { textOf } from './variables.ts';
+import { SettingError, textOf } from './variables.ts';
 
 // Node 20 is supported. The warning of the AWS SDK about it is for developers, not for users of a command.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
@@ -27,13 +27,13 @@ function ownKey(variables: object): Pick<S3ClientConfig, 'credentials'> {
   const accessKeyId = textOf(variables, 'POSTERN_STORE_ACCESS_KEY_ID');
   const secretAccessKey = textOf(variables, 'POSTERN_STORE_SECRET_ACCESS_KEY');
   if (!accessKeyId !== !secretAccessKey)
-    throw new Error('POSTERN_STORE_ACCESS_KEY_ID and POSTERN_STORE_SECRET_ACCESS_KEY must be set together');
+    throw new SettingError('POSTERN_STORE_ACCESS_KEY_ID and POSTERN_STORE_SECRET_ACCESS_KEY must be set together');
   return accessKeyId ? { credentials: { accessKeyId, secretAccessKey } } : {};
 }
 
 /** The bucket that `POSTERN_BUCKET` and `POSTERN_PREFIX` name. Its documents are not checked yet. Throws when there is none. */
 export function openBucket(variables: object): BundleStore {
   const bucket = textOf(variables, 'POSTERN_BUCKET');
-  if (bucket === '') throw new Error('POSTERN_BUCKET must name the bucket of the bundles');
+  if (bucket === '') throw new SettingError('POSTERN_BUCKET must name the bucket of the bundles');
   return bucketStore(bucket, textOf(variables, 'POSTERN_PREFIX').replace(/\/$/, ''), variables);
 }

@@ -1,3 +1,4 @@
-export { readSettings } from './read-settings.ts';
+export { misconfiguredApp } from './misconfigured.ts';
+export { readSettings, writeToConsole } from './read-settings.ts';
 export { readRegistryAuth } from './registry-auth.ts';
 export { trustedStore } from './trusted-store.ts';

@@ -1,7 +1,7 @@
 /** The settings that all platforms share, from variables of the environment. */
 import { isDigest, isName } from '#runtime/bundle';
 import { type AppOptions, filterLog, LOG_LEVELS, type Log, logLine } from '#runtime/serve';
-import { textOf } from './variables.ts';
+import { SettingError, textOf } from './variables.ts';
 
 type Settings = Pick<
   AppOptions,
@@ -27,17 +27,17 @@ export function readSettings(variables: object, write: Log = writeToConsole): Se
       .map((item) => item.trim())
       .filter((item) => item !== '');
     const wrong = items.find((item) => !accepts(item));
-    if (wrong !== undefined) throw new Error(`${name} must hold ${what}`);
+    if (wrong !== undefined) throw new SettingError(`${name} must hold ${what}`);
     return items;
   };
   const number = <K extends string>(name: string, key: K): { readonly [key in K]?: number } => {
     if (text(name) === '') return {};
     const value = Number(text(name));
-    if (!(value > 0 && value < Number.POSITIVE_INFINITY)) throw new Error(`${name} must be a number above 0`);
+    if (!(value > 0 && value < Number.POSITIVE_INFINITY)) throw new SettingError(`${name} must be a number above 0`);
     return { [key]: value } as { readonly [key in K]?: number };
   };
   const violations = text('POSTERN_VIOLATIONS');
-  if (!['', 'true', 'false'].includes(violations)) throw new Error('POSTERN_VIOLATIONS must be true or false');
+  if (!['', 'true', 'false'].includes(violations)) throw new SettingError('POSTERN_VIOLATIONS must be true or false');
   return {
     clusters: list('POSTERN_CLUSTERS', isName, 'names of clusters'),
     statusTokens: list('POSTERN_STATUS_TOKENS', isDigest, '`sha256-<hex>` digests of tokens'),
@@ -49,13 +49,13 @@ export function readSettings(variables: object, write: Log = writeToConsole): Se
   };
 }
 
-const writeToConsole: Log = (record) => console.log(logLine(record, Date.now()));
+export const writeToConsole: Log = (record) => console.log(logLine(record, Date.now()));
 
 function readLog(variables: object, write: Log): Log {
   const name = textOf(variables, 'POSTERN_LOG_LEVEL').toLowerCase() || 'info';
   const level = LOG_LEVELS.find((known) => known === name);
-  if (!level) throw new Error(`POSTERN_LOG_LEVEL must be one of ${LOG_LEVELS.join(', ')}`);
+  if (!level) throw new SettingError(`POSTERN_LOG_LEVEL must be one of ${LOG_LEVELS.join(', ')}`);
   const sample = Number(textOf(variables, 'POSTERN_LOG_SAMPLE'));
-  if (!(sample >= 0 && sample <= 1)) throw new Error('POSTERN_LOG_SAMPLE must be a number from 0 to 1');
+  if (!(sample >= 0 && sample <= 1)) throw new SettingError('POSTERN_LOG_SAMPLE must be a number from 0 to 1');
   return filterLog(write, level, sample);
 }

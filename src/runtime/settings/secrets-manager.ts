@@ -2,6 +2,7 @@
 
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { abortable } from '#runtime/bundle';
+import { orAfter } from '#runtime/facts';
 import type { AppOptions } from '#runtime/serve';
 import { awsProxyConfig } from '#runtime/store/aws-proxy.ts';
 import { readUnsealingKey } from './unsealing-key.ts';
@@ -13,17 +14,19 @@ const RETRY_MS = 30_000;
 /**
  * Returns a getter of what `create` makes from the key: that of the secret `POSTERN_UNSEALING_KEY_SECRET`, or else `POSTERN_UNSEALING_KEY`.
  * While the secret cannot be read, it is made without a key, because most reviews need none. The failure is logged, and a later call retries.
+ * The getter waits at most `waitMs` for a read, which then goes on.
  */
 export function withUnsealingKey<T>(
   variables: object,
   log: AppOptions['log'],
   create: (key: string | undefined) => T,
-): () => Promise<T> {
+): (waitMs?: number) => Promise<T> {
   const name = textOf(variables, 'POSTERN_UNSEALING_KEY_SECRET');
   let made = create(readUnsealingKey(variables));
   let dueAt = name === '' ? Number.POSITIVE_INFINITY : 0;
-  return async () => {
-    if (Date.now() < dueAt) return made;
+  let reading: Promise<void> | undefined;
+
+  const read = async (): Promise<void> => {
     dueAt = Date.now() + RETRY_MS;
     try {
       made = create(await readSecret(name));
@@ -31,6 +34,12 @@ export function withUnsealingKey<T>(
     } catch (error) {
       log({ event: 'error', message: `the secret \`${name}\` cannot be used: ${String(error)}` });
     }
+    reading = undefined;
+  };
+
+  return async (waitMs) => {
+    if (Date.now() >= dueAt) reading ??= read();
+    if (reading) await (waitMs === undefined ? reading : orAfter(waitMs, reading, () => undefined));
     return made;
   };
 }

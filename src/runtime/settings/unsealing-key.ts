@@ -1,13 +1,13 @@
 import { createPrivateKey } from 'node:crypto';
 import { fromPem } from '#runtime/bundle';
-import { textOf } from './variables.ts';
+import { SettingError, textOf } from './variables.ts';
 
 /** `POSTERN_UNSEALING_KEY`: the private key for tokens of clusters, in PEM; `undefined` when it is absent. Throws for anything else. */
 export function readUnsealingKey(variables: object): string | undefined {
   const pem = textOf(variables, 'POSTERN_UNSEALING_KEY');
   if (pem === '') return undefined;
   if (curveOf(pem) === 'prime256v1') return pem;
-  throw new Error(
+  throw new SettingError(
     'POSTERN_UNSEALING_KEY must be the private key that `postern init` wrote into .postern/unsealing-key.pem',
   );
 }

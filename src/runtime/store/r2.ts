@@ -73,10 +73,16 @@ export function r2Store(bound: R2BucketLike | undefined, sleep?: (milliseconds: 
   return retryingStore(singleAttempts, sleep);
 }
 
-const noBinding = (): never => {
-  throw new StoreError('denied', 'the Worker has no R2 bucket with the binding `BUNDLES`: see wrangler.toml');
+function noBinding(operation: string, key: string): never {
+  const why = 'the Worker has no R2 bucket with the binding `BUNDLES`: add it to wrangler.toml, and deploy again';
+  throw new StoreError('denied', `${operation} \`${key}\`: ${why}`);
+}
+
+const UNBOUND: R2BucketLike = {
+  get: (key) => noBinding('get', key),
+  put: (key) => noBinding('put', key),
+  list: ({ prefix }) => noBinding('list', prefix),
 };
-const UNBOUND: R2BucketLike = { get: noBinding, put: noBinding, list: noBinding };
 
 async function guarded<T>(operation: string, key: string, run: () => Promise<T>): Promise<T> {
   try {

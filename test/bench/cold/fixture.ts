@@ -45,7 +45,8 @@ async function recordCalls(folder: string) {
     calls.push({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body });
     return callFunction(fleet, url, body);
   });
-  for (let index = 0; index < NAMESPACES; index++) cluster.put(namespace(`team-${index}`), networkPolicy(`team-${index}`));
+  for (let index = 0; index < NAMESPACES; index++)
+    cluster.put(namespace(`team-${index}`), networkPolicy(`team-${index}`));
 
   const inCluster = { ...fleet, cluster: () => cluster.client };
   await sendFacts(inCluster, CLUSTER);

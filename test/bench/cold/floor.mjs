@@ -46,7 +46,10 @@ export async function handler({ rawPath, body }) {
   const documents = await Promise.all(['channels/stable.json', `clusters/${cluster}.json`].map(readSigned));
   const [{ digest }] = documents.map((bytes) => JSON.parse(bytes));
 
-  const [bundle, facts] = await Promise.all([read(`bundles/${digest}.json.gz`), readSigned(`facts/${cluster}.json.gz`)]);
+  const [bundle, facts] = await Promise.all([
+    read(`bundles/${digest}.json.gz`),
+    readSigned(`facts/${cluster}.json.gz`),
+  ]);
   if (digest !== `sha256-${sha256(bundle)}`) throw new Error('the bundle has another digest');
   for (const packed of [bundle, facts]) JSON.parse(gunzipSync(packed));
 

@@ -38,6 +38,12 @@ it('works without the key while the secret is missing or wrong, and picks it up 
   }
   expect(asked).toHaveLength(3);
   expect(logs.join()).not.toContain('a password');
+
+  // A caller in a hurry goes on without the key. The next one waits for the same read.
+  secrets.set('a', key);
+  const getAnew = withUnsealingKey({ POSTERN_UNSEALING_KEY_SECRET: 'a' }, expect.unreachable, (pem) => pem);
+  expect([await getAnew(0), await getAnew()]).toEqual([undefined, key]);
+  expect(asked).toHaveLength(4);
 });
 
 it('takes the plain variable of an older template', async () => {

@@ -4,6 +4,11 @@ import { type Rejection, reject } from '#runtime/review';
 /** So much of a body that is too large is read and dropped: a client that still writes does not see the response. */
 const MAX_DRAINED_BYTES = 64 * 1024 * 1024;
 
+/** The members of `Request` that a review may use. On Lambda it has no others (`lambda/events.ts`). */
+export interface ReviewHttpRequest extends Pick<Request, 'method' | 'url' | 'body' | 'text'> {
+  readonly headers: Pick<Headers, 'get'>;
+}
+
 /** A body that is too large, with its first characters. */
 export interface LargeBody {
   readonly kind: 'large body';
@@ -14,7 +19,7 @@ export interface LargeBody {
 const HEAD = 1_000;
 
 /** The text of the body, or 415 or 413. */
-export async function readBody(request: Request, maxBytes: number): Promise<string | Rejection | LargeBody> {
+export async function readBody(request: ReviewHttpRequest, maxBytes: number): Promise<string | Rejection | LargeBody> {
   const type = request.headers.get('content-type') ?? '';
   if (!/^application\/json *(;|$)/i.test(type)) return reject(415, 'the content type must be application/json');
   const tooLarge = (text: string): LargeBody => {

@@ -29,7 +29,7 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     if (!isProbe(review)) recordReview(instance, review, result);
     await storeViolations(instance, review, inBackground);
 
-    return responseOf(result);
+    return responseOf(instance, result);
   };
 }
 
@@ -74,7 +74,9 @@ export function catchUpOnViolations({ violations, platform }: Instance): Middlew
   };
 }
 
-function responseOf({ body, rejection }: ReviewResult): Response {
+function responseOf({ platform }: Instance, { body, rejection }: ReviewResult): Response {
   if (rejection && body === undefined) return rejectionResponse(rejection);
-  return new Response(body ?? '', { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } });
+
+  const headers = { 'content-type': 'application/json', 'cache-control': 'no-store' };
+  return platform.verdictResponse?.(body ?? '', headers) ?? new Response(body ?? '', { headers });
 }

@@ -1,13 +1,15 @@
 /** Refuses a cluster's token outside its source ranges. */
+
 import { type Cluster, isInRanges } from '#runtime/bundle';
 import type { AppOptions } from '../options.ts';
+import type { ReviewHttpRequest } from './body.ts';
 import { createTokenCheck } from './token.ts';
 import { createTokenAlarm } from './token-alarm.ts';
 
 interface Call {
   readonly cluster: string;
   readonly source: string;
-  readonly request: Request;
+  readonly request: ReviewHttpRequest;
 }
 
 /**

@@ -3,13 +3,14 @@ import type { Phase } from '#engine/policy';
 import { type Caller, PROBE } from '#engine/webhook';
 import type { Served } from '#runtime/bundle';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
+import type { ReviewHttpRequest } from '../http/body.ts';
 
 /** One request to review, as its URL and headers describe it. */
 export interface ReviewRequest extends Caller {
   readonly cluster: string;
   readonly token: string;
   readonly phase: Phase;
-  readonly request: Request;
+  readonly request: ReviewHttpRequest;
   /** The caller's IP address; empty when it is unknown. */
   readonly source: string;
   /** When the request reached the platform, in milliseconds since the epoch. */

@@ -1,0 +1,28 @@
+/** When a request reached AWS. The API server's timeout has run since then, also while Lambda started an instance. */
+import type { LambdaEvent } from 'hono/aws-lambda';
+import { deadlineOf, isPlausibleArrival } from '../deadline.ts';
+
+/** When the process began, and when it was ready for events, in milliseconds since the epoch. */
+export interface Start {
+  readonly beganAt: number;
+  readonly endedAt: number;
+}
+
+/** An event that comes later than this after the start has not waited for it: Lambda started the instance in advance. */
+const HANDOVER_MS = 500;
+
+/** In milliseconds since the epoch. Give `start` for the first event of an instance. */
+export function arrivalOf({ requestContext }: LambdaEvent, now: number, start?: Start): number {
+  // Payload formats 2.0 and 1.0. The event of a load balancer has no time.
+  const { timeEpoch, requestTimeEpoch } = requestContext as { timeEpoch?: unknown; requestTimeEpoch?: unknown };
+  const stated = timeEpoch ?? requestTimeEpoch;
+  if (typeof stated === 'number' && isPlausibleArrival(stated, now)) return stated;
+
+  return start && now - start.endedAt <= HANDOVER_MS ? start.beganAt : now;
+}
+
+/** Milliseconds until the deadline of an event. */
+export function timeLeftMs(event: LambdaEvent, arrivedAt: number, now: number): number {
+  const query = 'queryStringParameters' in event ? event.queryStringParameters : undefined;
+  return deadlineOf(query?.['timeout']?.toString(), arrivedAt, now) - now;
+}

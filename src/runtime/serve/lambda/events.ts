@@ -1,0 +1,72 @@
+/**
+ * From an event of Lambda to the app, and back. Hono's adapter knows all kinds of event, but makes a `Request` of each.
+ * Node loads its whole HTTP client for the first one, which is a tenth of a cold start. So a review that comes through a
+ * function URL or an HTTP API gets plain objects, with those members of `Request` and `Response` that its route uses.
+ */
+import type { Hono } from 'hono';
+import { type APIGatewayProxyResult, handle, type LambdaEvent } from 'hono/aws-lambda';
+import type { App } from '../app.ts';
+import type { ReviewHttpRequest } from '../http/body.ts';
+
+/** Payload format 2.0. */
+type HttpEvent = Extract<LambdaEvent, { rawPath: string }>;
+type Fetch = (request: Request) => ReturnType<App['fetch']>;
+
+/** The routes find `requestContext` and `arrivedAt` in Hono's `env`. */
+export function respondToEvent(
+  app: Pick<App, 'fetch'>,
+  event: LambdaEvent,
+  arrivedAt: number,
+): Promise<APIGatewayProxyResult> {
+  const fetch: Fetch = (request) => app.fetch(request, { requestContext: event.requestContext, arrivedAt });
+
+  // INVARIANT: only the route of reviews takes a POST.
+  const isReview = 'rawPath' in event && event.requestContext.http?.method === 'POST';
+  return isReview ? respondToReview(fetch, event) : respondThroughAdapter(fetch, event);
+}
+
+/** A 200 with as much of a `Response` as this module and Hono's adapter read. */
+export function plainResponse(body: string, headers: Readonly<Record<string, string>>): Response {
+  return { status: 200, headers: new Map(Object.entries(headers)), text: async () => body } as unknown as Response;
+}
+
+async function respondToReview(fetch: Fetch, event: HttpEvent): Promise<APIGatewayProxyResult> {
+  const response = await fetch(plainRequest(event) as Request);
+  return {
+    statusCode: response.status,
+    headers: Object.fromEntries(response.headers),
+    body: await response.text(),
+    isBase64Encoded: false,
+  };
+}
+
+function plainRequest({ rawPath, rawQueryString, headers, body, isBase64Encoded }: HttpEvent): ReviewHttpRequest {
+  const bytes = Buffer.from(body ?? '', isBase64Encoded ? 'base64' : 'utf8');
+  const values = new Map(Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), value]));
+  values.set('content-length', String(bytes.length));
+
+  return {
+    method: 'POST',
+    url: `https://lambda${rawPath}?${rawQueryString}`,
+    headers: { get: (name) => values.get(name.toLowerCase()) ?? null },
+    text: async () => new TextDecoder().decode(bytes),
+    get body() {
+      return new Blob([bytes]).stream();
+    },
+  };
+}
+
+/** The adapter encodes base64 byte by byte, which takes a second for 4 MB. So it never sees a binary body. */
+async function respondThroughAdapter(fetch: Fetch, event: LambdaEvent): Promise<APIGatewayProxyResult> {
+  let base64: string | undefined;
+  const fetchWithoutBytes: Fetch = async (request) => {
+    const response = await fetch(request);
+    if (response.headers.get('content-type') !== 'application/octet-stream') return response;
+
+    base64 = Buffer.from(await response.arrayBuffer()).toString('base64');
+    return new Response(null, response);
+  };
+
+  const result = await handle({ fetch: fetchWithoutBytes } as Hono)(event);
+  return base64 === undefined ? result : { ...result, body: base64, isBase64Encoded: true };
+}
