@@ -2,7 +2,7 @@
  * Makes self-signed certificates (ECDSA P-256) for demonstrations, tests and a first try with a cluster. The webhook of the
  * cluster then has the certificate itself as its `caBundle`.
  */
-import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { isIP } from 'node:net';
 
 export interface Certificate {
@@ -22,10 +22,14 @@ const DAY_MS = 86_400_000;
 export const PROJECT_CERTIFICATE_DAYS = 3650;
 
 /** A certificate for the hosts, valid from a day before `now` (milliseconds) for `days` days after it. */
-export function selfSigned(hosts: readonly string[], now: number, days = 365): Certificate {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  // During a renewal clients trust two certificates, and OpenSSL finds them by their names.
-  const commonName = `postern ${randomBytes(4).toString('hex')}`;
+export function selfSigned(
+  hosts: readonly string[],
+  now: number,
+  days = 365,
+  { commonName, key } = newSubject(),
+): Certificate {
+  const privateKey = createPrivateKey(key);
+  const publicKey = createPublicKey(privateKey);
   const name = sequence(set(sequence(COMMON_NAME, element(0x0c, Buffer.from(commonName)))));
   const extensions = sequence(
     sequence(BASIC_CONSTRAINTS, boolean(true), octets(sequence(boolean(true)))),
@@ -47,6 +51,16 @@ export function selfSigned(hosts: readonly string[], now: number, days = 365): C
   const signature = element(0x03, Buffer.concat([Buffer.from([0]), sign('sha256', body, privateKey)]));
   return {
     cert: pem('CERTIFICATE', sequence(body, algorithm, signature)),
+    key,
+  };
+}
+
+/** A name, and a private key in PEM. */
+function newSubject(): { readonly commonName: string; readonly key: string } {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  return {
+    // During a renewal clients trust two certificates, and OpenSSL finds them by their names.
+    commonName: `postern ${randomBytes(4).toString('hex')}`,
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
   };
 }

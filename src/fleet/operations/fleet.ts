@@ -11,6 +11,7 @@ import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
 import {
   type Checkout,
+  callFromHere,
   checkoutOf,
   findSigner,
   hasPresentSignature,
@@ -134,7 +135,9 @@ export async function openFleet(
     cluster: (context) => kubectlClient(toolIo(), context),
     lacksContext: async (context) => context !== '' && (await contexts())?.has(context) === false,
     call: async (path, options) =>
-      callFunction(`${urlOf(project)}${path}`, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
+      callFromHere(project, `${urlOf(project)}${path}`, async (url) =>
+        callFunction(url, { ...options, ...(await trust()), timeoutMs: CALL_TIMEOUT_MS }),
+      ),
     certificate: async () => (await trust()).certificate,
     hasPresentSignature: (key) => hasPresentSignature(project, io, signer, key),
     origin: once(() => originOf(project, io)),

@@ -8,6 +8,7 @@ export { readInventory } from './audit/inventory.ts';
 export { inventoryReader } from './audit/inventory-reader.ts';
 export { type AuditState, type ClusterAudit, readAudits } from './audit/standing.ts';
 export { fetchBundle, type OpenBundle } from './bundles/bundles.ts';
+export { neededReissue } from './certificates/new-host.ts';
 export { beginRenewal, continueRenewal } from './certificates/renewal.ts';
 export type { Prepared } from './deliver/prepare.ts';
 export { candidateText, existingChannel, iso, policiesOf, revisionOf } from './documents/channels.ts';

@@ -1,6 +1,6 @@
-/** `postern sync --renew-certificate`: the syncs between the steps of a renewal. */
+/** What `postern sync` does to the certificate of a project: it adds a new host, or goes through the steps of a renewal. */
 import type { ExitCode, Io } from '#authoring/output';
-import { beginRenewal, continueRenewal, type Fleet, withLease } from '#fleet/operations';
+import { beginRenewal, continueRenewal, type Fleet, neededReissue, withLease } from '#fleet/operations';
 import type { Flag } from '../arguments.ts';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '../certificate.ts';
 
@@ -39,4 +39,17 @@ export async function renewCertificate({ open, sync, isApplied }: Renewal, io: I
   const code = await sync(await open());
   io.err('the certificate is renewed: commit .postern/tls.crt, and keep a copy of .postern/tls.key\n');
   return code;
+}
+
+/** Gives the certificate the host of a changed `url`. Call it before the fleet reads the certificate. Throws `InputError`. */
+export async function certifyNewHost(fleet: Fleet, isDryRun: boolean): Promise<void> {
+  const reissue = await neededReissue(fleet);
+  if (!reissue) return;
+
+  const { path, newHost, oldHosts } = reissue;
+  if (!isDryRun) {
+    const { cert } = selfSigned([newHost, ...oldHosts], fleet.now(), PROJECT_CERTIFICATE_DAYS, reissue);
+    await fleet.writeFile(path, cert, {});
+  }
+  fleet.notify(`${isDryRun ? 'would add' : 'added'} ${newHost} to the certificate in .postern/tls.crt`);
 }

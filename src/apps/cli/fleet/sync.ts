@@ -11,7 +11,7 @@ import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { buildBundle } from './build-bundle.ts';
 import { impactOf } from './impact-report.ts';
-import { CERTIFICATE_FLAGS, renewCertificate } from './sync-certificate.ts';
+import { CERTIFICATE_FLAGS, certifyNewHost, renewCertificate } from './sync-certificate.ts';
 import { syncReport } from './sync-report.ts';
 import { printRoles, ROLES_FLAGS } from './sync-roles.ts';
 
@@ -141,6 +141,7 @@ export const sync: Verb = defineVerb({
         { open: () => fleetOf(args, io), sync: run, isApplied: args.given('certificate-applied') },
         io,
       );
+    await certifyNewHost(opened, isDryRun);
     return run(args.given('adopt') ? await adopt(opened, isDryRun, say) : opened);
   },
 });

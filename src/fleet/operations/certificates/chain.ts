@@ -17,6 +17,11 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
   });
 }
 
+/** The names and IP addresses that a certificate is for. */
+export function hostsOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
+  return [...subjectAltName.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, host = '']) => host);
+}
+
 export function hostOf(url: URL): string {
   return url.hostname.replace(/^\[|\]$/g, '');
 }

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Project, SECRETS } from '#fleet/project';
+import { callFromHere, type Project, SECRETS } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
@@ -22,7 +22,7 @@ import { type Fleet, IN_PARALLEL, urlOf } from '../fleet.ts';
 import { installedIn } from '../objects/installed.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { poll } from '../retry.ts';
-import { certificatesIn, hostOf, presentedChain } from './chain.ts';
+import { certificatesIn, hostOf, hostsOf, presentedChain } from './chain.ts';
 
 /** Makes a certificate and its key, in PEM. */
 export type Certify = (hosts: readonly string[]) => { readonly cert: string; readonly key: string };
@@ -59,10 +59,7 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
     others.length > 0 && others.every((one) => Date.parse(one.validFrom) <= Date.parse(first.validFrom));
   if (!next && isSwitched && (hasKey || (await presented(fleet, trusted))?.raw.equals(first.raw))) return undefined;
   if (!next) {
-    const names = [...(first.subjectAltName ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(
-      ([, name = '']) => name,
-    );
-    const { cert, key } = certify([...new Set([hostOf(new URL(urlOf(project))), ...names])]);
+    const { cert, key } = certify([...new Set([hostOf(new URL(urlOf(project))), ...hostsOf(first)])]);
     await fleet.writeFile(pathOf(project, 'tls.next.key'), key, KEY_MODE);
     await fleet.writeFile(pathOf(project, 'tls.crt'), `${trusted.join('')}${cert}`, {});
   }
@@ -145,7 +142,8 @@ async function awaitPresented(fleet: Fleet): Promise<boolean> {
 
 /** `undefined` when the function does not answer this machine with one of the certificates. */
 async function presented({ project }: Fleet, trusted: Files['trusted']): Promise<X509Certificate | undefined> {
-  return (await presentedChain(new URL(urlOf(project)), trusted.join('')).catch(() => []))[0];
+  const chain = callFromHere(project, urlOf(project), (url) => presentedChain(new URL(url), trusted.join('')));
+  return (await chain.catch(() => []))[0];
 }
 
 async function hasService({ store }: Fleet): Promise<boolean> {
@@ -168,7 +166,7 @@ async function readFiles({ project, readFile }: Fleet): Promise<Files> {
 }
 
 /** False too for a key that is missing or damaged. */
-function fits(certificate: X509Certificate, key: string): boolean {
+export function fits(certificate: X509Certificate, key: string): boolean {
   try {
     return certificate.checkPrivateKey(createPrivateKey(key));
   } catch {
@@ -176,6 +174,6 @@ function fits(certificate: X509Certificate, key: string): boolean {
   }
 }
 
-function pathOf({ folder }: Project, file: string): string {
+export function pathOf({ folder }: Project, file: string): string {
   return join(folder, SECRETS, file);
 }

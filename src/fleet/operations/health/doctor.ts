@@ -39,7 +39,9 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const all = new Set([...stored.clusters.keys(), ...stored.unreadable.keys(), ...Object.keys(project.clusters)]);
   const names = name === undefined ? [...all].sort() : [name];
   if (names.length === 0) throw new InputError('neither the store nor postern.yaml has a cluster');
-  const callsUrl = names.some((one) => connectionOf(one, stored.clusters.get(one)).service === undefined);
+  const usesUrl = (cluster: string): boolean =>
+    connectionOf(cluster, stored.clusters.get(cluster)).service === undefined;
+  const callsUrl = names.some(usesUrl);
   const functionFailure = callsUrl ? await functionOutage(fleet) : undefined;
   const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
     const cluster = stored.clusters.get(one);
@@ -50,10 +52,17 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
     );
     return { name: one, findings: await runChecks(checks, (text) => progress(`${one}: ${text}`)) };
   };
+  const clusters = await pMap(names, examine, IN_PARALLEL);
+
+  const isReachedByCluster = clusters.some(
+    (cluster) =>
+      usesUrl(cluster.name) && cluster.findings.some(({ check, result }) => check === 'probe' && result === 'ok'),
+  );
+  const checks = callsUrl ? await functionChecks(fleet, isReachedByCluster) : trustChecks(fleet);
   return {
-    function: await runChecks(callsUrl ? functionChecks(fleet) : trustChecks(fleet), progress),
+    function: await runChecks(checks, progress),
     ...(name === undefined && { store: summarized(await verifyStore(fleet)) }),
-    clusters: await pMap(names, examine, IN_PARALLEL),
+    clusters,
   };
 }
 

@@ -26,18 +26,24 @@ const TLS_FIXES: Readonly<Record<string, string>> = {
 /** These need a new certificate. */
 const OUTDATED = ['CERT_HAS_EXPIRED', 'ERR_TLS_CERT_ALTNAME_INVALID'];
 
-/** Throws `InputError` for a project without `url`. */
-export function functionChecks(fleet: Fleet): readonly Check[] {
+/** `isReachedByCluster`: a probe has passed through `url`. Throws `InputError` for a project without `url`. */
+export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean): Promise<readonly Check[]> {
   const url = new URL(urlOf(fleet.project));
+
+  // A name like `host.minikube.internal`, or one of a private zone, exists only in the cluster.
+  const found = await lookup(hostOf(url)).catch((error: Error) => error);
+  if (found instanceof Error && isReachedByCluster) {
+    const skip = new Skipped(`this machine cannot resolve ${url.hostname}, but a cluster reaches the function there`);
+    return [['address', () => Promise.reject(skip)], ...trustChecks(fleet)];
+  }
+
   const trusting = (check: (certificate: string | undefined) => Promise<string>) => (): Promise<string> =>
     fleet.certificate().then(
       (certificate) => check(certificate).catch((error: unknown) => withFix(fleet, certificate, error)),
       ({ message }: Error) => Promise.reject(new Skipped(message)),
     );
   const address = async (): Promise<string> => {
-    const found = await lookup(hostOf(url)).catch(({ message }: Error) => {
-      throw new Error(`${message}: fix \`url\` in postern.yaml, or its DNS record`);
-    });
+    if (found instanceof Error) throw new Error(`${found.message}: fix \`url\` in postern.yaml, or its DNS record`);
     return `${url.hostname} is ${found.address}`;
   };
   const chain = async (trusted: string | undefined): Promise<string> =>

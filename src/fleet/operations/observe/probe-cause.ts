@@ -6,6 +6,7 @@ import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
 import { derivedProbeToken } from '../tokens.ts';
+import { loopbackAdvice } from './loopback-advice.ts';
 import { type ProbeCause, probeFunction } from './probe.ts';
 
 /** The reason of a failed probe, with more detail. `caller` is what the API server sent. Never rejects. */
@@ -20,6 +21,10 @@ export async function explainFailure(
     return `${reason}, or the API server is outside \`sourceRanges\`: then the function logs its address as \`rejected-source\``;
   if (await isRoutingLost(fleet, cluster, caller.routing))
     return `${reason}; the store does not know its webhooks, as after a restore of the bucket (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`;
+
+  const advice = await loopbackAdvice(fleet, name, cluster, reason);
+  if (advice !== undefined) return `${reason}; ${advice}`;
+
   if (code !== 'unavailable') return reason;
   // A function that cannot read the store knows no tokens, and says why to anybody.
   const { token = 'doctor', routing = '0' } = caller;

@@ -27,7 +27,7 @@ export function withoutBrackets(host: string): string {
   return host.replace(/^\[|\]$/g, '');
 }
 
-function isLoopback(host: string): boolean {
+export function isLoopback(host: string): boolean {
   return host === 'localhost' || isInRange(host, '127.0.0.0/8') || isInRange(host, '::1');
 }
 
