@@ -5,7 +5,10 @@ import type { ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import type { PolicySet } from './judge.ts';
 
-/** The compiled policies at some paths. Throws `InputError` when they do not compile, after it has said why. */
+/**
+ * The compiled policies at some paths, with the digest of their `source`. Throws `InputError` when they do not compile,
+ * after it has said why.
+ */
 export async function readPolicies(
   paths: readonly string[],
   {
@@ -14,10 +17,10 @@ export async function readPolicies(
     declared,
   }: Pick<ViewRequest, 'declared'> & { readonly exclude: readonly string[]; readonly kubernetes?: string | undefined },
   io: Io,
-): Promise<PolicySet> {
+): Promise<PolicySet & { readonly source: string }> {
   // A pattern for the manifests can name the folder of the policies.
   const patterns = exclude.filter((pattern) => !paths.some(partMatcher(pattern)));
-  const { compiled, objects, documents, diagnostics } = await compileSources(
+  const { compiled, objects, documents, diagnostics, source } = await compileSources(
     await readManifests(paths, io, patterns),
     kubernetes,
   );
@@ -28,5 +31,5 @@ export async function readPolicies(
   }
   if (compiled.validating.length + compiled.mutating.length === 0) throw new InputError(`found no policy in ${where}`);
   printWithoutEffect([...diagnostics, ...fleetSlips(documents, declared)], io, deadRules(documents, diagnostics));
-  return { compiled, objects };
+  return { compiled, objects, source };
 }

@@ -36,9 +36,10 @@ export function simulate(compiled: Partial<CompiledPolicies>, manifests: readonl
   }
   const [params, byPlace] = [groupBy(byName.values(), typeOf), groupBy(byName.values(), placeOf)];
   const namespaces = new Map((params.get('v1/Namespace') ?? []).map((one) => [stringAt(one, 'metadata', 'name'), one]));
+  const rbac = rbacDocument(params);
   return {
     kinds: kindsOf(compiled, manifests, (kind, namespace) => byPlace.get(`${kind} ${namespace}`) ?? []),
-    snapshot: { namespaces, params, ...rbacOf(params) },
+    snapshot: { namespaces, params, ...(rbac && { rbac: readRbac(rbac) }) },
   };
 }
 
@@ -79,14 +80,13 @@ const CLUSTER_ADMIN = {
 };
 
 /** Access follows from the roles and their bindings. Without any of them it is unknown. */
-function rbacOf(objects: Snapshot['params']): Pick<Snapshot, 'rbac'> {
-  if (!CONTEXT_KINDS.access.some((kind) => objects.has(kind))) return {};
+export function rbacDocument(objects: Snapshot['params']): JsonObject | undefined {
+  if (!CONTEXT_KINDS.access.some((kind) => objects.has(kind))) return undefined;
   const all = (kind: string): readonly JsonObject[] => objects.get(`${RBAC}/${kind}`) ?? [];
-  const rbac = readRbac({
+  return {
     clusterroles: [CLUSTER_ADMIN, ...all('ClusterRole')],
     clusterrolebindings: all('ClusterRoleBinding'),
     roles: all('Role'),
     rolebindings: all('RoleBinding'),
-  });
-  return { rbac };
+  };
 }

@@ -9,15 +9,23 @@ import { memoryStore } from '#runtime/store/memory.ts';
 import type { Arguments } from '../arguments.ts';
 import { engineOfFile, openBundleFile } from '../bundle-file.ts';
 
-/** Opens a bundle for `serve --bundle`. A new token is part of the path; a token that the user gave is not shown. */
-export async function oneCluster(file: string, args: Arguments<'cluster' | 'facts'>, io: Io) {
+/** The name and token of the only cluster. A new token is part of the path; a token that the user gave is not shown. */
+export function clusterOfFlags(args: Arguments<'cluster'>, io: Io) {
   const cluster = args.text('cluster') ?? 'default';
   if (!isName(cluster))
     throw new InputError(`invalid cluster name \`${cluster}\`: use lower-case letters, digits, dots and dashes`);
-  const bundle = await openBundleFile(file);
-  await engineOfFile(file);
+
   const given = io.env['POSTERN_TOKEN'];
   const token = given || newToken();
+  return { cluster, token, path: `/v1/clusters/${cluster}/${given ? '<token>' : token}` };
+}
+
+/** Opens a bundle for `serve --bundle`. */
+export async function oneCluster(file: string, args: Arguments<'cluster' | 'facts'>, io: Io) {
+  const { cluster, token, path } = clusterOfFlags(args, io);
+  const bundle = await openBundleFile(file);
+  await engineOfFile(file);
+
   const digest = await digestOf(toBytes(token));
   const store = memoryStore();
   await publish(store, 'file', bundle, iso(io.now()));
@@ -28,5 +36,5 @@ export async function oneCluster(file: string, args: Arguments<'cluster' | 'fact
     tokens: [digest],
     ...(facts === undefined ? {} : { facts: { source: 'snapshot' } }),
   });
-  return { store, clusters: [cluster], path: `/v1/clusters/${cluster}/${given ? '<token>' : token}` };
+  return { store, clusters: [cluster], path };
 }

@@ -10,7 +10,7 @@ import { selfSigned } from '../certificate.ts';
 /** What reads the certificate to serve with, as it is then; `undefined` for plain HTTP. Throws `InputError`. */
 export function tlsReader(
   args: Arguments<'http' | 'self-signed' | 'tls-cert' | 'tls-key'>,
-  ofProject: string | undefined,
+  byDefault: (() => Promise<Tls | undefined>) | undefined,
   io: Io,
 ): () => Promise<Tls | undefined> {
   const [cert, key, hosts, http] = [
@@ -20,7 +20,7 @@ export function tlsReader(
     args.given('http'),
   ];
   const ways = [cert !== undefined || key !== undefined, hosts.length > 0, http].filter(Boolean).length;
-  if (ways === 0 && ofProject) return () => readPair(ofProject, ofProject.replace(/\.crt$/, '.key'));
+  if (ways === 0 && byDefault) return byDefault;
   if (ways !== 1) throw new InputError('give --tls-cert with --tls-key, or --self-signed, or --http');
   if (http) return async () => undefined;
   if (hosts.length > 0) {
@@ -33,6 +33,6 @@ export function tlsReader(
 }
 
 /** A certificate and its key in two PEM files. */
-async function readPair(cert: string, key: string): Promise<Tls> {
+export async function readPair(cert: string, key: string): Promise<Tls> {
   return { cert: (await readBytes(cert)).toString('utf8'), key: (await readBytes(key)).toString('utf8') };
 }

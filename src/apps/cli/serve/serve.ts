@@ -1,19 +1,36 @@
-/** `postern serve`: a webhook server for a project, for all clusters of a store, or for one bundle. */
-import { isIP } from 'node:net';
+/** `postern serve`: a webhook server for a project, for all clusters of a store, for one bundle, or for files. */
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { openProjectStore, type Project, readStatusToken, readUnsealingKey } from '#fleet/project';
-import { type BundleStore, digestOf, toBytes } from '#runtime/bundle';
 import { createApp, logLine, NODE_SERVER } from '#runtime/serve';
-import { createPool, listen, renewTls, type Tls } from '#runtime/serve/node';
+import { createPool, renewTls, type Tls } from '#runtime/serve/node';
 import { readRegistryAuth, readSettings } from '#runtime/settings';
 import { openTrustedStore } from '#runtime/settings/open-store.ts';
 import { readThreads, withClientCa } from '#runtime/settings/server.ts';
-import type { Arguments } from '../arguments.ts';
-import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import type { Arguments, Flag } from '../arguments.ts';
+import { PROJECT_FLAG } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { type Listeners, openListeners } from './listeners.ts';
 import { oneCluster } from './one-cluster.ts';
 import { tlsReader } from './read-tls.ts';
+import { ANY_CLUSTER_PATH, servedProject } from './serve-project.ts';
+import { addressFor, type Served } from './served.ts';
+
+const FLAGS = {
+  project: PROJECT_FLAG,
+  policies: { short: 'f', value: 'path', many: true, help: 'serve these policies, and follow their edits' },
+  webhooks: { value: 'file', help: 'with -f: serve HTTPS, and write webhook configurations for kubectl to this file' },
+  url: { value: 'url', help: 'with -f: where the API server reaches this machine; default https://127.0.0.1:8443' },
+  store: { value: 'store', help: 'serve the clusters of a folder or s3://<bucket>[/<prefix>]' },
+  bundle: { short: 'b', value: 'file', help: 'serve this bundle' },
+  facts: { value: 'file', help: 'with --bundle: facts of the cluster (docs/guides/facts.md)' },
+  cluster: { value: 'name', help: 'with -f or --bundle: the name of the cluster; default `default`' },
+  host: { value: 'address', help: 'address to listen on; default 127.0.0.1, or all for a project with a real host' },
+  port: { value: 'number', help: 'port to listen on; default 8443, or that of the project' },
+  'tls-cert': { value: 'file', help: 'certificate, PEM' },
+  'tls-key': { value: 'file', help: 'its key, PEM' },
+  'self-signed': { value: 'host', many: true, help: 'make a certificate for these hosts, and show it' },
+  http: { help: 'plain HTTP, for use behind a proxy that ends TLS' },
+} satisfies Readonly<Record<string, Flag>>;
 
 export const serve: Verb = defineVerb({
   name: 'serve',
@@ -21,24 +38,15 @@ export const serve: Verb = defineVerb({
   usage: '[flags]',
   description: [
     'In a project it serves the clusters of its store, with the certificate and at the address of postern.yaml. With',
-    '--store it serves the clusters of any store. With --bundle it serves one cluster, whose token is POSTERN_TOKEN, or a',
-    'new one that it prints. It follows changes of the store, and logs one line of JSON for each decision to standard',
+    '--store it serves the clusters of any store. With -f or --bundle it serves one cluster, whose token is POSTERN_TOKEN,',
+    'or a new one that it prints. With -f it speaks plain HTTP on loopback, and Namespaces and params among the files are',
+    'its facts. It follows changes of the store, and logs one line of JSON for each decision to standard',
     'output. On SIGTERM it ends the running requests and stops. docs/reference/settings.md lists the environment variables.',
   ].join(' '),
-  flags: {
-    project: PROJECT_FLAG,
-    store: { value: 'store', help: 'serve the clusters of a folder or s3://<bucket>[/<prefix>]' },
-    bundle: { short: 'b', value: 'file', help: 'serve this bundle' },
-    facts: { value: 'file', help: 'with --bundle: facts of the cluster (docs/guides/facts.md)' },
-    cluster: { value: 'name', help: 'with --bundle: the name of the cluster; default `default`' },
-    host: { value: 'address', help: 'address to listen on; default 127.0.0.1, or all for a project with a real host' },
-    port: { value: 'number', help: 'port to listen on; default 8443, or that of the project' },
-    'tls-cert': { value: 'file', help: 'certificate, PEM' },
-    'tls-key': { value: 'file', help: 'its key, PEM' },
-    'self-signed': { value: 'host', many: true, help: 'make a certificate for these hosts, and show it' },
-    http: { help: 'plain HTTP, for use behind a proxy that ends TLS' },
-  },
+  flags: FLAGS,
   examples: [
+    ['postern serve -f policies/', 'try policies with curl'],
+    ['postern serve -f policies/ --webhooks hooks.yaml --url https://host.docker.internal:8443', 'in a test cluster'],
     ['postern serve', 'the project that `postern init` made'],
     ['postern serve --bundle policies.json.gz --self-signed 127.0.0.1', 'try a bundle'],
     [
@@ -47,18 +55,18 @@ export const serve: Verb = defineVerb({
     ],
   ],
   async run(args, io): Promise<ExitCode> {
-    const { store, clusters, path, statusTokens = [], unsealingKey, ...defaults } = await servedBy(args, io);
-    const port = Number(args.text('port') ?? defaults.port ?? 8443);
-    if (!Number.isInteger(port) || port < 0 || port > 65_535)
-      throw new InputError('--port must be a number from 0 to 65535');
-    const host = args.text('host') ?? defaults.host ?? '127.0.0.1';
+    const served = await servedBy(args, io);
+    const { store, clusters, statusTokens = [], unsealingKey, refreshSeconds } = served;
+    const address = addressFor(served.url, args);
     const settings = asInput(() => readSettings(io.env, (record) => io.out(`${logLine(record, io.now())}\n`)));
-    const readCertificate = tlsReader(args, defaults.certificate, io);
+
+    const readCertificate = tlsReader(args, served.readTls, io);
     const readTls = async (): Promise<Tls | undefined> => {
       const own = await readCertificate();
       return asInput(() => withClientCa(own, io.env));
     };
     const tls = await readTls();
+
     const threads = asInput(() => readThreads(io.env));
     const pool = createPool({
       thread: new URL('node/thread.mjs', io.built),
@@ -69,77 +77,55 @@ export const serve: Verb = defineVerb({
     const app = createApp({
       store,
       decider: pool,
+      ...(refreshSeconds && { refreshSeconds }),
       ...settings,
       now: io.now,
       platform: NODE_SERVER,
-      // A bundle is served from memory: nobody could read what is written there.
-      keepsViolations: settings.keepsViolations === true && args.text('bundle') === undefined,
+      // Nobody could read what is written to a store in memory.
+      keepsViolations: settings.keepsViolations === true && clusters === undefined,
       clusters: clusters ?? settings.clusters ?? [],
       statusTokens: [...statusTokens, ...(settings.statusTokens ?? [])],
     });
     await app.warm();
-    const server = await listen(app, { host, port, ...(tls ? { tls } : {}) }).catch(async (error: unknown) => {
+
+    let listeners: Listeners | undefined;
+    try {
+      listeners = await openListeners(app, address, tls);
+      const interrupted = io.interrupted();
+      io.err(`listening on ${listeners.url}${served.path}/{validate,mutate}\n`);
+      const stopFollowing = await served.follow?.(listeners, tls);
+      const renewal = renewTls(listeners, tls, readTls, settings.log);
+
+      await interrupted;
+      renewal.stop();
+      await stopFollowing?.();
+      return 0;
+    } finally {
+      await listeners?.stop();
+      await app.flush();
       await pool.close();
-      throw new InputError(`cannot listen on port ${port}: ${error instanceof Error ? error.message : ''}`);
-    });
-    io.err(`listening on ${server.url}${path}/{validate,mutate}\n`);
-    const renewal = renewTls(server, tls, readTls, settings.log);
-    await io.interrupted();
-    renewal.stop();
-    await server.stop();
-    await app.flush();
-    await pool.close();
-    return 0;
+    }
   },
 });
 
-/** What to serve, and where when no flag says something else. */
-interface Served {
-  readonly store: BundleStore;
-  readonly clusters?: readonly string[];
-  /** The path of reviews, for the user. */
-  readonly path: string;
-  readonly host?: string;
-  readonly port?: string;
-  /** The path of a `.crt` file, with its `.key` beside it. */
-  readonly certificate?: string;
-  /** Digests of the tokens for `/status`. */
-  readonly statusTokens?: readonly string[];
-  readonly unsealingKey?: string;
-}
+async function servedBy(args: Arguments<keyof typeof FLAGS>, io: Io): Promise<Served> {
+  const [first, second] = (['policies', 'bundle', 'store'] as const).filter(args.given);
+  if (second) throw new InputError(`give either --${first} or --${second}`);
 
-const PATH = '/v1/clusters/<cluster>/<token>';
+  // Only this way needs the compiler, so the others do not load it.
+  if (first === 'policies') return (await import('./serve-files.ts')).servedFiles(args, io);
+  if (args.given('webhooks') || args.given('url'))
+    throw new InputError('--webhooks and --url go with -f; in a project, `postern sync` installs the webhooks');
 
-async function servedBy(
-  args: Arguments<'bundle' | 'cluster' | 'facts' | 'project' | 'store'>,
-  io: Io,
-): Promise<Served> {
   const file = args.text('bundle');
-  const address = args.text('store');
-  if (file !== undefined && address !== undefined) throw new InputError('give either --bundle or --store');
   if (file !== undefined) return oneCluster(file, args, io);
-  if (address === undefined) return project(await readProject(args), io);
+
+  const address = args.text('store');
+  if (address === undefined) return servedProject(args, io);
   const store = await openTrustedStore(address, io.env).catch(({ message }: Error) => {
     throw new InputError(message);
   });
-  return { store, path: PATH };
-}
-
-async function project(found: Project, io: Io): Promise<Served> {
-  const token = await readStatusToken(found, io);
-  const { hostname, port } = new URL(found.url ?? 'https://127.0.0.1:8443');
-  const isLocal = hostname === 'localhost' || (isIP(hostname) === 4 && hostname.startsWith('127.'));
-  const { certificate } = found;
-  const unsealingKey = await readUnsealingKey(found, io);
-  return {
-    store: await openProjectStore(found, io),
-    path: PATH,
-    host: isLocal ? '127.0.0.1' : '',
-    port: port || '443',
-    ...(unsealingKey === '' ? {} : { unsealingKey }),
-    statusTokens: token === '' ? [] : [await digestOf(toBytes(token))],
-    ...(certificate === undefined ? {} : { certificate }),
-  };
+  return { store, path: ANY_CLUSTER_PATH };
 }
 
 function asInput<T>(read: () => T): T {
