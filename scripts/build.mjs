@@ -62,6 +62,7 @@ const products = [
   { file: 'node/sigstore.mjs', ...sigstore },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },
   { entry: 'src/apps/api/index.ts', file: 'library/index.mjs', ...node },
+  { entry: 'src/apps/api/worker.ts', file: 'library/worker.mjs', ...worker, external: [] },
   { entry: 'src/apps/cli/main.ts', file: 'postern.mjs', ...node, banner: {}, make: makeCommand },
 ];
 

@@ -5,6 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { Miniflare } from 'miniflare';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { commandBlocks } from '../documentation.ts';
 import { runIn } from '../fleet/scaffold/packaged.ts';
@@ -73,19 +74,56 @@ it('wrangler accepts a project that the installed package has made', SLOW, async
   expect(await runIn(join(folder, 'edge'), ['wrangler', 'deploy', '--dry-run'])).toContain('POSTERN_PUBLIC_KEYS');
 });
 
-it(
-  'the examples of docs/reference/interfaces.md have the right types, and print what their comments say',
-  SLOW,
-  async () => {
-    const { folder, shell } = await newMachine();
-    const code = (await readFile('docs/reference/interfaces.md', 'utf8')).match(/(?<=```js\n).*?(?=```)/gs).join('\n');
-    await shell(`${DOWNLOAD} && npm install --prefix . ./postern-*.tgz && node_modules/.bin/postern init fleet`);
-    await shell('ln -s "$ROOT"/node_modules/{hono,@types} node_modules');
-    await writeFile(join(folder, 'fleet/example.mjs'), code);
+/** A machine with the package as a library, and a project whose store has signed documents. */
+async function withPublishedProject() {
+  const { folder, shell } = await newMachine();
+  await shell(`${DOWNLOAD} && npm install --prefix . ./postern-*.tgz`);
+  await shell('PATH=node_modules/.bin:$PATH && postern init fleet && postern publish --project fleet');
+  await shell('ln -s "$ROOT"/node_modules/{hono,@types} node_modules');
+  return { project: join(folder, 'fleet'), shell, page: await readFile('docs/reference/interfaces.md', 'utf8') };
+}
+
+it("the library's examples have the right types, and print what their comments say", SLOW, async () => {
+  const { project, shell, page } = await withPublishedProject();
+  const [first, second, ...others] = page.match(/(?<=```js\n).*?(?=```)/gs);
+
+  for (const [index, code] of [first + second, ...others].entries()) {
+    await writeFile(join(project, `example-${index}.mjs`), code);
     const expected = [...code.matchAll(/^console\.log.* \/\/ (.*\n)/gm)].map(([, line]) => line);
-    expect(await shell('cd fleet && NO_COLOR=1 node example.mjs')).toBe(expected.join(''));
-    await shell(
-      '"$ROOT"/node_modules/.bin/tsc --noEmit --strict --checkJs --skipLibCheck --module nodenext --types node fleet/example.mjs',
-    );
-  },
-);
+    expect(await shell(`cd fleet && NO_COLOR=1 node example-${index}.mjs`)).toBe(expected.join(''));
+  }
+  await shell(
+    '"$ROOT"/node_modules/.bin/tsc --noEmit --strict --checkJs --skipLibCheck --module nodenext --types node fleet/example-*.mjs',
+  );
+});
+
+it("the manual's own Worker, bundled by wrangler, compiles, decides and reviews in workerd", SLOW, async () => {
+  const { project, shell, page } = await withPublishedProject();
+  const compatibilityDate = '2026-04-01';
+  const settings = ['name = "own"', 'main = "own.mjs"', `compatibility_date = "${compatibilityDate}"`];
+  await writeFile(join(project, 'wrangler.toml'), [...settings, /(?<=`)rules = [^`]+/.exec(page)[0]].join('\n'));
+  await writeFile(join(project, 'own.mjs'), /(?<=```js worker\n).*?(?=```)/s.exec(page)[0]);
+  await shell('(echo --- && cat "$ROOT"/examples/policies/default-team.yaml) >> fleet/policies/latest-tag/policy.yaml');
+  await runIn(project, ['wrangler', 'deploy', '--dry-run', '--outdir', 'out'], { WRANGLER_HIDE_BANNER: 'true' });
+
+  const worker = new Miniflare({
+    modules: true,
+    modulesRoot: project,
+    modulesRules: [{ type: 'Text', include: ['**/*.yaml'] }],
+    scriptPath: join(project, 'out/own.js'),
+    compatibilityDate,
+    cf: false,
+  });
+  onTestFinished(() => worker.dispose());
+  const post = async (path, value) =>
+    (await worker.dispatchFetch(`http://localhost${path}`, { method: 'POST', body: JSON.stringify(value) })).json();
+
+  const review = JSON.parse((await readFile('examples/reviews/pod.json', 'utf8')).replace(':1.29', ':latest'));
+  const warnings = [expect.stringContaining('nginx:latest')];
+  expect(await post('/decide', review.request.object)).toMatchObject({
+    warnings,
+    object: { metadata: { labels: { team: 'unknown' } } },
+  });
+  expect((await post('/validate', review)).response.warnings).toEqual(warnings);
+  expect(atob((await post('/mutate', review)).response.patch)).toContain('"team":"unknown"');
+});

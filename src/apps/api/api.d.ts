@@ -44,7 +44,10 @@ export interface Webhook {
 /** Compiles YAML or JSON: one string, or strings by their file names. Throws `InputError` with each error and its place. */
 export function compile(sources: string | Readonly<Record<string, string>>, options?: CompileOptions): Policies;
 
-/** The function without a listener. `settings` are its environment variables (docs/reference/settings.md). Rejects when one is wrong. */
+/**
+ * The function without a listener, on Node only. `settings` are its environment variables (docs/reference/settings.md).
+ * Rejects when one is wrong.
+ */
 export function createWebhook(settings: Readonly<Record<string, string | undefined>>): Promise<Webhook>;
 
 /** Policies, a manifest, a review or an option cannot be used. */

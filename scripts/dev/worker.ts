@@ -1,0 +1,40 @@
+/** The built Workers in Miniflare, with the bindings that wrangler reads from their configurations. */
+import { join } from 'node:path';
+import type { Tls } from '#runtime/serve/node';
+import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
+import { LOOPBACK, type LocalFunction, type LocalOptions } from './local-function.ts';
+
+export async function startWorker({ root, port, variables }: LocalOptions, tls?: Tls): Promise<LocalFunction> {
+  const admission = await readWorker(root, 'wrangler.toml');
+  const storage = await readWorker(root, 'wrangler.store.toml');
+
+  const { Miniflare } = await import('miniflare');
+  const miniflare = new Miniflare({
+    workers: [{ ...admission, bindings: { ...admission.bindings, ...variables } }, storage],
+    host: LOOPBACK,
+    port,
+    // By default, Miniflare downloads the fields of `request.cf` from Cloudflare.
+    cf: false,
+    ...(tls && { httpsCert: tls.cert, httpsKey: tls.key }),
+  });
+
+  try {
+    const { origin } = await miniflare.ready;
+    const bucket = (await miniflare.getR2Bucket('BUNDLES', storage.name)) as unknown as R2BucketLike;
+    return { name: 'the Worker', url: origin, store: r2Store(bucket), stop: () => miniflare.dispose() };
+  } catch (error) {
+    await miniflare.dispose();
+    throw error;
+  }
+}
+
+/** Miniflare's options for the Worker of a configuration file. wrangler takes a second to load, which `--lambda` is spared. */
+async function readWorker(root: string, file: string) {
+  const wrangler = await import('wrangler');
+  const config = wrangler.unstable_readConfig({ config: join(root, file) });
+  const { workerOptions, main = '' } = wrangler.unstable_getMiniflareWorkerOptions(config);
+
+  // wrangler matches the globs of its rules in the Worker's folder, and Miniflare against whole paths.
+  const modulesRules = [{ type: 'ESModule' as const, include: ['**/*.mjs'] }];
+  return { ...workerOptions, name: config.name, modules: true, scriptPath: main, modulesRoot: root, modulesRules };
+}
