@@ -1,4 +1,4 @@
-# AWS Lambda behind a function URL. `npm run build` first; then `npx osls deploy`, or `npx osls package`.
+# AWS Lambda behind a function URL. Try it with `npm run dev -- --lambda`; deploy it by docs/deploy/aws.md#from-a-clone.
 # The API server cannot sign requests, so the URL is open to all: a cluster is who knows the token in its path.
 service: postern
 frameworkVersion: "4"
@@ -28,6 +28,7 @@ provider:
       applicationLogLevel: INFO
   versionFunctions: false
   environment:
+    POSTERN_PUBLIC_KEYS: ${env:POSTERN_PUBLIC_KEYS, ''}
     POSTERN_BUCKET: ${self:custom.bucket}
     # Clusters whose policies a new instance reads when it starts, separated by commas: their first review waits less.
     POSTERN_CLUSTERS: ${env:POSTERN_CLUSTERS, ''}

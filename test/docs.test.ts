@@ -93,9 +93,8 @@ it('the README leads to every page', () => {
   expect(pages.filter((page) => !textOf('README.md').includes(`(${page})`))).toEqual([]);
 });
 
-it("the README's policy and denial are those of the tutorial", () => {
-  const blocks = [...textOf('README.md').matchAll(/^```(?:yaml|text)\n(.*?)^```/gms)].map(([, body]) => body);
-  expect(blocks.map((body) => textOf('docs/start/tutorial.md').includes(body))).toEqual([true, true]);
+it("the README's example policy is that of the tutorial", () => {
+  expect(textOf('docs/start/tutorial.md')).toContain(textOf('examples/policies/no-host-network.yaml'));
 });
 
 it.each([

@@ -206,9 +206,8 @@ function serverlessText(template: string, values: ProjectValues): string {
     [/env:AWS_DEFAULT_REGION/, `env:AWS_DEFAULT_REGION${region ? `, '${region}'` : ''}`],
     [/# POSTERN_UNSEALING_KEY_SECRET/, `${unseals ? '' : '# '}POSTERN_UNSEALING_KEY_SECRET`],
     [
-      /^ {2}environment:$/m,
-      `  environment:
-    POSTERN_PUBLIC_KEYS: ${publicKeys}
+      /^ {4}POSTERN_PUBLIC_KEYS: .*$/m,
+      `    POSTERN_PUBLIC_KEYS: ${publicKeys}
     POSTERN_STATUS_TOKENS: "${statusDigests}"${prefix && `\n    POSTERN_PREFIX: "${prefix}"`}`,
     ],
   ]);
