@@ -136,7 +136,7 @@ function lacksGo(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT';
 }
 
-async function kubernetesVersion(): Promise<string> {
+export async function kubernetesVersion(): Promise<string> {
   const [, version] = /^\s*k8s\.io\/kubernetes (v\S+)/m.exec(await readFile(join(folder, 'go.mod'), 'utf8')) ?? [];
   if (version === undefined) throw new Error('go.mod does not require k8s.io/kubernetes');
   return version;

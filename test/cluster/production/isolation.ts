@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 
 /** `portOf` resolves to the local port behind a cluster IP, if there is one. Resolves to the flags for the API server, and how to stop. */
-export async function startIsolation(folder, portOf) {
+export async function startIsolation(folder, portOf, egresses = ['cluster', 'controlplane']) {
   const udsName = join(folder, 'egress.sock');
   const proxy = createServer().on('connect', async ({ url }, socket) => {
     socket.on('error', () => undefined);
@@ -25,7 +25,7 @@ export async function startIsolation(folder, portOf) {
     JSON.stringify({
       apiVersion: 'apiserver.k8s.io/v1beta1',
       kind: 'EgressSelectorConfiguration',
-      egressSelections: ['cluster', 'controlplane'].map((name) => ({ name, connection })),
+      egressSelections: egresses.map((name) => ({ name, connection })),
     }),
   );
   return { flags: { 'egress-selector-config-file': file }, stop: () => void proxy.close() };

@@ -1,0 +1,107 @@
+/**
+ * A joined cluster decides as native policies do: random stories, played against both on real API servers.
+ *
+ * `POSTERN_TEST_SEED` chooses the policies and the stories; with an odd one the cluster is managed.
+ * `POSTERN_TEST_REQUESTS=20000` makes a long run, with more stories side by side.
+ */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
+import { startApiServer, startProvider } from './equal/api-server.ts';
+import { startJoined } from './equal/joined.ts';
+import { createJudge } from './equal/judge.ts';
+import { changeFact, play } from './equal/play.ts';
+import { definitionOf, policiesOf, SHARED_NAMESPACE } from './equal/policies.ts';
+import { storyOf } from './equal/story.ts';
+import { tools } from './production/world.ts';
+import { listOf } from './project.ts';
+import { soon } from './soon.ts';
+
+const { POSTERN_TEST_SEED, POSTERN_TEST_REQUESTS } = process.env;
+/** `quota` is that of Lambda: ten in many new accounts. */
+const RUN = POSTERN_TEST_REQUESTS
+  ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 8, quota: 40 }
+  : { requests: 120, steps: 8, lanes: 2, quota: 10 };
+const LONGEST_RUN_MS = 4 * 3_600_000;
+
+const CASES = ['Lambda', 'the Worker', 'a local copy'].map((platform, index) => {
+  const seed = Number(POSTERN_TEST_SEED ?? index + 1);
+  return [seed % 2 === 1 ? 'managed' : 'self-managed', platform, seed];
+});
+
+it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
+  'a %s cluster that calls %s decides as native policies do, with the seed %d',
+  async (kind, platform, seed) => {
+    const { native, joined } = await startClusters(kind === 'managed', platform, seed);
+    const { judge, tally } = createJudge(native, joined);
+    const stories = storiesOf(seed);
+    onTestFinished(() => console.log(`${platform}, seed ${seed}: ${JSON.stringify(tally)}`));
+    onTestFailed(() => console.log(joined.logs()));
+
+    // In the first act the clusters lack a param's namespace, and two kinds of params.
+    await judge(stories(RUN.requests / 6), RUN.lanes);
+
+    await Promise.all([native, joined].map(addWhatWasLacking));
+    await judge(stories(RUN.requests - tally.requests), RUN.lanes);
+
+    // Both verdicts must be common, or equal results would prove little.
+    expect(tally.denied / tally.requests).toBeGreaterThan(0.1);
+    expect(tally.denied / tally.requests).toBeLessThan(0.9);
+  },
+  LONGEST_RUN_MS,
+);
+
+async function startClusters(isManaged, platform, seed) {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-equal-'));
+  const onEnd = (stop) => onTestFinished(async () => void (await stop()));
+  onEnd(() => rm(folder, { recursive: true, force: true }));
+
+  const flags = isManaged ? await startProvider(folder, onEnd) : {};
+  const policies = policiesOf(seed);
+
+  const native = await startApiServer(flags, onEnd);
+  await native.kubectl(['create', '-f', '-'], listOf(policies));
+
+  const manifests = [...policies, ...['Limit', 'Late', 'Never'].map(definitionOf)];
+  const joined = await startJoined({ folder, flags, platform, manifests, seed, quota: RUN.quota }, onEnd);
+  const failurePolicyOf = (name) => policies.find(({ metadata }) => metadata.name === name)?.spec.failurePolicy;
+
+  await discovered(native, 'Limit');
+  return { native, joined: { ...joined, isManaged, failurePolicyOf } };
+}
+
+/** The API server looks for new kinds of params every 30 seconds. */
+function discovered(cluster, kind) {
+  return soon(async () => expect(await cluster.log()).toMatch(new RegExp(`informer started for .*Kind=${kind}`)));
+}
+
+/** Each call of the result gives the next stories, with at least so many requests. */
+function storiesOf(seed) {
+  let number = seed * 100_000;
+  return (count) => {
+    const stories = [];
+    for (let left = count; left > 0; ) {
+      const story = storyOf(number++, RUN.steps);
+      left -= story.steps.flatMap(({ requests = [] }) => requests).length;
+      stories.push(story);
+    }
+    return stories;
+  };
+}
+
+/** No sync follows: a cluster must not need one for this. */
+async function addWhatWasLacking({ api, kubectl }) {
+  await changeFact(api, SHARED_NAMESPACE, { change: 'label' });
+  await changeFact(api, SHARED_NAMESPACE, { change: 'shared', value: '2' });
+  await kubectl(['create', '-f', '-'], listOf([definitionOf('Late')]));
+
+  const facts = ['label', 'named', 'selected', 'custom', 'late'].map((change) => ({ change, value: '3' }));
+  const steps = [{ requests: [{ action: 'debug', user: 'developer', level: 1, image: 'web:2' }] }];
+  let attempts = 0;
+  await soon(async () => {
+    const [{ denial }] = await play(api, { facts, steps }, `late-${attempts++}`, { settleMs: 500 });
+    expect(denial).toBeUndefined();
+  });
+}

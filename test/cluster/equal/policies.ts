@@ -1,0 +1,128 @@
+/**
+ * The random policies of a seed. Each reads one fact, which gives a limit from 1 to 3. A request asks for a level, the
+ * last digit of its name. A validation denies a level above the limit, and a mutation writes the limit into the object.
+ */
+import { random } from '../../fuzz/random.ts';
+
+export const GROUP = 'judge.example.com';
+/** The namespace of the param that all stories share. Clusters get it only between the acts. */
+export const SHARED_NAMESPACE = 'shared';
+/** The verb that `authorizer` is asked about. */
+export const VERB = 'override';
+
+const rule = (group, operation, resource) => ({
+  apiGroups: [group],
+  apiVersions: ['v1'],
+  operations: [operation],
+  resources: [resource],
+});
+
+/** No rule matches the creation of a Deployment or a Pod, so a story can always make the target of a request. */
+const RULES = {
+  create: rule('apps', 'CREATE', 'replicasets'),
+  update: rule('apps', 'UPDATE', 'deployments'),
+  scale: rule('apps', 'UPDATE', 'deployments/scale'),
+  debug: rule('', 'UPDATE', 'pods/ephemeralcontainers'),
+  delete: rule('apps', 'DELETE', 'deployments'),
+};
+
+const CONFIG_MAP = { apiVersion: 'v1', kind: 'ConfigMap' };
+const custom = (kind) => ({ apiVersion: `${GROUP}/v1`, kind });
+const param = (paramKind, paramRef) => ({ limit: 'int(params.data.limit)', paramKind, paramRef });
+const right = (check) => ({ limit: `(${check}.check('${VERB}').allowed() ? 3 : 2)` });
+
+/** By the name of the fact. Stories change the facts under the same names. */
+const FACTS = {
+  // A namespace without the label causes an error, which the failure policy decides.
+  label: [{ limit: 'int(namespaceObject.metadata.labels.limit)' }],
+  selector: [{ limit: '2', namespaceSelector: { matchLabels: { limit: '2' } } }],
+  named: [param(CONFIG_MAP, { name: 'named' })],
+  selected: [param(CONFIG_MAP, { selector: { matchLabels: { param: 'selected' } } })],
+  custom: [param(custom('Limit'), { name: 'custom' })],
+  shared: [param(CONFIG_MAP, { name: 'shared', namespace: SHARED_NAMESPACE })],
+  right: [
+    right('authorizer.requestResource'),
+    right("authorizer.group('apps').resource('deployments').namespace(request.namespace)"),
+  ],
+};
+
+export function definitionOf(kind) {
+  const plural = `${kind.toLowerCase()}s`;
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${GROUP}` },
+    spec: {
+      group: GROUP,
+      scope: 'Namespaced',
+      names: { kind, plural },
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    },
+  };
+}
+
+/** Policies and bindings, named `validate-<fact>` and `mutate-<fact>`. */
+export function policiesOf(seed) {
+  const { pick, chance } = random(seed);
+  const choices = (fact) => ({
+    fact,
+    ...pick(FACTS[fact]),
+    failurePolicy: chance(0.7) ? 'Fail' : 'Ignore',
+    parameterNotFoundAction: pick(['Allow', 'Deny']),
+  });
+  const someRules = () => [...new Set([pick(Object.values(RULES)), pick(Object.values(RULES))])];
+
+  const validating = Object.keys(FACTS).map((fact) => validation({ ...choices(fact), rules: someRules() }));
+  const mutated = new Set([pick(['label', 'named', 'custom', 'shared']), pick(['label', 'selector', 'right'])]);
+  const mutating = [...mutated].map((fact) =>
+    mutation({ ...choices(fact), rules: [pick([RULES.create, RULES.update])] }),
+  );
+
+  const images = validation({
+    fact: 'none',
+    limit: "(object.spec.template.spec.containers.exists(c, c.image.endsWith(':latest')) ? 0 : 3)",
+    rules: [RULES.create, RULES.update],
+  });
+
+  // Without its definition, a policy with `Fail` denies all that it matches.
+  const undefinedKinds = [
+    { fact: 'late', ...param(custom('Late'), { name: 'late' }), rules: [RULES.debug] },
+    { fact: 'never', ...param(custom('Never'), { name: 'never' }), rules: someRules(), failurePolicy: 'Ignore' },
+  ].map((choice) => validation({ ...choice, parameterNotFoundAction: pick(['Allow', 'Deny']) }));
+
+  return [...validating, ...mutating, images, ...undefinedKinds].flat();
+}
+
+function validation(choice) {
+  const expression = `int(request.name.substring(size(request.name) - 1)) <= ${choice.limit}`;
+  const spec = { validations: [{ expression, message: 'above the limit' }] };
+  return withBinding('ValidatingAdmissionPolicy', `validate-${choice.fact}`, choice, spec, {
+    validationActions: ['Deny'],
+  });
+}
+
+function mutation(choice) {
+  const name = `mutate-${choice.fact}`;
+  const expression = `Object{metadata: Object.metadata{annotations: {'${name}': string(${choice.limit})}}}`;
+  const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
+  return withBinding('MutatingAdmissionPolicy', name, choice, { reinvocationPolicy: 'Never', mutations }, {});
+}
+
+function withBinding(kind, name, choice, policySpec, bindingSpec) {
+  const { rules, failurePolicy = 'Fail', paramKind, paramRef, parameterNotFoundAction, namespaceSelector } = choice;
+  const head = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name } };
+  return [
+    { ...head, kind, spec: { failurePolicy, paramKind, matchConstraints: { resourceRules: rules }, ...policySpec } },
+    {
+      ...head,
+      kind: `${kind}Binding`,
+      spec: {
+        policyName: name,
+        paramRef: paramRef && { ...paramRef, parameterNotFoundAction },
+        matchResources: namespaceSelector && { namespaceSelector },
+        ...bindingSpec,
+      },
+    },
+  ];
+}

@@ -1,0 +1,46 @@
+/**
+ * A story: what happens in one new namespace. It begins with `facts`, which come with the namespace as in one apply.
+ * Each of its `steps` is a `change` of a fact, some simultaneous `requests`, or a `pause`.
+ */
+import { random } from '../../fuzz/random.ts';
+
+/** RBAC can grant the right to the first two. The provider's authorizer, where there is one, grants it to the last. */
+export const USERS = ['developer', 'operator', 'cloud-admin'];
+const ACTIONS = ['create', 'update', 'scale', 'set image', 'debug', 'delete'];
+const PARAMS = ['named', 'selected', 'custom', 'late'];
+/** As many as a new AWS account has instances. */
+const BURST = 10;
+
+export function storyOf(seed, length) {
+  const { pick, chance, int } = random(seed);
+
+  // Mostly generous limits and low levels, so that a denial has one cause, and many objects are stored.
+  const limit = () => pick(['3', '3', '3', '3', '2', '2', '1', undefined]);
+  const request = () => ({
+    action: pick(ACTIONS),
+    user: pick(USERS),
+    level: pick([1, 1, 1, 2, 3, 3]),
+    image: chance(0.1) ? 'web:latest' : 'web:2',
+  });
+  const requests = () => ({ requests: Array.from({ length: pick([1, 2 + int(4), BURST]) }, request) });
+
+  const valueFor = (fact) => (fact === 'right' ? pick([USERS[0], USERS[1], undefined]) : limit());
+  const change = (fact) => ({ change: fact, value: valueFor(fact) });
+  const facts = ['label', ...PARAMS, 'right'];
+
+  const steps = [requests()];
+  while (steps.length < length) {
+    if (chance(0.6)) steps.push(change(pick(facts)), ...(chance(0.3) ? [{ pause: true }] : []));
+    steps.push(requests());
+  }
+  return { seed, facts: facts.map(change), steps };
+}
+
+/** The stories with one step less, or with half of the requests of one step. */
+export function shorterStories(story) {
+  return story.steps.flatMap(({ requests = [] }, index) => {
+    const half = Math.floor(requests.length / 2);
+    const halves = half === 0 ? [] : [[{ requests: requests.slice(0, half) }], [{ requests: requests.slice(half) }]];
+    return [[], ...halves].map((instead) => ({ ...story, steps: story.steps.toSpliced(index, 1, ...instead) }));
+  });
+}
