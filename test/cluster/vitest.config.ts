@@ -10,7 +10,18 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** These take minutes, the longest first. If one started late, the run would end with one busy worker. */
 const LONGEST = [
-  ...['production', 'docs', 'kubelet', 'prefilter', 'production-upgrade', 'fleet', 'lambda', 'sync', 'exceptions'],
+  ...[
+    'production',
+    'equal',
+    'docs',
+    'kubelet',
+    'prefilter',
+    'production-upgrade',
+    'fleet',
+    'lambda',
+    'sync',
+    'exceptions',
+  ],
   ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
   ...['prefilter-fleet', 'gitops', 'oracle', 'upgrade'],
 ];

@@ -5,6 +5,7 @@ import type { CompiledPolicies, Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, WebhookConfiguration } from '#engine/webhook';
 import { type Caller, callerText, policiesOfEntry } from '#engine/webhook';
+import { accessVariants } from './access-variants.ts';
 import { NO_AKS_EXEMPTIONS } from './providers.ts';
 import { PHASES, planRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { type RoutingEntry, webhooksOf } from './routing-entry.ts';
@@ -62,11 +63,11 @@ export function configurationsOf(
   compiled?: CompiledPolicies,
   withLate = false,
 ): readonly CommentedDocument[] {
-  const all = routing.entries.flatMap((entry) => webhooksOf(entry).map((webhook) => ({ entry, webhook })));
+  const all = routing.entries.flatMap(installedWebhooks);
   const configuration = (phase: Phase, name: string, isLate?: true): CommentedDocument => {
     const own = all.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
-    const webhooks = own.map(({ entry, webhook: { name, isLate: _, pair, ...fields } }) => {
-      const caller = { entry: entry.name, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
+    const webhooks = own.map(({ path, webhook: { name, isLate: _, pair, ...fields } }) => {
+      const caller = { entry: path, failsOpen: fields.failurePolicy === 'Ignore', ...(pair && { pair }) };
       return { name, clientConfig: clientConfig(address, phase, caller), ...fields };
     });
     const metadata = { name, labels: NO_AKS_EXEMPTIONS };
@@ -84,6 +85,26 @@ export function configurationsOf(
   const late =
     withLate || all.some(({ webhook }) => webhook.isLate) ? [configuration('mutate', lateName(name), true)] : [];
   return [...PHASES.map((phase) => configuration(phase, name)), ...late];
+}
+
+interface InstalledWebhook {
+  readonly entry: RoutingEntry;
+  /** The name of the entry in the URL, with the answers of its access checks. */
+  readonly path: string;
+  readonly webhook: ReturnType<typeof webhooksOf>[number];
+}
+
+function installedWebhooks(entry: RoutingEntry): readonly InstalledWebhook[] {
+  return webhooksOf(entry).flatMap((webhook) =>
+    accessVariants(entry.carried).map(({ word, conditions }) => {
+      if (word === '') return { entry, path: entry.name, webhook };
+
+      // Users read the start of the name in an outage, and audit annotations are found by its end.
+      const name = webhook.name.replace(/\w+\.policy\.admission\.k8s\.io$/, `${word}.$&`);
+      const matchConditions = [...(webhook.matchConditions ?? []), ...conditions];
+      return { entry, path: `${entry.name}.${word}`, webhook: { ...webhook, name, matchConditions } };
+    }),
+  );
 }
 
 /** All webhooks of a fleet have one certificate, or one for each local copy. */

@@ -34,7 +34,10 @@ const ADDRESS_BYTES = 4_000;
  * first, each with at most half of the room, so that the largest one gets all that they leave.
  */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
-  const fixed = entries.map(({ webhook }) => 2 * (jsonBytes(JSON.stringify(webhook)) + ADDRESS_BYTES));
+  const fixed = entries.map((entry) => {
+    const text = JSON.stringify(entry.webhook) + (entry.carried ?? []).join();
+    return 2 * copiesOf(entry) * (jsonBytes(text) + ADDRESS_BYTES);
+  });
   let bytes = fixed.reduce((rest, one) => rest - one, CONFIGURATION_BYTES);
   let lateBytes = bytes;
   const waiting = entries
@@ -43,13 +46,13 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
   const filtered = new Map<RoutingEntry, RoutingEntry>();
   for (const [index, { entry, members }] of waiting.entries()) {
     const exceptions = entry.phase === 'validate' ? (input.main.activeExceptions ?? []) : [];
-    const share = index < waiting.length - 1 ? 0.5 : 1;
+    const share = (index < waiting.length - 1 ? 0.5 : 1) / copiesOf(entry);
     const room = { bytes: bytes * share, kubernetes: input.kubernetes };
     const made = entryFilter(members, exceptions, room);
     if (!made) continue;
     const late = lateFilter(entry, made.members, { ...room, bytes: lateBytes * share });
-    bytes -= bytesOf(made);
-    lateBytes -= late ? bytesOf(late) : 0;
+    bytes -= copiesOf(entry) * bytesOf(made);
+    lateBytes -= late ? copiesOf(entry) * bytesOf(late) : 0;
     const prefilter = recordOf(made, exceptions);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
     const pair = pairOf(entry, made, input.main);
@@ -59,6 +62,8 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
   }
   return entries.map((entry) => filtered.get(entry) ?? entry);
 }
+
+const copiesOf = ({ carried = [] }: RoutingEntry): number => 2 ** carried.length;
 
 const bytesOf = ({ closed, open }: Conditions): number => jsonBytes([...closed, ...open].join(''));
 

@@ -14,6 +14,8 @@ export interface RoutingEntry {
   /** If there are any, these are installed in the place of `webhook`, each with its other fields. */
   readonly parts?: readonly Part[];
   readonly prefilter?: Prefilter;
+  /** Access checks as CEL. Each webhook is installed once for each combination of their answers. */
+  readonly carried?: readonly string[];
 }
 
 /** One of the webhooks among which the requests of an entry are divided. */

@@ -9,7 +9,8 @@ import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern, type Phase } from '#engine/policy';
 import { memoFor, order } from '#engine/values';
 import type { Rule, Webhook, WebhookRule } from '#engine/webhook';
-import { entryName, outsideOfNames, outsideOfPatterns, versionsOf } from '#engine/webhook';
+import { asksOf, entryName, outsideOfNames, outsideOfPatterns, versionsOf } from '#engine/webhook';
+import { carriedBy, planByAccess } from './access-variants.ts';
 import { type Bound, boundPolicies, type EntryPlan, type EntrySettings, planEntries } from './entries.ts';
 import { filterOf } from './filter.ts';
 import {
@@ -50,6 +51,8 @@ export interface RoutingOptions {
   readonly kubernetes?: string | undefined;
   /** Gives policies that name different versions of one resource separate entries. A command of store format 1 did not. */
   readonly splitsVersions?: boolean;
+  /** The API server answers the policies' access checks, because it has other authorizers than RBAC. */
+  readonly carriesAccess?: boolean;
   /** The result of an earlier call with the same arguments. Compiling a prefilter takes seconds, and the diagnostics do not need that. */
   readonly knownEntries?: readonly RoutingEntry[] | undefined;
 }
@@ -83,7 +86,9 @@ export function planRouting(
     const bound = sets.map((set) => boundIn(set, phase, settings));
     const reachable = distinct(bound.flat().filter(({ terms }) => terms.length > 0));
     const isMixed = options.splitsVersions && sets.some((set) => mixedVersions(reachable, set).length > 0);
-    return { phase, own: bound[0] ?? [], plans: isMixed ? planByVersions(reachable) : planEntries(reachable) };
+    const plan = isMixed ? planByVersions : planEntries;
+    const plans = options.carriesAccess ? planByAccess(reachable, settings.lacks, plan) : plan(reachable);
+    return { phase, own: bound[0] ?? [], plans };
   });
   const plain = phases.map(({ phase, plans }) =>
     plans.map((plan, index): RoutingEntry => {
@@ -93,16 +98,17 @@ export function planRouting(
         settings,
         options.kubernetes,
       );
+      const carried = carriedBy(plan, settings.lacks);
       const webhook = {
         name: index === 0 ? FIRST_NAMES[phase] : `${name}.${FIRST_NAMES[phase]}`,
-        ...selectionOf(plan, terms, settings.excluded),
+        ...selectionOf(plan, terms, settings.excluded, MOST_CONDITIONS - carried.length),
         failurePolicy: plan.failurePolicy,
         timeoutSeconds: options.timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS,
         sideEffects: 'None',
         admissionReviewVersions: ['v1'],
         ...(phase === 'mutate' ? { reinvocationPolicy: plan.reinvocationPolicy } : {}),
       };
-      return { phase, name, checks: plan.checks, terms, webhook };
+      return { phase, name, checks: plan.checks, terms, webhook, ...(carried.length > 0 && { carried }) };
     }),
   );
   const { prefilter, kubernetes } = options;
@@ -169,7 +175,7 @@ function accepts(kubernetes: string | undefined, expression: string): boolean {
 /** A binding that is the same in several sets counts once. */
 function distinct(bound: readonly Bound[]): readonly Bound[] {
   const keyOf = ({ policy, binding, ...rest }: Bound): string =>
-    `${policy.name} ${binding.name} ${versionsOf(policy)} ${JSON.stringify(rest)}`;
+    `${policy.name} ${binding.name} ${versionsOf(policy)} ${JSON.stringify(rest)} ${asksOf(policy, undefined)}`;
   return [...new Map(bound.map((one) => [keyOf(one), one]))].sort(([a], [b]) => order(a, b)).map(([, one]) => one);
 }
 
@@ -215,6 +221,7 @@ function selectionOf(
   { checks, bound }: EntryPlan,
   terms: readonly Term[],
   excluded: readonly string[],
+  mostConditions: number,
 ): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
   const { rules, namespaces, object, conditions } = filterOf(terms);
   const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
@@ -222,7 +229,7 @@ function selectionOf(
     ...outsideOfPatterns(excluded),
     ...(access ?? []).map((one) => ({ name: one.name, expression: one.expression.source })),
     ...conditions,
-  ]);
+  ]).slice(0, mostConditions);
   return {
     rules: rules.map(withoutDefaults),
     matchPolicy: 'Equivalent',
@@ -241,7 +248,7 @@ const MOST_CONDITIONS = 63;
 
 function uniquelyNamed(conditions: readonly MatchCondition[]): readonly MatchCondition[] {
   const names = conditions.map(({ name }) => name);
-  return conditions.slice(0, MOST_CONDITIONS).map(({ name, expression }, index) => ({
+  return conditions.map(({ name, expression }, index) => ({
     name: names.indexOf(name) === index ? name : `${name}-${index}`,
     expression,
   }));

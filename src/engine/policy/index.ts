@@ -56,6 +56,7 @@ export { isImageWarning, UnaskedRegistry } from './images/image-facts.ts';
 export { canonicalHost, isImageGlob, parseImage, splitHost } from './images/reference.ts';
 export { DEFAULT_ROOT, rootOriginOf, withoutRootOrigin, withRootOrigin } from './images/root-origin.ts';
 export { isInScope, registriesOf, scopePattern } from './images/scope.ts';
+export { serviceAccountUser } from './library/authorizer.ts';
 export { extensionLibraries, isExtension } from './library/extensions.ts';
 export { jsonPatch, kubernetesLibraries } from './library/index.ts';
 export { parseUrl } from './library/url-parse.ts';
@@ -88,9 +89,9 @@ export {
   pluralsOf,
   workloadsOf,
 } from './matching/ownership.ts';
-export { collectParams, isAlwaysBundled } from './matching/params.ts';
+export { collectParams, isAlwaysBundled, paramKindError } from './matching/params.ts';
 export { patchStructs } from './mutating/object-values.ts';
-export type { Answer, Decision, DecisionRecord, Outcome, Phase, Undecided, Verdict } from './outcome.ts';
+export type { Answer, Decision, DecisionRecord, Outcome, Phase, Skipped, Undecided, Verdict } from './outcome.ts';
 export { OTHER_CHECKS } from './validating/apply-exceptions.ts';
 export { checkOf, checksOf } from './validating/checks.ts';
 export { CONTAINER_LISTS, containerNames, withoutContainers } from './validating/containers.ts';

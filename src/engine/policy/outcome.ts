@@ -77,6 +77,8 @@ export interface Undecided {
   readonly isExcessive?: true;
   /** Whether the source of a fact has a certificate that is not trusted. Like an excessive request, this is denied under any fail mode. */
   readonly isUntrusted?: true;
+  /** Whether a user can cause the lack of the fact. That is not an outage, so this too is denied under any fail mode. */
+  readonly isDenied?: true;
   /** The bindings that could not be decided, in order. */
   readonly skipped?: readonly Skipped[];
   /** What the other bindings decide. It always allows the request; only a webhook that fails open may answer with it. */

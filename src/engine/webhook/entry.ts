@@ -8,17 +8,10 @@
  * This module is for the function as well: it needs neither a parser nor YAML.
  */
 import { type LabelSelectorRequirement, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
-import type {
-  CompiledBinding,
-  CompiledMutatingPolicy,
-  CompiledPolicies,
-  CompiledValidatingPolicy,
-  Phase,
-} from '#engine/policy';
+import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
+import { accessCheck, type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
 import { requirementsOf } from './requirements.ts';
 import { systemTraffic } from './system-traffic.ts';
-
-export type BoundPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
 /** Which bindings an entry is for. Absent fields do not restrict. */
 export interface EntryScope {
@@ -32,11 +25,10 @@ export interface EntryScope {
   readonly checked?: string;
   /** Digest of the API versions that the policies name. One call has the object in one version only. */
   readonly versions?: string;
+  /** `asksOf` its policies, in a routing whose webhooks carry the answers of access checks. */
+  readonly asks?: string;
   readonly lacks?: Lacking;
 }
-
-/** What the API server of an old cluster cannot check in a webhook: any `matchConditions`, or selectors in access checks. */
-export type Lacking = 'conditions' | 'selectors';
 
 /** The name of an entry: lower-case words between dots, as paths of a Service allow. Empty for an entry for all policies. */
 export function entryName({
@@ -46,6 +38,7 @@ export function entryName({
   not = [],
   checked,
   versions,
+  asks,
   lacks,
 }: EntryScope): string {
   return [
@@ -54,6 +47,7 @@ export function entryName({
     ...not.map((digest) => `not-${digest}`),
     ...(checked === undefined ? [] : [`checked-${checked}`]),
     ...(versions === undefined ? [] : [`versions-${versions}`]),
+    ...(asks === undefined ? [] : [`asks-${asks}`]),
     ...(lacks === undefined ? [] : [`lacks-${lacks}`]),
   ].join('.');
 }
@@ -67,11 +61,12 @@ export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name =
   const digests = (word: string): readonly string[] =>
     words.flatMap((text) => (text.startsWith(`${word}-`) ? [text.slice(word.length + 1)] : []));
   const [only, not, checked] = [digests('only'), digests('not'), digests('checked')];
-  const lacks = (['conditions', 'selectors'] as const).find((one) => digests('lacks').includes(one));
+  const lacks = lackingIn(name);
   const takes = (digest: string): boolean => !not.includes(digest) && (only.length === 0 || only.includes(digest));
   const select = <Policy extends BoundPolicy>(policies: readonly Policy[]): readonly Policy[] =>
     policies.flatMap((policy): readonly Policy[] => {
       if (!hasClass(policy, words, lacks) || digests('versions').some((one) => one !== versionsOf(policy))) return [];
+      if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
       const kept = policy.bindings.filter((binding) => takes(digestOf(checksOf(policy, binding, lacks))));
       const isChecked = kept.every((binding) =>
         [...only, ...checked].includes(digestOf(checksOf(policy, binding, lacks))),
@@ -83,6 +78,10 @@ export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name =
   return phase === 'validate'
     ? { ...compiled, validating: select(compiled.validating), mutating: [] }
     : { ...compiled, validating: [], mutating: select(compiled.mutating) };
+}
+
+export function lackingIn(name: string): Lacking | undefined {
+  return (['conditions', 'selectors'] as const).find((lacking) => name.split('.').includes(`lacks-${lacking}`));
 }
 
 function hasClass(policy: BoundPolicy, words: readonly string[], lacks: Lacking | undefined): boolean {
@@ -132,16 +131,12 @@ export function checksOf(policy: BoundPolicy, binding: CompiledBinding, lacks?: 
   };
 }
 
-/**
- * `[!]authorizer.….check('verb').allowed()` with nothing but literals: such a condition cannot fail, and does not depend on
- * what policies change.
- */
-const ACCESS_CHECK =
-  /^!?authorizer(?:\.requestResource|(?:\.\w+\((?:'[^'\\]*'|"[^"\\]*")\))+)\.check\((?:'[^'\\]*'|"[^"\\]*")\)\.(?:allowed|denied)\(\)$/;
+export const NO_CHECKS = 'none';
 
-function accessCheck(source: string, lacks: Lacking | undefined): readonly string[] {
-  if (lacks === 'conditions' || (lacks === 'selectors' && /\.(?:field|label)Selector\(/.test(source))) return [];
-  return ACCESS_CHECK.test(source.trim()) ? [source] : [];
+/** Equal for policies with the same carried checks in the same order. */
+export function asksOf(policy: BoundPolicy, lacks: Lacking | undefined): string {
+  const checks = carriedChecksOf(policy, lacks);
+  return checks.length === 0 ? NO_CHECKS : hashOf(checks);
 }
 
 /** Equal checks have equal digests. Empty when there is nothing to check. */

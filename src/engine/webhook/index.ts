@@ -1,4 +1,6 @@
+export type { AccessArgument, AccessCheck } from './access-checks.ts';
 export { type Caller, callerText, PROBE, parseCaller } from './caller.ts';
+export { accessWord, carriedAccess } from './carried-access.ts';
 export type {
   ClientConfig,
   ServiceReference,
@@ -7,7 +9,7 @@ export type {
   WebhookRule,
 } from './configuration.ts';
 export {
-  type BoundPolicy,
+  asksOf,
   type Checks,
   checksOf,
   classOf,
@@ -15,13 +17,14 @@ export {
   type EntryScope,
   entryName,
   hashOf,
-  type Lacking,
   matchesOf,
+  NO_CHECKS,
   policiesOfEntry,
   versionsOf,
 } from './entry.ts';
 export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './excluded.ts';
 export { API_SERVER, decisionsOfCall, fingerprintOf, type Pair } from './pair.ts';
+export { type BoundPolicy, carriedChecksOf, carriesAllChecks, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';
 export { commonRule, coversRule, EVENT_GROUPS, EVERYTHING, mergeRules, type Rule, restOfRule } from './rules.ts';
 export { systemTraffic } from './system-traffic.ts';

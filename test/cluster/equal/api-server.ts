@@ -18,7 +18,7 @@ const role = (name, verbs) => ({
   apiVersion: `${RBAC}/v1`,
   kind: 'ClusterRole',
   metadata: { name },
-  rules: [{ apiGroups: ['', 'apps'], resources: ['*'], verbs }],
+  rules: [{ apiGroups: ['*'], resources: ['*'], verbs }],
 });
 
 const FIRST_OBJECTS = [

@@ -78,7 +78,7 @@ export type NamespaceResult =
 export function namespaceFor({ attributes, facts }: Dispatch, isRead: boolean): NamespaceResult {
   const name = namespaceOf(attributes);
   if (name === '') return { value: null };
-  const read = facts.knownNamespace(name) ?? (isRead ? facts.namespace(name) : undefined);
+  const read = isRead ? facts.namespace(name) : facts.knownNamespace(name);
   if (!read) return { value: null };
   if (!read.error) return { value: read.value };
   return { status: read.error.status ?? internalError(read.error.message) };

@@ -24,6 +24,7 @@ export function factsReader(facts: Facts): FactsReader {
     namespace: (name) => {
       const fact = facts.namespaces.get(name);
       if (!fact) throw new NeedsFact({ kind: 'namespace', name });
+      facts.onNamespaceRead?.();
       return namespaceRead(name, known(fact));
     },
     knownNamespace: (name) => {

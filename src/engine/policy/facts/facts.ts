@@ -21,6 +21,8 @@ export type Fact<T> =
 export interface Facts {
   /** Stored namespaces by name. */
   readonly namespaces: ReadonlyMap<string, Fact<JsonObject>>;
+  /** Called when the decision depends on one of these. A caller that gives them unasked cannot tell otherwise. */
+  readonly onNamespaceRead?: () => void;
   /** Param objects by the key of their `ParamNeed`: one object for a name, any number for a selector. */
   readonly params: ReadonlyMap<string, Fact<readonly JsonObject[]>>;
   /** Access decisions by the key of their `AccessNeed`; `absent` means NoOpinion. */

@@ -101,14 +101,18 @@ function group(authorizer: AuthorizerValue, value: string): GroupCheckValue {
   return new GroupCheckValue(authorizer, value);
 }
 
-/** An authorizer for a service account. k8s: the user has only these two groups. */
 function serviceAccount({ host }: AuthorizerValue, namespace: string, name: string): AuthorizerValue | CelError {
   if (dns1123Subdomain(name).length > 0) return new CelError('Invalid service account name');
   if (dns1123Label(namespace).length > 0) return new CelError('Invalid service account namespace');
-  return new AuthorizerValue(host, {
+  return new AuthorizerValue(host, serviceAccountUser(namespace, name));
+}
+
+/** k8s: for a check, the user of a service account has only these two groups. */
+export function serviceAccountUser(namespace: string, name: string): UserInfo {
+  return {
     username: `system:serviceaccount:${namespace}:${name}`,
     groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
-  });
+  };
 }
 
 function resource(check: GroupCheckValue, value: string): ResourceCheckValue | CelError {

@@ -152,8 +152,8 @@ function matchNamespaceSelector(
   }
   const byName = selector.requirements.every(({ key }) => key === NAMESPACE_NAME);
   // The request has the name, so nobody needs to be asked.
-  if (byName && !facts.knownNamespace(namespace)) return selectorMatches(selector, { [NAMESPACE_NAME]: namespace });
-  const stored = facts.namespace(namespace);
+  const stored = byName ? facts.knownNamespace(namespace) : facts.namespace(namespace);
+  if (!stored) return selectorMatches(selector, { [NAMESPACE_NAME]: namespace });
   if (stored.error) return stored.error.status ? stored.error : asInternal(stored.error.message);
   return selectorMatches(selector, labels(stored.value));
 }

@@ -80,7 +80,14 @@ function routingCovering(
   }
   const active = connection.prefilter ? activeExceptions(wanted.compiled, { cluster: name, labels, now }) : [];
   const exceptions = active.map((one) => one.name);
-  const request = { ...routingOptionsOf(connection), kubernetes, labels, exceptions, splitsVersions: true };
+  const request = {
+    ...routingOptionsOf(connection),
+    kubernetes,
+    labels,
+    exceptions,
+    splitsVersions: true,
+    carriesAccess: connection.provider !== 'self-managed',
+  };
   return makeRouting(wanted, others, request, recipe);
 }
 

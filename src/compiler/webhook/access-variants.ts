@@ -1,0 +1,83 @@
+/** Lets the API server answer access checks: a webhook becomes one for each combination of their answers. */
+import type { MatchCondition } from '#engine/kubernetes';
+import {
+  type AccessArgument,
+  type AccessCheck,
+  accessWord,
+  asksOf,
+  carriedChecksOf,
+  type Lacking,
+  NO_CHECKS,
+} from '#engine/webhook';
+import type { Bound, EntryPlan } from './entries.ts';
+
+/** A check costs 350,000. All conditions of a webhook may cost 2,500,000, of which a prefilter can take 1,000,000. */
+const MOST_CHECKS = 4;
+
+/** Plans entries of their own for policies with access checks, after those of the other policies. */
+export function planByAccess(
+  bound: readonly Bound[],
+  lacks: Lacking | undefined,
+  plan: (bound: readonly Bound[]) => readonly EntryPlan[],
+): readonly EntryPlan[] {
+  const digests = bound.map(({ policy }) => asksOf(policy, lacks));
+  if (digests.every((digest) => digest === NO_CHECKS)) return plan(bound);
+
+  return [...new Set([NO_CHECKS, ...digests])].flatMap((asks) => {
+    const entries = plan(bound.filter((_, index) => digests[index] === asks));
+    return entries.map((entry) => ({ ...entry, scope: { ...entry.scope, asks } }));
+  });
+}
+
+/** The checks whose answers the webhooks of an entry carry, as CEL. */
+export function carriedBy({ scope, checks, bound: [first] }: EntryPlan, lacks: Lacking | undefined): readonly string[] {
+  if (scope.asks === undefined || !first) return [];
+
+  const affordable = Math.max(0, MOST_CHECKS - checks.access.length);
+  return carriedChecksOf(first.policy, lacks).slice(0, affordable).map(accessExpression);
+}
+
+export interface AccessVariant {
+  /** For the URL, and for the name of the webhook. Empty for an entry without checks. */
+  readonly word: string;
+  readonly conditions: readonly MatchCondition[];
+}
+
+/**
+ * The conditions of exactly one variant hold for a request. "No" comes first: the API server asks again for each
+ * condition, and caches a "yes" but not an error. So an authorizer that fails for a moment cannot make all false.
+ */
+export function accessVariants(expressions: readonly string[] = []): readonly AccessVariant[] {
+  if (expressions.length === 0) return [{ word: '', conditions: [] }];
+
+  return Array.from({ length: 2 ** expressions.length }, (_, number) => {
+    const answers = expressions.map((_, index) => ((number >> index) & 1) === 1);
+    const conditions = expressions.map((expression, index) => ({
+      name: `postern/access-${index + 1}`,
+      expression: answers[index] ? expression : `!${expression}`,
+    }));
+    return { word: accessWord(answers), conditions };
+  });
+}
+
+/** CEL that says whether a check is allowed, and never fails. */
+function accessExpression(check: AccessCheck): string {
+  const calls = check.map(({ method, args }) =>
+    args.length === 0 ? method : `${method}(${args.map(argumentText).join(', ')})`,
+  );
+  return ['authorizer', ...calls, 'allowed()'].join('.');
+}
+
+/** A field that is absent, or is not a string, counts as empty. cel-go's `has` fails only for the field of a list. */
+function argumentText(argument: AccessArgument): string {
+  if (typeof argument === 'string') return JSON.stringify(argument);
+
+  const field = argument.join('.');
+  if (argument[0] === 'request') return `has(${field}) ? ${field} : ""`;
+
+  const guards = argument.slice(1).map((step, index) => {
+    const parent = argument.slice(0, index + 1).join('.');
+    return `${parent} != null && type(${parent}) != list && has(${parent}.${step})`;
+  });
+  return `${guards.join(' && ')} && type(${field}) == string ? ${field} : ""`;
+}

@@ -1,0 +1,22 @@
+/** Says beforehand which policies of a managed cluster ask `authorizer` in a way that only RBAC can answer. */
+import type { Routing } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
+import { carriesAllChecks, policiesOfEntry } from '#engine/webhook';
+import { scopeOf } from '#runtime/facts';
+
+export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolicies): readonly Diagnostic[] {
+  if (!scopeOf(view).access) return [];
+
+  const inexact = entries.flatMap(({ phase, name, carried = [] }) => {
+    const { validating, mutating } = policiesOfEntry(view, phase, name);
+    return [...validating, ...mutating].filter((policy) => !carriesAllChecks(policy, lacks, carried.length));
+  });
+
+  return [...new Set(inexact.map(({ name }) => name))].map((name) => ({
+    severity: 'warning',
+    code: 'unknown-right',
+    message: `the webhooks cannot answer each \`authorizer\` check of \`${name}\`, so a request that needs a right from the provider's IAM is denied`,
+    help: 'grant that right by RBAC, use live facts, or rewrite the check: docs/reference/limits.md#access-checks',
+  }));
+}
