@@ -30,6 +30,7 @@ const START_MS = process.env['AWS_LAMBDA_INITIALIZATION_TYPE'] === 'on-demand' ?
 /** Lambda freezes the process after a response, so nothing runs in the background. */
 const LAMBDA: Platform = {
   sharesReads: true,
+  takesOneRequest: true,
   // AWS writes the TCP peer into `http` (payload 2.0) or `identity` (1.0). A load balancer's event has neither. Its
   // `X-Forwarded-For` is the caller's own text in the mode `preserve`, and the event does not say which mode is set.
   sourceAddress: ({ env }) => (env?.requestContext?.http ?? env?.requestContext?.identity)?.sourceIp,

@@ -61,12 +61,12 @@ it('a thread that has evicted a snapshot gets it again', async () => {
       let loads = 0;
       parentPort.on('message', ({ id, method }) => {
         if (method === 'loadFacts') loads++;
-        parentPort.postMessage({ id, value: loads < 2 ? { miss: 'evicted' } : { body: 'decided' } });
+        parentPort.postMessage({ id, value: loads < 2 ? { snapshotUse: { isEvicted: true } } : { body: 'decided' } });
       });`),
   );
   await pool.loadFacts('f', gzip(toBytes('{"facts":1,"time":"2026-01-01T00:00:00Z"}')));
   const decide = () => pool.decide({ ...TASK, facts: { id: 'f' } });
-  expect([await decide(), await decide()]).toEqual([{ miss: 'evicted' }, { body: 'decided' }]);
+  expect([await decide(), await decide()]).toEqual([{ snapshotUse: { isEvicted: true } }, { body: 'decided' }]);
 });
 
 it('a thread does other work while a review waits for the API of its cluster', async () => {

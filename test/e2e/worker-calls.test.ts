@@ -29,7 +29,11 @@ it('a review that refreshes a large fleet, waits for a new namespace, and finds 
     for (const name of names) await putFacts(store, name, facts);
   };
   for (const name of names)
-    await putCluster(store, name, [TOKEN], { cluster: 2, routings: [], facts: { source: 'snapshot' } });
+    await putCluster(store, name, [TOKEN], {
+      cluster: 2,
+      routings: [],
+      facts: { source: 'snapshot', maxAgeSeconds: 300 },
+    });
   await sendAll();
 
   const BUNDLES = {

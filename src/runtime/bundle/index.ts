@@ -58,6 +58,7 @@ export {
   retiredKey,
   routingKey,
   violationsKey,
+  waitKey,
 } from './keys.ts';
 export { channelFormatOf, clusterFormatOf } from './older-formats/oldest-format.ts';
 export { type Pin, pinFor, publishedPin, type Served, servedFor, urlRoutingOf } from './pins.ts';

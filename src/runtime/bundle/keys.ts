@@ -35,6 +35,11 @@ export const factsKey = (cluster: string): string => `${FOLDERS.facts}${cluster}
 export const probeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}.json.gz`;
 /** In the folder of probes, so that the roles which may read and write those need no change. */
 export const copyNoticeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}/copy.json.gz`;
+/**
+ * The marker of a review that waits for a snapshot. The function may write below `probes/`, but delete nothing. So the
+ * last three digits of a digest choose among 4,096 keys, which are used again and again.
+ */
+export const waitKey = (digest: string): string => `${FOLDERS.probes}waits/${digest.slice(-3)}`;
 export const auditKey = (cluster: string): string => `${FOLDERS.audits}${cluster}.json.gz`;
 export const inventoryKey = (cluster: string): string => `${FOLDERS.inventories}${cluster}.json.gz`;
 

@@ -1,4 +1,5 @@
 /** The interface for sources of facts, and their error. */
+import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Fact, Facts, ImageAnswer, ImageFact, ImageNeed, Needs } from '#engine/policy';
 
 /** Where the facts of one cluster come from. */
@@ -6,7 +7,7 @@ export interface FactSource {
   /** Facts that a request in this namespace will probably need. They save a round and never change an outcome. */
   atHand?(namespace: string | undefined): Facts;
   /** Answers all needs. Rejects with `FactError` when it cannot. */
-  answer(needs: Needs): Promise<Facts>;
+  answer(needs: Needs, request?: AdmissionRequest): Promise<Facts>;
   /** For a review that is given no other source of images. */
   readonly images?: ImageSource | undefined;
 }
@@ -69,6 +70,7 @@ export function describeNeeds(needs: Needs): string {
 /** Joins two sets of facts. Facts of the second one win. */
 export function mergeFacts(first: Facts, second: Facts): Facts {
   return {
+    ...first,
     namespaces: new Map([...first.namespaces, ...second.namespaces]),
     params: new Map([...first.params, ...second.params]),
     access: new Map([...first.access, ...second.access]),

@@ -3,6 +3,7 @@ export { type Cache, createCache, type SingleFlight, singleFlight } from './cach
 export { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts, unknownFact } from './fact-source.ts';
 export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
+export { fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
 export { projection, tooLarge } from './projection.ts';
 export { readRbac } from './rbac.ts';
 export {
@@ -14,12 +15,17 @@ export {
   joinScopes,
   lookupText,
   type ParamScope,
+  paramNeedOf,
+  paramScopeOf,
   scopeOf,
 } from './scope.ts';
 export { withSenderNote } from './sender-note.ts';
 export {
   answerFrom,
   atHandIn,
+  type MissingParam,
+  missingParamsIn,
+  NotInSnapshot,
   readSnapshot,
   type Snapshot,
   TOO_LARGE_MESSAGE,

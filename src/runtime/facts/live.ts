@@ -20,11 +20,13 @@ import {
   decode,
   getList,
   getObject,
+  NoSuchPath,
   refused,
 } from './api-client.ts';
 import { type Cache, createCache } from './cache.ts';
 import { FactError, type FactSource, unknownFact } from './fact-source.ts';
 import { lookUpAll } from './live-lookups.ts';
+import { unservedKind } from './presence.ts';
 
 /** What is known of one cluster, shared by its requests. */
 export type LiveCache = Cache<Fact<unknown>>;
@@ -99,6 +101,18 @@ async function getNamespace(ask: Ask, name: string): Promise<Fact<JsonObject>> {
 }
 
 async function getParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly JsonObject[]>> {
+  try {
+    return await getServedParams(ask, need);
+  } catch (error) {
+    if (!(error instanceof NoSuchPath) || need.apiVersion === 'v1') throw error;
+
+    // A proxy before the API server can answer 404 too, but not with the list of API groups.
+    await getList(ask, '/apis', 'groups').catch(() => Promise.reject(error));
+    return unservedKind(need);
+  }
+}
+
+async function getServedParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly JsonObject[]>> {
   const { apiVersion, kind, name, selector } = need;
   const all = collectionPath(need);
   if (name !== undefined) {

@@ -1,8 +1,9 @@
 /** The scope of facts: exactly what bindings and look-ups name. Snapshots hold no more, and service accounts may read no more. */
 import * as v from 'valibot';
-import { parseSelector, selectorText } from '#engine/kubernetes';
+import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
 import {
   type CompiledLookup,
+  type CompiledParamKind,
   type CompiledPolicies,
   isAlwaysBundled,
   type ParamNeed,
@@ -49,18 +50,35 @@ export function scopeOf(compiled: CompiledPolicies): FactsScope {
 
 function findScope(compiled: CompiledPolicies): FactsScope {
   const { namespaces, access, lookups = [] } = requirements({ compiled, params: new Map() });
-  const params = [...compiled.validating, ...compiled.mutating].flatMap(({ paramKind, bindings }) => {
-    if (!paramKind?.resource) return [];
-    const { apiVersion, kind, resource } = paramKind;
-    const bundled = compiled.params.filter((param) => param['apiVersion'] === apiVersion && param['kind'] === kind);
-    return bindings.flatMap(({ paramRef }): readonly ParamScope[] => {
-      if (!paramRef || isAlwaysBundled(paramKind, paramRef, bundled)) return [];
-      const { namespaced } = resource;
-      const place = namespaced && paramRef.namespace ? { namespace: paramRef.namespace } : {};
-      return [{ apiVersion, kind, resource: resource.name, namespaced, ...place, ...whichOf(paramRef) }];
-    });
-  });
+  const params = [...compiled.validating, ...compiled.mutating].flatMap(({ paramKind, bindings }) =>
+    bindings.flatMap(({ paramRef }) => paramScopeOf(compiled, paramKind, paramRef) ?? []),
+  );
   return joinScopes([{ namespaces, access: access.length > 0, params, lookups }]);
+}
+
+/** What one binding asks of a cluster; `undefined` if it has no params, or finds them among the policies. */
+export function paramScopeOf(
+  compiled: CompiledPolicies,
+  paramKind: CompiledParamKind | undefined,
+  paramRef: ParamRef | undefined,
+): ParamScope | undefined {
+  if (!paramKind?.resource || !paramRef) return undefined;
+
+  const { apiVersion, kind, resource } = paramKind;
+  const bundled = compiled.params.filter((param) => param['apiVersion'] === apiVersion && param['kind'] === kind);
+  if (isAlwaysBundled(paramKind, paramRef, bundled)) return undefined;
+
+  const { namespaced } = resource;
+  const place = namespaced && paramRef.namespace ? { namespace: paramRef.namespace } : {};
+  return { apiVersion, kind, resource: resource.name, namespaced, ...place, ...whichOf(paramRef) };
+}
+
+/** The need for all params of a scope. */
+export function paramNeedOf(scope: ParamScope): ParamNeed {
+  const { namespaced: _, selector = '', ...param } = scope;
+  const parsed = parseSelectorText(selector);
+  const which = 'error' in parsed ? {} : { selector: { matchExpressions: parsed.requirements } };
+  return { key: JSON.stringify(scope), ...param, ...which };
 }
 
 /** The smallest scope that holds all, in an order that does not depend on theirs. */

@@ -10,13 +10,14 @@
  */
 
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { type Fact, type Facts, type Needs, NO_FACTS, type ParamNeed } from '#engine/policy';
+import { type AccessNeed, type Fact, type Facts, type Needs, NO_FACTS, type ParamNeed } from '#engine/policy';
 import { readBy } from '#engine/schema';
 import { isObject, type Json, type JsonObject, objectAt, own, stringAt } from '#engine/values';
 import { type AccessRules, decideAccess, readAccessRules } from './access-rules.ts';
 import { FactError } from './fact-source.ts';
+import { fromNameList, UNSERVED_KINDS, unservedKind } from './presence.ts';
 import { decideByRbac, type Rbac, readRbac } from './rbac.ts';
-import { FACTS_SCOPE, type FactsScope, scopesFor } from './scope.ts';
+import { FACTS_SCOPE, type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scope.ts';
 import { SENDER_NOTE, SENDER_NOTE_KEY, type SenderNote } from './sender-note.ts';
 import { objectsIn } from './snapshot-objects.ts';
 
@@ -77,14 +78,24 @@ export function readSnapshot(document: Json): Snapshot {
   };
 }
 
+/** The snapshot cannot judge this `right`. Without one: it is older than the namespace of a fact. */
+export class NotInSnapshot extends FactError {
+  readonly right: AccessNeed | undefined;
+
+  constructor(message: string, right?: AccessNeed) {
+    super('not-covered', message);
+    this.right = right;
+  }
+}
+
 /** The answers to everything that is asked for. Throws `FactError` when the snapshot cannot know one. */
 export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   const { namespaces, access, rbac, time } = snapshot;
-  const found = <T>(value: T | undefined, what: string): Fact<T> => {
+  const found = <T>(value: T | undefined, what: string, right?: AccessNeed): Fact<T> => {
     if (value !== undefined) return { kind: 'found', value };
     if (time === undefined) return { kind: 'absent' };
     const taken = new Date(time).toISOString();
-    throw new FactError('not-covered', `${what} is not in the cluster's facts of ${taken}: push newer ones`);
+    throw new NotInSnapshot(`${what} is not in the cluster's facts of ${taken}: push newer ones`, right);
   };
   return {
     namespaces: new Map(
@@ -108,10 +119,29 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
         found(
           rbac ? decideByRbac(rbac, need) : decideAccess(covered(access, 'access rules'), need),
           `access to ${need.verb} ${need.resource?.resource ?? 'a URL path'}`,
+          need,
         ),
       ]),
     ),
   };
+}
+
+export interface MissingParam {
+  readonly scope: ParamScope;
+  /** The cluster does not even serve its kind. */
+  readonly isUnserved: boolean;
+}
+
+/** The params that were looked for, and found nowhere. Secrets that are still sealed are not among them. */
+export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
+  const readable = snapshot.scope?.params.filter(({ apiVersion, kind }) =>
+    snapshot.params.has(`${apiVersion}/${kind}`),
+  );
+
+  return (readable ?? []).flatMap((scope) => {
+    const found = paramsOf(snapshot, paramNeedOf(scope));
+    return 'error' in found || !found.objects ? { scope, isUnserved: 'error' in found } : [];
+  });
 }
 
 /** Whether the snapshot was taken when the place of a param was there to be read. */
@@ -141,6 +171,9 @@ function paramsOf(
   const { apiVersion, kind, namespace, name, selector } = need;
   if (snapshot.scope)
     covered(scopesFor(snapshot.scope, need)[0], `${kind} ${name === undefined ? 'of this selector' : `\`${name}\``}`);
+  if (fromNameList(snapshot.params.get(UNSERVED_KINDS))?.includes(`${apiVersion}/${kind}`))
+    return { error: unservedKind(need) };
+
   const here = covered(snapshot.params.get(`${apiVersion}/${kind}`), `\`${apiVersion}/${kind}\` objects`).filter(
     (object) => namespace === undefined || stringAt(object, 'metadata', 'namespace') === namespace,
   );

@@ -18,6 +18,8 @@ export interface Question {
   readonly request: AdmissionRequest;
   /** Absent for a cluster without facts. */
   readonly source?: FactSource | undefined;
+  /** Answers of the authorizer that are known already. */
+  readonly access?: Facts['access'] | undefined;
   /** By default that of `source`. */
   readonly images?: ImageSource | undefined;
   /** Gets what is missing before anything is fetched. It may throw to end the decision. */
@@ -36,6 +38,8 @@ export interface Decided {
 export async function decide(question: Question): Promise<Decided | Undecided> {
   const { engine, phase, request, source, work = new Work(MAX_STEPS) } = question;
   let facts = source?.atHand?.(request.namespace) ?? NO_FACTS;
+  if (question.access?.size) facts = { ...facts, access: question.access };
+
   const images = reviewImages(question.images ?? source?.images);
   let denial: Outcome | undefined;
   for (let rounds = 0; ; rounds++) {
@@ -56,13 +60,20 @@ export async function decide(question: Question): Promise<Decided | Undecided> {
       return { kind: 'undecided', message };
     }
     question.onNeeds?.(answer);
-    const [more] = await Promise.all([factsFor(answer, source), answer.images && images.fetch(answer.images)]);
+    const [more] = await Promise.all([factsFor(answer, question), answer.images && images.fetch(answer.images)]);
     facts = mergeFacts(facts, more);
   }
 }
 
+/** Whether the response is a denial under any fail mode. */
+export function isDenial(result: Decided | Undecided): boolean {
+  if (!('kind' in result)) return !result.outcome.verdict.allowed;
+  return Boolean(result.isExcessive || result.isUntrusted || result.isDenied);
+}
+
 /** The facts for all needs. One that cannot be had is `unknown`: the engine decides whether the request depends on it. */
-async function factsFor(needs: Needs, source: FactSource | undefined): Promise<Facts> {
+async function factsFor(needs: Needs, question: Question): Promise<Facts> {
+  const { source, request } = question;
   if (separate(needs).length === 0) return NO_FACTS;
   if (!source)
     return forAll(needs, {
@@ -70,12 +81,12 @@ async function factsFor(needs: Needs, source: FactSource | undefined): Promise<F
       message: `the policies need ${describeNeeds(needs)}, and the cluster has no facts`,
     });
   try {
-    return await source.answer(needs);
+    return await source.answer(needs, request);
   } catch (error) {
     if (!(error instanceof FactError)) throw error;
     const each = error.code === 'not-covered' || error.code === 'too-large' ? separate(needs) : [];
     if (each.length <= 1) return forAll(needs, unknownFact(error));
-    const answers = await Promise.all(each.map((one) => factsFor(one, source)));
+    const answers = await Promise.all(each.map((need) => factsFor(need, question)));
     return answers.reduce(mergeFacts);
   }
 }

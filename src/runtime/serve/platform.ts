@@ -9,6 +9,8 @@ export interface Platform {
   readonly waitUntil?: (work: Promise<unknown>, context: Context) => void;
   /** Whether a request may wait for another one's read. Never on Workers: it would hang once the other has ended. */
   readonly sharesReads?: boolean;
+  /** Whether an instance takes one request at a time, so that a review which waits keeps other requests out. */
+  readonly takesOneRequest?: boolean;
   /** When the request reached the platform, in milliseconds since the epoch. By default, when it reaches the app. */
   readonly arrivalTime?: (context: Context) => number | undefined;
   /** The caller's IP address as the platform saw it, for source ranges. */

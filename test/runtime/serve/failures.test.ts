@@ -18,7 +18,6 @@ import { createClusters } from '#runtime/serve/clusters/clusters.ts';
 import { createRefresh } from '#runtime/serve/clusters/refresh.ts';
 import { sharedLoads } from '#runtime/serve/clusters/shared-load.ts';
 import { answerProbe } from '#runtime/serve/decide/probe.ts';
-import { decideWithFreshFacts } from '#runtime/serve/review/retry-facts.ts';
 import { withMetrics } from '#runtime/serve/telemetry/platform-metrics.ts';
 import { withReserve } from '#runtime/store/reserve.ts';
 import { build, policy } from '../../fleet/operations/manifests.ts';
@@ -167,20 +166,6 @@ it('a probe reports missing facts, and passes neither a bad review nor a bug', a
   await expect(answerProbe(task, review(), { answer: bug })).rejects.toThrow('a bug');
 });
 
-it.each([
-  ['there is no time for a retry', 300, 1],
-  ['the retry runs out of time', 5_000, 2],
-])('a verdict from an older snapshot stays when %s', async (_, budgetMs, runs) => {
-  const first = { body: 'denied', miss: 'expected' };
-  const decide = vi
-    .fn()
-    .mockResolvedValueOnce(first)
-    .mockResolvedValue({ rejection: { code: 504 } });
-  const clusters = { rereadFacts: async () => ({ id: 'newer' }) };
-  expect(await decideWithFreshFacts({ decide }, clusters, { budgetMs }, () => 0)).toBe(first);
-  expect(decide).toHaveBeenCalledTimes(runs);
-});
-
 describe('while a snapshot does not arrive', () => {
   const stateOf = (value) => ({ document: { value }, facts: { id: 'old', etag: 'e' }, checkedAt: 0, factsReadAt: 0 });
   const SERVED = stateOf({ channel: 'stable', tokens: [], facts: { source: 'snapshot' } });
@@ -193,8 +178,8 @@ describe('while a snapshot does not arrive', () => {
   }
 
   it('a review goes on with the old one', async () => {
-    const { get, rereadFacts } = refreshOf(SERVED);
-    expect(await rereadFacts('prod', 1, false)).toBe(SERVED.facts);
+    const { get, recentFacts } = refreshOf(SERVED);
+    expect(await recentFacts('prod', { maxAgeMs: 0, budgetMs: 1, isEvicted: false })).toBe(SERVED.facts);
     expect(get).toHaveBeenCalledOnce();
   });
 
@@ -204,8 +189,8 @@ describe('while a snapshot does not arrive', () => {
   });
 
   it('that of a disconnected cluster is not asked for', async () => {
-    const { get, rereadFacts } = refreshOf(stateOf({ removed: true }));
-    await rereadFacts('prod', 1, false);
+    const { get, recentFacts } = refreshOf(stateOf({ removed: true }));
+    await recentFacts('prod', { maxAgeMs: 0, budgetMs: 1, isEvicted: false });
     expect(get).not.toHaveBeenCalled();
   });
 });

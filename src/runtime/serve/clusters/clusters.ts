@@ -52,7 +52,7 @@ export interface CheckEvent {
   readonly message?: string;
 }
 
-export interface Clusters extends Pick<Refresh, 'rereadFacts'> {
+export interface Clusters extends Pick<Refresh, 'recentFacts'> {
   /** What is held now, without a check. */
   peek(name: string): ClusterState | undefined;
   /** The state to answer from, no older than `refreshSeconds`, or with documents read within `ageSeconds`. Rejects when there is none in time. */
@@ -130,7 +130,7 @@ export function createClusters(options: ClustersOptions): Clusters {
   };
 
   const onConfirmed = (cluster: string): void => onCheck({ cluster, result: 'unchanged' });
-  const { confirm, rereadFacts } = createRefresh({
+  const { confirm, recentFacts } = createRefresh({
     store,
     cache,
     head,
@@ -216,7 +216,7 @@ export function createClusters(options: ClustersOptions): Clusters {
 
   return {
     through,
-    rereadFacts,
+    recentFacts,
     peek,
     current,
     isDueSoon: (name) => {

@@ -6,8 +6,13 @@ import { readFacts } from './read-facts.ts';
 import type { LoadOnce } from './shared-load.ts';
 import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt } from './state.ts';
 
-/** A review that misses a fact makes the function read the snapshot again, but not more often than this. */
-export const FACTS_RETRY_MS = 200;
+export interface SnapshotRead {
+  /** A read that began less than this time ago will do. */
+  readonly maxAgeMs: number;
+  readonly budgetMs: number;
+  /** The snapshot is read in any case, and also if it has not changed. */
+  readonly isEvicted: boolean;
+}
 
 export interface RefreshParts extends PrefetchParts {
   readonly loadOnce: LoadOnce;
@@ -19,14 +24,13 @@ export interface RefreshParts extends PrefetchParts {
 export interface Refresh {
   /** The state, no older than `maxAgeMs`; `undefined` when its documents must be read. */
   confirm(name: string, maxAgeMs: number, budgetMs: number): Promise<ClusterState | undefined>;
-  /** The facts of a cluster after another read of its snapshot. One that `isEvicted` is read even if it has not changed. */
-  rereadFacts(name: string, budgetMs: number, isEvicted: boolean): Promise<FactsState | undefined>;
+  /** The facts of a cluster, after a recent read of its snapshot. */
+  recentFacts(name: string, read: SnapshotRead): Promise<FactsState | undefined>;
 }
 
 export function createRefresh(parts: RefreshParts): Refresh {
   const { store, cache, head, now, loadOnce, peek, keep, onConfirmed } = parts;
   const prefetch = createPrefetch(parts);
-  const retriedAt = new Map<string, number>();
 
   const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> =>
     loadOnce(`facts ${name} ${isEvicted}`, signal, async (own) => {
@@ -43,8 +47,10 @@ export function createRefresh(parts: RefreshParts): Refresh {
         own,
       );
       const latest = peek(name);
-      // A state that was replaced meanwhile has facts of its own.
-      if (facts && latest?.facts === held.facts) keep(name, { ...latest, facts, factsReadAt });
+      // Reads can overlap, and the one that began last has the newest snapshot. Another document can trust other keys.
+      const isNewest = latest?.facts === held.facts || (latest && factsCheckedAt(latest) <= factsReadAt);
+      if (facts && isNewest && latest?.document?.etag === held.document?.etag)
+        keep(name, { ...latest, facts, factsReadAt });
     }).catch(() => undefined);
 
   return {
@@ -67,11 +73,9 @@ export function createRefresh(parts: RefreshParts): Refresh {
       onConfirmed(name);
       return state;
     },
-    async rereadFacts(name, budgetMs, isEvicted) {
-      if (isEvicted || timeSince(retriedAt.get(name) ?? 0, now()) >= FACTS_RETRY_MS) {
-        retriedAt.set(name, now());
-        await readSnapshot(name, after(budgetMs), isEvicted);
-      }
+    async recentFacts(name, { maxAgeMs, budgetMs, isEvicted }) {
+      const isDue = timeSince(factsCheckedAt(peek(name) ?? {}), now()) >= maxAgeMs;
+      if (isEvicted || isDue) await readSnapshot(name, after(budgetMs), isEvicted);
       return peek(name)?.facts;
     },
   };

@@ -1,13 +1,14 @@
 /** From the body of a request to the body of its response. */
 
 import type { AdmissionRequest } from '#engine/kubernetes';
-import type { DecisionRecord, Needs, Outcome, Phase, Undecided } from '#engine/policy';
+import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
 import { keepingNote } from '#engine/policy';
 import { stringAt, type Work } from '#engine/values';
 import { decisionsOfCall, type Pair } from '#engine/webhook';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
 import {
+  type Decided,
   type DenialContext,
   decide,
   decodeReview,
@@ -15,13 +16,15 @@ import {
   encodeReview,
   explainedDenial,
   headOf,
+  isDenial,
+  type Question,
   type Rejection,
   type Review,
   type ReviewHead,
   reject,
 } from '#runtime/review';
 import { cutText, type ReviewSubject } from '../telemetry/log.ts';
-import type { Miss } from './fact-sources.ts';
+import type { SnapshotDecision, SnapshotUse } from './snapshot-decision.ts';
 
 export interface ReviewQuestion {
   readonly engine: Engine;
@@ -30,6 +33,10 @@ export interface ReviewQuestion {
   readonly work: Work;
   readonly source?: FactSource;
   readonly images?: ImageSource | undefined;
+  /** In place of `source`, for a cluster with snapshots. */
+  readonly bySnapshot?: ((question: Question) => Promise<SnapshotDecision>) | undefined;
+  /** What the API server's authorizers have answered before this call. */
+  readonly carriedAccess?: ((request: AdmissionRequest) => Facts['access']) | undefined;
   /** As for `decide`. */
   readonly onNeeds?: (needs: Needs) => void;
   /** Whether the answer must name the policies that matched. */
@@ -50,10 +57,10 @@ export interface ReviewAnswer {
   readonly subject?: ReviewSubject;
   /** Names of the policies that matched, if the question asks for them. */
   readonly matched?: readonly string[];
-  /** Set when the snapshot lacked a fact: a newer one may give another answer. */
-  readonly miss?: Miss;
-  /** With `miss`: the `delayMs` of the snapshot's sender. */
-  readonly snapshotDelayMs?: number | undefined;
+  /** Set when a newer snapshot could change the answer. */
+  readonly snapshotUse?: SnapshotUse;
+  /** The `rejection` asks the caller to come again. That is not an answer, so it is neither logged nor counted. */
+  readonly isPostponed?: true;
   /** Set when the `maxSteps` of the task were too few. Then only a denial by a policy holds. */
   readonly isCutShort?: true;
   /** Instead of a response, for a task with `fetched`: what else the main thread must fetch. */
@@ -69,22 +76,34 @@ export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): Rev
 }
 
 export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer> {
-  const { text, listsMatches, failsOpen = false, pair, engine, phase, work, source, images, onNeeds } = input;
+  const { text, engine, phase, work, source, images, onNeeds, bySnapshot, carriedAccess } = input;
   const review = decodeReview(text);
   if (review.kind === 'rejection') return review.code === 413 ? tooMuch(headOf(text), review) : { rejection: review };
+
+  const { request } = review;
+  const question = { engine, phase, work, source, images, onNeeds, request, access: carriedAccess?.(request) };
+  if (!bySnapshot) return encodeAnswer(input, review, await decide(question));
+
+  const { result, ...use } = await bySnapshot(question);
+  return { ...encodeAnswer(input, review, result), ...use };
+}
+
+function encodeAnswer(input: ReviewQuestion, review: Review, decided: Decided | Undecided): ReviewAnswer {
+  const { listsMatches, failsOpen = false, pair, phase } = input;
   const subject = subjectOf(review.request);
   const { username } = review.request.userInfo;
   const reported = (outcome: Outcome): Partial<ReviewSubject> =>
     resultOf(
       pair ? { ...outcome, decisions: decisionsOfCall(outcome.decisions, pair, { failsOpen, username }) } : outcome,
     );
-  const decided = await decide({ engine, phase, work, source, images, onNeeds, request: review.request });
+
   if ('kind' in decided) {
-    const { message, isExcessive, isUntrusted } = decided;
-    if (!isExcessive && !isUntrusted) return answerUndecided(review, decided, failsOpen, subject, reported);
+    if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
+
     const head = { apiVersion: review.apiVersion, uid: review.request.uid };
-    return { ...tooMuch(head, reject(isExcessive ? 413 : 403, message)), subject };
+    return { ...tooMuch(head, reject(decided.isExcessive ? 413 : 403, decided.message)), subject };
   }
+
   const { outcome, rounds } = decided;
   const context = phase === 'validate' && !outcome.verdict.allowed && input.denialContext?.(review.request);
   return {

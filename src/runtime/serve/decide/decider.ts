@@ -14,18 +14,12 @@ import type { PlatformLimits } from '../platform.ts';
 import { answerReview, type ReviewAnswer, type ReviewQuestion } from './answer-review.ts';
 import { deferringAnswerer, FETCH_SHARE, type Fetched } from './deferred-facts.ts';
 import { type EngineChoice, type Engines, enginesOf } from './engines.ts';
-import {
-  type ConnectApi,
-  decodeSnapshot,
-  type FactsReference,
-  liveSources,
-  type Miss,
-  snapshotSource,
-  withdrawnSource,
-} from './fact-sources.ts';
+import { type ConnectApi, decodeSnapshot, type FactsReference, liveSources } from './fact-sources.ts';
 import { sharesOf } from './memory.ts';
 import { createObjectCache } from './object-cache.ts';
 import { answerProbe, type ProbeTask } from './probe.ts';
+import { decideBySnapshot } from './snapshot-decision.ts';
+import { snapshotSource, withdrawnSource } from './snapshot-source.ts';
 
 /** One review of a cluster, and what the cluster runs. */
 export interface ReviewTask extends EngineChoice {
@@ -49,8 +43,6 @@ export interface ReviewTask extends EngineChoice {
   readonly maxSteps?: number;
   /** With this the decider calls no registry and makes no live look-up, and says what else it needs. */
   readonly fetched?: Fetched;
-  /** When the review came, in milliseconds since the epoch, if this is not its first decision. */
-  readonly since?: number;
 }
 
 export interface Decider {
@@ -149,37 +141,31 @@ export function createDecider({
       const { cluster, phase, text, digest, facts, budgetMs, listsMatches = false, failsOpen = false, probe } = task;
       const deadline = now() + budgetMs;
       const imageDeadline = now() + budgetMs * FETCH_SHARE;
-      let miss: Miss | undefined;
-      const onMiss = (one: Miss): void => {
-        if (miss !== 'expected' && !(miss === 'behind' && one === 'possible')) miss = one;
-      };
-      const withMiss = (answered: ReviewAnswer): ReviewAnswer =>
-        miss ? { ...answered, miss, snapshotDelayMs: note?.delayMs } : answered;
+
       const bundle = bundles.peek(digest) ?? (await restoreBundle(digest));
       const id = facts?.id;
       const snapshot = id === undefined ? undefined : (snapshots.peek(id) ?? (await snapshots.restore(id)));
-      const note = snapshot?.sender;
-      const withdrawn = note?.failure === undefined ? undefined : withdrawnSource(note.failure, now, onMiss);
-      const source =
-        facts?.live && live
-          ? live(cluster, facts.live, deadline, { onWait })
-          : facts && snapshotSource(facts, snapshot, now, onMiss, task.since);
+      const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
+      const stored = facts && !liveSource ? snapshotSource(facts, snapshot, now()) : undefined;
+
       if (probe) {
         const registries =
           bundle.attestors && text.includes(PROBE_REGISTRIES)
             ? await images.probe(bundle.attestors, imageDeadline)
             : [];
+        const withdrawal = snapshot?.sender?.failure;
         const report = await answerProbe(
           { ...probe, registries },
           text,
-          withdrawn ?? source,
+          withdrawal === undefined ? (liveSource ?? stored) : withdrawnSource(withdrawal),
           snapshot?.created?.keys().next().value,
         );
-        return miss === 'evicted' ? withMiss(report) : report;
+        return stored?.reads.isEvicted ? { ...report, snapshotUse: { isEvicted: true } } : report;
       }
+
       const engine = bundle.engineFor(task, now());
       const work = new Work(task.maxSteps ?? MAX_STEPS, () => now() > deadline);
-      const question = {
+      const question: ReviewQuestion = {
         engine,
         denialContext: engine.denialContext,
         phase,
@@ -189,14 +175,13 @@ export function createDecider({
         failsOpen,
         pair: task.pair && task.pair.fingerprint === engine.fingerprint() ? task.pair : undefined,
         images: bundle.attestors && images.source(imageDeadline),
-        ...(source && { source }),
+        carriedAccess: engine.carriedAccess,
+        bySnapshot: stored && ((decoded) => decideBySnapshot(decoded, stored, snapshot, engine.isStrict)),
+        ...(liveSource && { source: liveSource }),
       };
-      const ask = (asked: ReviewQuestion): Promise<ReviewAnswer> =>
-        task.fetched ? answerOrDefer(asked, task.fetched) : answerReview(asked);
-      const first = await ask(question);
-      // A snapshot that was withdrawn still denies, but admits nothing.
-      const answered = withdrawn && first.subject?.allowed ? await ask({ ...question, source: withdrawn }) : first;
-      return withMiss(task.maxSteps !== undefined && work.isExhausted ? { ...answered, isCutShort: true } : answered);
+
+      const answer = await (task.fetched ? answerOrDefer(question, task.fetched) : answerReview(question));
+      return task.maxSteps !== undefined && work.isExhausted ? { ...answer, isCutShort: true } : answer;
     },
   };
 }

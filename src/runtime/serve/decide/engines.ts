@@ -5,12 +5,13 @@ import {
   type CompiledPolicies,
   hasGroups,
   type Phase,
+  type Skipped,
   type Viewpoint,
   viewKey,
   viewOf,
 } from '#engine/policy';
 import { memo, once } from '#engine/values';
-import { fingerprintOf, policiesOfEntry } from '#engine/webhook';
+import { carriedAccess, fingerprintOf, policiesOfEntry } from '#engine/webhook';
 import type { DenialContext, Engine, LoadPolicies } from '#runtime/review';
 import { denialContexts } from './denial-context.ts';
 
@@ -30,6 +31,9 @@ export interface EntryEngine extends Engine {
   /** `fingerprintOf` its policies. */
   fingerprint(): string;
   denialContext(request: AdmissionRequest): DenialContext;
+  readonly carriedAccess: ReturnType<typeof carriedAccess>;
+  /** Whether a binding denies what it cannot decide, where a user can cause that. */
+  isStrict(binding: Skipped): boolean;
 }
 
 export interface Engines {
@@ -61,6 +65,8 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
           ...load(policies, { lazy: true, stopsAtDenial, ...(version ? { version } : {}) }),
           fingerprint: once(() => fingerprintOf(policies)),
           denialContext: denialContexts(view, policies),
+          carriedAccess: carriedAccess(policies, phase, entry),
+          isStrict: (binding) => isStrict(policies, phase, binding),
         };
       });
     },
@@ -69,6 +75,19 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
       isChecked = true;
     },
   };
+}
+
+/** It has `failurePolicy: Fail`, and does more than warn or audit. Without a `binding`, one of its policy's must. */
+function isStrict({ validating, mutating }: CompiledPolicies, phase: Phase, skipped: Skipped): boolean {
+  const policy = (phase === 'validate' ? validating : mutating).find(({ name }) => name === skipped.policy);
+  if (!policy || policy.failurePolicy === 'Ignore') return false;
+  if ('mutations' in policy) return true;
+
+  return policy.bindings
+    .filter(({ name }) => name === (skipped.binding ?? name))
+    .some(
+      (binding) => binding.validationActions.includes('Deny') || binding.paramRef?.parameterNotFoundAction === 'Deny',
+    );
 }
 
 /** `viewKey`, computed again for a cluster only when its labels change or one of its exceptions ends. */

@@ -1,8 +1,7 @@
 /** Answers a probe: says what the function serves, after it has tried each kind of fact that the routing needs. */
 
-import { parseSelectorText } from '#engine/kubernetes';
-import type { Needs, ParamNeed } from '#engine/policy';
-import { FactError, type FactSource, type FactsScope } from '#runtime/facts';
+import type { Needs } from '#engine/policy';
+import { FactError, type FactSource, type FactsScope, paramNeedOf } from '#runtime/facts';
 import type { RegistryReport } from '#runtime/images';
 import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/review';
 import type { ReviewAnswer } from './answer-review.ts';
@@ -54,12 +53,7 @@ function sampleOf({ namespaces, params, access, lookups }: FactsScope, namespace
   return {
     kind: 'needs',
     namespaces: namespaces ? [namespace] : [],
-    params: params.map((scope): ParamNeed => {
-      const { namespaced, selector = '', ...param } = scope;
-      const parsed = parseSelectorText(selector);
-      const which = 'error' in parsed ? {} : { selector: { matchExpressions: parsed.requirements } };
-      return { key: JSON.stringify(scope), ...(namespaced ? { namespace } : {}), ...param, ...which };
-    }),
+    params: params.map((scope) => ({ ...(scope.namespaced && { namespace }), ...paramNeedOf(scope) })),
     ...(lookups && {
       objects: lookups.map((one) => ({
         key: JSON.stringify(one),

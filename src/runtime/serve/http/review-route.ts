@@ -24,6 +24,7 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     // On Workers a request ends when its client goes away, and would not give back its share of the memory.
     waitUntil?.(answering, context);
     const result = await answering;
+    if (result.isPostponed) return responseOf(instance, result);
 
     if (waitUntil && clusters.isDueSoon(review.cluster)) inBackground(clusters.check(review.cluster));
     if (!isProbe(review)) recordReview(instance, review, result);

@@ -90,7 +90,7 @@ export function createPool(options: PoolOptions): Pool {
       // Where the work can run out, the order of the policies decides the verdict. So it is the usual one, also in an overload.
       const whole = { ...task, stopsAtDenial: false, budgetMs: timeLeft(waiting) };
       const answered = (await thread.call('decide', [whole], onWait)) as ReviewAnswer;
-      if (answered.miss === 'evicted') thread.loaded.delete(task.facts?.id ?? '');
+      if (answered.snapshotUse?.isEvicted) thread.loaded.delete(task.facts?.id ?? '');
       return answered;
     });
 

@@ -11,7 +11,7 @@ import { createMemoryBudget } from '../http/memory-budget.ts';
 import type { Instance } from '../instance.ts';
 import { stackOf } from '../telemetry/log.ts';
 import { createAuthenticate } from './authenticate.ts';
-import { decideWithFreshFacts } from './retry-facts.ts';
+import { decideWithFreshFacts } from './fresh-facts.ts';
 import type { InBackground, ReviewRequest, ReviewResult } from './review-request.ts';
 import { taskOf } from './review-task.ts';
 import { compareShadow } from './shadow.ts';
@@ -63,7 +63,7 @@ async function decideBody(
   served: Served,
   inBackground: InBackground,
 ): Promise<ReviewAnswer> {
-  const { decider, clusters, platform, now } = instance;
+  const { now } = instance;
 
   const text = await readReviewText(instance, review);
   if (typeof text !== 'string') return text;
@@ -74,7 +74,8 @@ async function decideBody(
     budgetMs: review.deadline - now(),
     listsMatches: instance.violations !== undefined,
   };
-  const answer = await decideWithFreshFacts(decider, clusters, task, now, { ...instance, ...platform.limits });
+  const answer = await decideWithFreshFacts(instance, review, task);
+  if (answer.isPostponed) return answer;
 
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
   if (served.shadow !== undefined && !task.probe && budgetMs > 0)

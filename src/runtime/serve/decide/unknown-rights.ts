@@ -1,0 +1,78 @@
+/**
+ * Decides a request that asks for a right which RBAC cannot judge, because the cluster has other authorizers.
+ *
+ * That is not an outage: it holds for everybody who lacks the right. So the request is decided for both answers. In
+ * `authorizer.….allowed() || !object.spec.hostNetwork`, a compliant Pod passes either way, and a violator is denied.
+ */
+import type { AccessNeed, Facts, Skipped, Undecided } from '#engine/policy';
+import { stringifyJson } from '#engine/values';
+import { type Decided, decide, isDenial, type Question } from '#runtime/review';
+import type { SnapshotReads } from './snapshot-source.ts';
+
+/** Enough for every combination of four rights. */
+const MAX_DECISIONS = 31;
+
+type Result = Decided | Undecided;
+
+/** `reads` are those of the question's source. `isStrict`: whether a binding denies what it cannot decide. */
+export async function decideWithUnknownRights(
+  question: Question,
+  reads: SnapshotReads,
+  isStrict: (binding: Skipped) => boolean,
+): Promise<Result> {
+  const decideWith = async (access: Facts['access']) => {
+    reads.unknownRight = undefined;
+    const result = await decide({ ...question, access });
+    return { access, result, right: isDenial(result) ? undefined : (reads.unknownRight as AccessNeed | undefined) };
+  };
+
+  const first = await decideWith(question.access ?? new Map());
+  if (!first.right) return first.result;
+
+  const cause = causeOf(first.right);
+  const skipped = ('kind' in first.result && first.result.skipped) || [];
+  const mustDeny = skipped.some((binding) => question.phase === 'validate' || isStrict(binding));
+  const inexact: Result = mustDeny ? { kind: 'undecided', message: cause, isDenied: true } : first.result;
+
+  // Depth first and "no" first: that is the likely answer, so its message or its warnings are sent.
+  const open = bothAnswers(first.access, first.right);
+  const results: Result[] = [];
+  for (let access = open.shift(), decisions = 1; access; access = open.shift(), decisions++) {
+    if (decisions === MAX_DECISIONS) return inexact;
+
+    const { result, right } = await decideWith(access);
+    if (isDenial(result)) return withCause(result, cause);
+
+    if (right) open.unshift(...bothAnswers(access, right));
+    else results.push(result);
+  }
+
+  if (new Set(results.map(patchOf)).size > 1) return inexact;
+  return results.find((result) => 'kind' in result) ?? results[0] ?? inexact;
+}
+
+function bothAnswers(known: Facts['access'], { key }: AccessNeed): Facts['access'][] {
+  const decisions = ['NoOpinion', 'Allow'] as const;
+  return decisions.map((decision) => new Map(known).set(key, { kind: 'found', value: { decision } }));
+}
+
+function patchOf(result: Result): string {
+  return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
+}
+
+/** It names no URL path: an expression may build that from secret data. */
+function causeOf({ verb, resource }: AccessNeed): string {
+  const right = `${verb} ${resource?.resource ?? 'a URL path'}`;
+  return `RBAC does not grant the right to ${right}, and the function cannot ask the cluster's other authorizers`;
+}
+
+function withCause(denial: Result, cause: string): Result {
+  if ('kind' in denial) return denial;
+
+  const { outcome } = denial;
+  const { verdict } = outcome;
+  const rawWarnings = [`postern: ${cause}`, ...verdict.rawWarnings];
+  const status = verdict.status && { ...verdict.status, message: `${verdict.status.message} (postern: ${cause})` };
+  // kubectl prints the details of an invalid object and not its message, while controllers log no warnings.
+  return { ...denial, outcome: { ...outcome, verdict: { ...verdict, rawWarnings, ...(status && { status }) } } };
+}

@@ -1,0 +1,109 @@
+/**
+ * The one rule of freshness for all facts of a snapshot, which follows its cluster by a second or two.
+ *
+ * 1. A review that reads the snapshot asks the store for a newer one, unless this instance did within the last second.
+ * 2. A denial that rests on a fact waits once for the next snapshot. One apply may have labelled a namespace, and then
+ *    created the Pod that this label allows.
+ */
+import type { ReviewAnswer } from '../decide/answer-review.ts';
+import type { ReviewTask } from '../decide/decider.ts';
+import type { Instance } from '../instance.ts';
+import { type Wait, waitAtCaller } from './repeat-call.ts';
+import type { ReviewRequest } from './review-request.ts';
+
+/** With the sender's pause of a second, this lets a stricter label or param count within three. */
+const RECHECK_MS = 1_000;
+/** Reviews that lack a fact read the store no more often than this. */
+const POLL_MS = 200;
+/** A sender that works needs less, however long the webhook's timeout is. */
+const LONGEST_WAIT_MS = 4_000;
+
+const timer = (milliseconds: number): Promise<unknown> => new Promise((resolve) => setTimeout(resolve, milliseconds));
+
+/** An answer, and the snapshot that gave it. */
+interface Attempt {
+  readonly task: ReviewTask;
+  readonly answer: ReviewAnswer;
+}
+
+export async function decideWithFreshFacts(
+  instance: Instance,
+  review: ReviewRequest,
+  task: ReviewTask,
+): Promise<ReviewAnswer> {
+  const first = { task, answer: await instance.decider.decide(task) };
+  if (!first.answer.snapshotUse) return first.answer;
+
+  const current = await recheck(instance, review, first);
+  if (!awaitsSnapshot(review, current)) return current.answer;
+
+  const wait = await waitAtCaller(instance, review, current, waitOf(review, current));
+  if (!('until' in wait)) return wait;
+
+  return (await pollUntil(instance, review, current, wait.until)).answer;
+}
+
+/** Rule 1. After a third of the time that is left, the snapshot in memory decides. */
+function recheck(instance: Instance, review: ReviewRequest, attempt: Attempt): Promise<Attempt> {
+  const isAdmitted = isVerdict(attempt.answer) && attempt.answer.subject?.allowed;
+  const budgetMs = (review.deadline - instance.now()) / 3;
+  return decideAgain(instance, review, attempt, { maxAgeMs: isAdmitted ? RECHECK_MS : POLL_MS, budgetMs });
+}
+
+function awaitsSnapshot({ arrivedAt }: ReviewRequest, { answer: { snapshotUse } }: Attempt): boolean {
+  const { isEvicted = false, awaited } = snapshotUse ?? {};
+  return isEvicted || (awaited !== undefined && awaited.completeUntil < arrivedAt);
+}
+
+/**
+ * Most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a review
+ * leaves half of its time for the network, and waits no longer than the sender needs for a change.
+ */
+function waitOf({ arrivedAt, deadline }: ReviewRequest, { answer }: Attempt): Wait {
+  const { delayMs = Number.POSITIVE_INFINITY } = answer.snapshotUse?.awaited ?? {};
+  const longestMs = Math.min(LONGEST_WAIT_MS, (deadline - arrivedAt) / 2);
+
+  // One more read must begin after the sender's delay.
+  return { longestMs, neededMs: Math.min(longestMs, delayMs + 2 * POLL_MS) };
+}
+
+/** Rule 2. The reads that the platform allows are spread over the time. */
+async function pollUntil(instance: Instance, review: ReviewRequest, first: Attempt, until: number): Promise<Attempt> {
+  const { now, platform, sleep = timer } = instance;
+  const { maxSnapshotReads = Number.POSITIVE_INFINITY } = platform.limits ?? {};
+  // Counted, so that the wait also ends when the clock stands still or is set back. `recheck` has made one read.
+  const reads = Math.min(maxSnapshotReads - 1, Math.ceil((until - now()) / POLL_MS));
+
+  let attempt = first;
+  for (let left = reads; left > 0 && now() < until && awaitsSnapshot(review, attempt); left--) {
+    await sleep(Math.min((until - now()) / left, LONGEST_WAIT_MS / reads));
+
+    const budgetMs = Math.max(until - now(), POLL_MS);
+    attempt = await decideAgain(instance, review, attempt, { maxAgeMs: POLL_MS / 2, budgetMs });
+  }
+  return attempt;
+}
+
+/** Reads the snapshot unless that was done within `maxAgeMs`, and decides again if it is another one. */
+async function decideAgain(
+  { clusters, decider, now }: Instance,
+  { cluster, deadline }: ReviewRequest,
+  last: Attempt,
+  limits: { readonly maxAgeMs: number; readonly budgetMs: number },
+): Promise<Attempt> {
+  const isEvicted = last.answer.snapshotUse?.isEvicted === true;
+  const facts = await clusters.recentFacts(cluster, { ...limits, isEvicted });
+  const isSame = facts?.id === last.task.facts?.id && facts?.isTooLarge === last.task.facts?.isTooLarge;
+  if (!facts || (isSame && !isEvicted)) return last;
+
+  const task = { ...last.task, facts, budgetMs: deadline - now() };
+  const answer = await decider.decide(task);
+
+  // A denial is not given up for a run that had too little time, or that an overloaded server has shed.
+  const isUnfinished = !isVerdict(answer) && (now() >= deadline || !answer.snapshotUse);
+  return isUnfinished && isVerdict(last.answer) ? last : { task, answer };
+}
+
+function isVerdict({ body, subject }: ReviewAnswer): boolean {
+  return body !== undefined && subject?.undecided === undefined;
+}

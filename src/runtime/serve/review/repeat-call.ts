@@ -1,0 +1,82 @@
+/**
+ * On Lambda a review that waits holds an instance, and the sender needs one to deliver the very snapshot that it waits
+ * for. So the API server does the waiting: it repeats a call that gets 429 with `Retry-After`.
+ *
+ * A repetition looks like the first call, and can reach any instance. If each asked for another one, the timeout would
+ * come, and a webhook that fails open would admit the request. So the first call leaves its time in the store.
+ */
+import { abortable, type BundleStore, digestOf, toBytes, waitKey } from '#runtime/bundle';
+import { reject } from '#runtime/review';
+import { clusterOf } from '../clusters/state.ts';
+import { after } from '../deadline.ts';
+import type { ReviewAnswer } from '../decide/answer-review.ts';
+import type { ReviewTask } from '../decide/decider.ts';
+import type { Instance } from '../instance.ts';
+import type { ReviewRequest } from './review-request.ts';
+
+/** The API server waits for no call longer than this, so an older marker is free. */
+const MARKER_MS = 30_000;
+/** For a read and a write of S3, which take about 50 ms together. */
+const STORE_MS = 500;
+
+/** Milliseconds from the first call of a review. */
+export interface Wait {
+  /** By then the next snapshot should have come. */
+  readonly neededMs: number;
+  readonly longestMs: number;
+}
+
+/** Resolves to the response, which usually makes the caller come again, or to the time until which the review waits here. */
+export async function waitAtCaller(
+  { store, clusters, platform, now }: Instance,
+  review: ReviewRequest,
+  { task, answer }: { readonly task: ReviewTask; readonly answer: ReviewAnswer },
+  { neededMs, longestMs }: Wait,
+): Promise<ReviewAnswer | { readonly until: number }> {
+  const waitHere = { until: review.arrivedAt + neededMs };
+
+  // Only the sender of a cluster with its own keys goes through the function.
+  const blocksSender = platform.takesOneRequest && clusterOf(clusters.peek(review.cluster))?.keys;
+  const isRepeatable = answer.snapshotUse?.awaited?.isRepeatable && longestMs > 1_000;
+  if (!blocksSender || !isRepeatable || !store.unverified) return waitHere;
+
+  const digest = await digestOf(toBytes(`${review.cluster} ${review.entry} ${task.text}`));
+  const signal = after(STORE_MS);
+  const marking = mark(store.unverified, digest, review.arrivedAt, signal);
+  const marker = await abortable(marking, signal).catch(() => undefined);
+
+  // If the store fails, this may be a repetition with little time left. The answer of now is the safe one.
+  if (!marker) return answer;
+  if (!marker.isNew) return { until: marker.firstCallAt + neededMs };
+
+  // `Retry-After` takes whole seconds. Half of a burst comes again a second later than the rest: all at once, beside a
+  // call of the sender, could exceed Lambda's quota.
+  const wantedSeconds = 1 + (Number.parseInt(digest.slice(-1), 16) % 2);
+  const seconds = Math.min(wantedSeconds, Math.floor((review.arrivedAt + longestMs - now()) / 1000));
+  if (seconds < 1) return waitHere;
+
+  return { rejection: reject(429, "this review waits for the cluster's next snapshot", seconds), isPostponed: true };
+}
+
+interface Marker {
+  /** Milliseconds since the epoch. */
+  readonly firstCallAt: number;
+  /** This call has stored it. If another review has the key, no repetition could be recognised. */
+  readonly isNew: boolean;
+}
+
+/** Finds or stores the marker of a call, which is `<digest> <time>`. Rejects with `StoreError`. */
+async function mark(store: BundleStore, digest: string, arrivedAt: number, signal: AbortSignal): Promise<Marker> {
+  const key = waitKey(digest);
+
+  const found = await store.get(key, { signal, maxBytes: 1_000 });
+  const [owner, time] = found.kind === 'object' ? new TextDecoder().decode(found.bytes).split(' ') : [];
+  if (Math.abs(arrivedAt - Number(time)) < MARKER_MS)
+    return { firstCallAt: owner === digest ? Math.min(Number(time), arrivedAt) : arrivedAt, isNew: false };
+
+  const bytes = toBytes(`${digest} ${arrivedAt}`);
+  const put = await (found.kind === 'object'
+    ? store.putIfMatch(key, bytes, found.etag)
+    : store.putIfAbsent(key, bytes));
+  return { firstCallAt: arrivedAt, isNew: put.kind === 'stored' };
+}
