@@ -13,7 +13,17 @@ import type { Provider } from '#compiler/webhook';
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own, stringAt } from '#engine/values';
-import { type FactsScope, OVERSIZED, oversizedEntry, type ParamScope, projection } from '#runtime/facts';
+import {
+  type FactsScope,
+  isSecret,
+  OVERSIZED,
+  oversizedEntry,
+  type ParamScope,
+  projection,
+  SEEN_NAMESPACES,
+  toNameList,
+  UNSERVED_KINDS,
+} from '#runtime/facts';
 import { readLookups } from './read-lookups.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -30,15 +40,34 @@ export interface ReadFacts {
 
 type Lister = Pick<ClusterClient, 'list'>;
 
-export async function readFacts(client: Lister, scope: FactsScope, provider: Provider): Promise<ReadFacts> {
+/** `named` says which namespaces of the scope the cluster has, as far as that is known. */
+export async function readFacts(
+  client: Lister,
+  scope: FactsScope,
+  provider: Provider,
+  named: ReadonlyMap<string, boolean | undefined> = new Map(),
+): Promise<ReadFacts> {
   const failures = new Set<Error>();
   const list = (query: Query): Promise<readonly JsonObject[] | undefined> =>
     client.list(query).catch((error: Error) => void failures.add(error));
+
+  const unserved = new Set<string>();
+  const listParams = async (param: ParamScope): Promise<readonly JsonObject[] | undefined> => {
+    // No Role can give the right to read Secrets in a namespace that does not exist.
+    if (isSecret(param) && named.get(param.namespace ?? '') === false) return [];
+
+    return client.list(paramQuery(param)).catch((error: Error) => {
+      if (!hasCode(error, 'not-served')) return void failures.add(error);
+      unserved.add(`${param.apiVersion}/${param.kind}`);
+      return [];
+    });
+  };
+
   // Namespaces first: a param is absent only if it was looked for after its namespace was there.
   const namespaces = listsNamespaces(scope) ? await list({ resource: 'namespaces' }) : undefined;
   const [{ objects, oversized }, found, rbac] = await Promise.all([
     readLookups((lookup) => listLookup(client, lookup), scope.lookups ?? [], failures),
-    Promise.all(scope.params.map((one) => list(paramQuery(one)))),
+    Promise.all(scope.params.map(listParams)),
     Promise.all(rbacQueries(scope).map(list)),
   ]);
   const params: Record<string, readonly JsonObject[]> = {};
@@ -47,6 +76,9 @@ export async function readFacts(client: Lister, scope: FactsScope, provider: Pro
     params[key] = distinct([...(params[key] ?? []), ...(found[index] ?? [])]);
   }
   if (oversized.length > 0) params[OVERSIZED] = oversized.map(oversizedEntry);
+  if (unserved.size > 0) params[UNSERVED_KINDS] = toNameList(unserved);
+  if (named.size > 0) params[SEEN_NAMESPACES] = toNameList([...named.keys()].filter((name) => named.get(name)));
+
   const read = {
     namespaces: scope.namespaces && namespaces !== undefined,
     access: scope.access && !rbac.includes(undefined),

@@ -29,6 +29,7 @@ import { iso } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
+import { findNamespaces, namedNamespaces } from './named-namespaces.ts';
 import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
 import { readFacts } from './read.ts';
 import { isTooLarge } from './read-lookups.ts';
@@ -76,8 +77,10 @@ export async function sendFacts(
     // What is created while this reads is younger than the snapshot says, and so it is not missed. The store routes refuse a time before
     // that of the stored snapshot, which a `sync` can have sent since the last confirmation.
     const time = iso(Math.max(confirmedAt(), storedTime <= fleet.now() ? storedTime : 0));
-    const { provider, secretParams } = connectionOf(name, cluster);
-    const { document, read, failures: errors } = await readFacts(fleet.cluster(context), scope, provider);
+    const { provider, secretParams, record } = connectionOf(name, cluster);
+    // An export cannot see for itself where Roles can be applied (render/namespace-roles.ts).
+    const named = await findNamespaces(fleet.cluster(context), record.out === undefined ? [] : namedNamespaces(scope));
+    const { document, read, failures: errors } = await readFacts(fleet.cluster(context), scope, provider, named);
     const failures = [...new Set(errors.map(({ message }) => message))];
     // During an outage, the last snapshot is better than one with gaps.
     if (!errors.every(isLasting)) throw new InputError(failures.join('; '));

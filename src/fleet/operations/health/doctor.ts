@@ -19,6 +19,7 @@ import { type Check, type Finding, runChecks, Skipped } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
+import { missingParams } from './missing-params.ts';
 import { registryChecks, rootChecks } from './registry-checks.ts';
 import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
@@ -105,6 +106,7 @@ async function clusterChecks(
     ['probe', probe],
     ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
+    ...(await missingParams(fleet, state, client)).map((text): Check => ['param', async () => text]),
   ];
   // The other checks need the cluster itself.
   if (reported)

@@ -6,7 +6,7 @@ import { ADOPT_FIX } from '../hints.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import type { FleetStatus } from './status.ts';
 
-/** One line each: the reserve, copies of clusters, rotations that have not ended, and exceptions that end. `now` is in milliseconds since the epoch. */
+/** One line each: missing params, the reserve, copies of clusters, rotations that have not ended, and exceptions that end. `now` is in milliseconds since the epoch. */
 export function reminders(
   { clusters, exceptions, warnings, fix }: FleetStatus,
   project: Project,
@@ -14,6 +14,7 @@ export function reminders(
 ): readonly string[] {
   return [
     ...warnings,
+    ...clusters.flatMap(({ name, missingParams = [] }) => missingParams.map((text) => `${name}: ${text}`)),
     ...clusters.flatMap(({ name, reserve }) =>
       reserve === undefined
         ? []

@@ -20,6 +20,7 @@ import { firstLabels, wantedView } from '../rollout/views.ts';
 import { lastRouting, readState } from '../state/read-state.ts';
 import { without } from '../without.ts';
 import { type Health, healthOf } from './cluster-health.ts';
+import { missingParams } from './missing-params.ts';
 import { askFunction, functionOutage, type Running } from './running.ts';
 
 export interface FleetStatus {
@@ -53,6 +54,8 @@ export interface ClusterStatus extends Health {
   readonly connection?: ConnectionSummary;
   /** What `/status` said; absent when the instance that answered does not know the cluster. */
   readonly running?: Running | undefined;
+  /** A sentence for each binding that finds no param. Absent if there is none. */
+  readonly missingParams?: readonly string[];
   /** The `reason` of a cluster that is failing. */
   readonly problem?: string | undefined;
   /** `sync` reaches it directly, but the probe could not be made. The state is `not verified`. */
@@ -106,6 +109,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
     const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
     const tokens = isRotating ? cluster.tokens.filter((one) => one !== record.callerDigest).length : 1;
+    const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
     const status = {
       name,
       channel: cluster.channel,
@@ -116,6 +120,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
       connection: connectionSummary(name, cluster),
       running,
+      ...(missing.length > 0 && { missingParams: missing }),
       ...found,
       ...(probes && unanswered(fleet, name, cluster, found)),
     };

@@ -1,7 +1,7 @@
 /** What is known of a cluster. Commands read it once, through kubectl or from what its sender has stored, and derive all else from it. */
 import type { Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
-import type { FactsScope } from '#runtime/facts';
+import type { FactsScope, MissingParam } from '#runtime/facts';
 import type { CopyNotice, Proof, SenderStatus } from '#runtime/report-schemas';
 import type { Installed } from '../objects/installed.ts';
 import type { Probed } from './probe.ts';
@@ -46,4 +46,7 @@ export type SnapshotState =
       readonly scope: FactsScope | undefined;
       /** Why its sender has withdrawn it. */
       readonly failure: string | undefined;
+      readonly missingParams: readonly MissingParam[];
+      /** Namespaces that the cluster is known to have. */
+      readonly namespaces: readonly string[];
     };

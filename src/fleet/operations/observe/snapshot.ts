@@ -1,8 +1,10 @@
 /** Looks at the snapshot that the store has for a cluster. */
 import { gunzipSync } from 'node:zlib';
 import { type BundleStore, type Cluster, factsKey, gunzipText, snapshotSigners } from '#runtime/bundle';
+import { fromNameList, missingParamsIn, SEEN_NAMESPACES, type Snapshot } from '#runtime/facts';
 import { decodeSnapshot } from '#runtime/serve';
 import { unusable } from '../documents/reports.ts';
+import { namedNamespaces } from '../facts/named-namespaces.ts';
 import type { SnapshotState } from './observation.ts';
 
 /** `undefined` for a cluster without snapshots. Rejects with `StoreError` when the store does not answer. */
@@ -15,11 +17,26 @@ export async function observeSnapshot(
   try {
     const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) });
     if (got.kind !== 'object') return { kind: 'missing' };
-    const { time = 0, scope, sender } = await decodeSnapshot(got.bytes, '', unpackAtOnce);
-    return { kind: 'stored', time, scope, failure: sender?.failure };
+    const snapshot = await decodeSnapshot(got.bytes, '', unpackAtOnce);
+    const { time = 0, scope, sender } = snapshot;
+    return {
+      kind: 'stored',
+      time,
+      scope,
+      failure: sender?.failure,
+      missingParams: missingParamsIn(snapshot),
+      namespaces: knownNamespaces(snapshot),
+    };
   } catch (error) {
     return { kind: 'unusable', reason: unusable(error).message };
   }
+}
+
+function knownNamespaces({ created, params, scope }: Snapshot): readonly string[] {
+  if (created?.size) return [...created.keys()];
+
+  // A sender of store format 6 does not look for them. What it can read, it has usually got a Role for.
+  return fromNameList(params.get(SEEN_NAMESPACES)) ?? (scope ? namedNamespaces(scope) : []);
 }
 
 /** Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for its error. */

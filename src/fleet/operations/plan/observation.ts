@@ -8,7 +8,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import { connectionOf, isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import type { Exported } from '../gitops/folder.ts';
+import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
 import type { Installed } from '../objects/installed.ts';
 import { installedAmong, installedIn } from '../objects/installed.ts';
 import { observe, refuseOtherCluster } from '../observe/directly.ts';
@@ -17,6 +17,7 @@ import type { Observation } from '../observe/observation.ts';
 import { probeCluster } from '../observe/probe.ts';
 import { isStale } from '../observe/snapshot.ts';
 import type { ClusterRequest, Preconditions, RenderInput } from '../render/input.ts';
+import { roleNamespaces } from '../render/namespace-roles.ts';
 import { copyInCluster, copyInFiles } from './present-copy.ts';
 
 export type Known = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
@@ -60,7 +61,11 @@ export async function observeWithoutAccess(
   exported: Exported,
 ): Promise<Known> {
   const inFiles = installedAmong(exported.webhooks, name);
-  const given = { mayLag: true, lastRendered: { installed: inFiles, routing: await routingOf(fleet, inFiles) } };
+  const given = {
+    mayLag: true,
+    exportedRoles: exportedRoleNamespaces(exported),
+    lastRendered: { installed: inFiles, routing: await routingOf(fleet, inFiles) },
+  };
   const presentCopy = copyInFiles(exported);
   if (!before) return { observed: {}, presentCopy, given: { ...given, isProved: false, facts: undefined } };
   const { stored, bySender } = await observeInStore(fleet, name, before);
@@ -80,6 +85,12 @@ export async function observeWithoutAccess(
     presentCopy,
     given: { ...given, isProved: Boolean(needsProof && isPassed), facts: providedFacts(fleet, name, before, stored) },
   };
+}
+
+/** Only the Roles are parsed: they are the same in most clusters. */
+function exportedRoleNamespaces({ files }: Exported): readonly string[] {
+  const roles = (files[FACTS] ?? '').split(/^---\r?\n/m).filter((text) => /^kind: Role\r?$/m.test(text));
+  return roleNamespaces(roles.flatMap((text) => sharedObjectsIn(text)));
 }
 
 /** The routing of some webhooks. Absent when their URLs name none, and when the store has lost it. */

@@ -12,6 +12,7 @@ import { renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
 import { isJoined } from '../documents/connection.ts';
 import { reasonToDeploy } from '../documents/deployed.ts';
+import { findNamespaces } from '../facts/named-namespaces.ts';
 import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';
 import type { Fleet } from '../fleet.ts';
@@ -22,6 +23,7 @@ import { recoverExport } from '../gitops/recover.ts';
 import { nativeTwins } from '../objects/native-twins.ts';
 import { refuseForeign } from '../objects/objects.ts';
 import type { ClusterRequest, Published, RenderInput } from '../render/input.ts';
+import { roleNamespaces } from '../render/namespace-roles.ts';
 import { without } from '../without.ts';
 import { conditionWarnings } from './condition-warnings.ts';
 import { refuseEditedCredentials, revertWarnings } from './edited-credentials.ts';
@@ -114,8 +116,10 @@ async function planWithAccess(
   let input = await inputOf(fleet, request, { before, last: before }, channel, known, isDryRun);
   let target = renderTarget(input);
   const missing = await missingRights(client, target);
-  if (missing.lacksFlowControl || missing.lacksPodRights) {
-    input = { ...input, given: { ...known.given, ...missing } };
+  const named = await findNamespaces(client, roleNamespaces(target.facts.objects));
+  const absentNamespaces = [...named.keys()].filter((name) => named.get(name) === false);
+  if (missing.lacksFlowControl || missing.lacksPodRights || absentNamespaces.length > 0) {
+    input = { ...input, given: { ...known.given, ...missing, absentNamespaces } };
     target = renderTarget(input);
   }
   const present = await readPresent(fleet, target, before, isDryRun);

@@ -14,7 +14,9 @@ import type { Connection } from '../documents/connection.ts';
 import { isJoined } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { refuseConflicts } from '../rollout/views.ts';
+import { accessWarnings } from './access-warnings.ts';
 import type { RenderInput } from './input.ts';
+import { unseenNamespaceWarning } from './namespace-roles.ts';
 import type { Wanted } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
@@ -76,6 +78,10 @@ export function warningsOf(
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
     ...(given.lacksPodRights && facts.areDelivered ? [NO_POD_RIGHTS] : []),
     ...(request.settings.facts === 'live' && facts.source === 'snapshot' ? [noLiveFacts(input)] : []),
+    ...(facts.source === 'snapshot' && connection.provider !== 'self-managed'
+      ? accessWarnings(made.routing, view)
+      : []),
+    ...facts.unseenNamespaces.map(unseenNamespaceWarning),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
     ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),

@@ -86,6 +86,10 @@ export interface Preconditions {
   readonly mayLag: boolean;
   /** With `mayLag`: the webhooks of the last render, and their routing. */
   readonly lastRendered?: { readonly installed: Installed; readonly routing: FleetRouting | undefined };
+  /** With `mayLag`: the namespaces in which the last render has Roles. */
+  readonly exportedRoles?: readonly string[];
+  /** Without it: those that need a Role, and that the cluster does not have. */
+  readonly absentNamespaces?: readonly string[];
   /** The cluster has another certificate authority than the credentials for live facts. */
   readonly hasNewAuthority?: boolean;
   /** No FlowSchema for facts can be applied, because the user's role is of an older release. */

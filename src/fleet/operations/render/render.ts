@@ -5,6 +5,7 @@
 
 import { referenceOf, referenceText } from '#authoring/cluster';
 import { viewOf } from '#engine/policy';
+import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
@@ -31,6 +32,7 @@ import {
 import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
+import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
 import type { Routed } from './routings.ts';
 import { coveredPrevious, routingsOf, withoutPrefilter } from './routings.ts';
 import type { Stage } from './stages.ts';
@@ -194,14 +196,21 @@ function factsOf(input: RenderInput, { connection, made, routings, installation 
   const served = given.mayLag ? routings.filter(({ routing }) => inFiles.includes(routing)) : routings;
   const needed = providedScope(served, connection.secretParams);
   const promised = providedScope(published.before?.routings ?? [], connection.secretParams);
-  const objects = installedObjects(installation, needed);
+
+  const ideal = installedObjects(installation, needed);
+  const unseen = unseenNamespaces(input, source, ideal);
+  const applicable = (all: readonly JsonObject[]) =>
+    withApplicableRoles(all, unseen, isReportedBySender(input, source));
+  const objects = applicable(ideal);
+
   const narrowsRights =
     source === 'live' && published.before?.facts?.source === 'live' && !holdsScope(needed, promised);
   const kept = indexObjects(objects);
-  const wider = narrowsRights ? installedObjects(installation, joinScopes([promised, needed])) : undefined;
+  const wider = narrowsRights ? applicable(installedObjects(installation, joinScopes([promised, needed]))) : undefined;
   return {
     source,
     objects,
+    unseenNamespaces: unseen,
     secrets: installedSecrets(installation),
     hasSender: hasSenderManifests(installation),
     areDelivered: source === 'live' || (project.image !== undefined && !request.isByHand),

@@ -37,6 +37,8 @@ export interface Wanted extends Stage {
 }
 
 export interface WantedFacts {
+  /** Namespaces that get no Role yet, because the cluster may lack them. */
+  readonly unseenNamespaces: readonly string[];
   readonly source: FactsSource;
   /** Accounts, roles, the sender and the local copy. */
   readonly objects: readonly JsonObject[];

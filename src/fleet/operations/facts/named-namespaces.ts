@@ -1,0 +1,28 @@
+/** The namespaces that params and look-ups name. One cluster of a fleet can have them, and another not. */
+import { type ClusterClient, hasCode } from '#authoring/cluster';
+import type { FactsScope } from '#runtime/facts';
+
+/** The API server makes the first four by itself, and postern the last. */
+const ALWAYS_THERE = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'postern'];
+
+export function mayBeAbsent(namespace: string | undefined): namespace is string {
+  return namespace !== undefined && !ALWAYS_THERE.includes(namespace);
+}
+
+export function namedNamespaces({ params, lookups = [] }: FactsScope): readonly string[] {
+  return [...new Set([...params, ...lookups].map(({ namespace }) => namespace).filter(mayBeAbsent))];
+}
+
+/** Whether the cluster has each namespace. `undefined` if this account may not list it. Rejects with `ClusterError`. */
+export async function findNamespaces(
+  client: Pick<ClusterClient, 'list'>,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, boolean | undefined>> {
+  const searches = names.map((name) =>
+    client.list({ resource: 'namespaces', name }).then(
+      (found) => [name, found.length > 0] as const,
+      (error: unknown) => (hasCode(error, 'forbidden') ? ([name, undefined] as const) : Promise.reject(error)),
+    ),
+  );
+  return new Map<string, boolean | undefined>(await Promise.all(searches));
+}

@@ -1,0 +1,56 @@
+/** Names the params that bindings cannot find. With `parameterNotFoundAction: Allow`, a typo there admits everything. */
+import type { ClusterClient } from '#authoring/cluster';
+import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { canonicalJson } from '#runtime/bundle';
+import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';
+import { unlessLost } from '../bundles/archive.ts';
+import { readFacts } from '../facts/read.ts';
+import type { Fleet } from '../fleet.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
+
+/** One sentence for each binding. It is not a failure: a param may be meant only for other clusters. */
+export async function missingParams(
+  { archive }: Fleet,
+  { cluster, observed: { snapshot }, wanted }: ClusterState,
+  client: ClusterClient | undefined,
+): Promise<readonly string[]> {
+  const inSnapshot = snapshot?.kind === 'stored' ? snapshot.missingParams : [];
+  const liveClient = cluster.facts?.source === 'live' ? client : undefined;
+  if (inSnapshot.length === 0 && !liveClient) return [];
+
+  const compiled = await unlessLost(archive.policies(wanted.digest));
+  if (!compiled) return [];
+
+  const view = viewOf(compiled, wanted);
+  const missing = liveClient ? await missingInCluster(liveClient, view) : inSnapshot;
+
+  return [...view.validating, ...view.mutating].flatMap((policy) =>
+    policy.bindings.flatMap((binding) => {
+      const scope = paramScopeOf(view, policy.paramKind, binding.paramRef);
+      const param = scope && missing.find((candidate) => canonicalJson(candidate.scope) === canonicalJson(scope));
+      if (!param) return [];
+
+      const isError = param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny';
+      const effect = isError && policy.failurePolicy !== 'Ignore' ? 'denies all that it matches' : 'does nothing';
+      return `the binding ${binding.name} ${effect}, because ${causeOf(param)}`;
+    }),
+  );
+}
+
+/** What this account may not list is not reported. */
+async function missingInCluster(client: ClusterClient, view: CompiledPolicies): Promise<readonly MissingParam[]> {
+  const params = scopeOf(view).params.filter((param) => !isSecret(param));
+  const { document } = await readFacts(client, { namespaces: false, access: false, params }, 'self-managed');
+  return missingParamsIn(readSnapshot(document));
+}
+
+function causeOf({
+  scope: { apiVersion, kind, name, selector, namespace, namespaced },
+  isUnserved,
+}: MissingParam): string {
+  if (isUnserved) return `the cluster does not serve its param kind, ${kind} (${apiVersion})`;
+
+  const which = name === undefined ? selector && ` with the labels \`${selector}\`` : ` \`${name}\``;
+  const place = namespace === undefined ? ' in any namespace' : ` in the namespace ${namespace}`;
+  return `its param is missing: the cluster has no ${kind}${which}${namespaced ? place : ''}`;
+}

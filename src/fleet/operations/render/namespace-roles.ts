@@ -1,0 +1,79 @@
+/**
+ * A Role cannot be applied to a namespace that does not exist, and Flux would then apply none of the cluster's files.
+ * So until a namespace is known to exist, the rules of its Role go into the ClusterRole of the same name. A param that
+ * appears there later counts at once, and the next sync narrows the right.
+ */
+import { referenceOf } from '#authoring/cluster';
+import type { Diagnostic } from '#engine/diagnostics';
+import { isList, type JsonObject, objectsAt } from '#engine/values';
+import { mayBeAbsent } from '../facts/named-namespaces.ts';
+import { FACTS_ACCOUNT, rule } from '../facts/rights.ts';
+import type { FactsSource } from './facts.ts';
+import type { RenderInput } from './input.ts';
+
+/** The namespaces of the Roles among some objects, except those that every cluster has. */
+export function roleNamespaces(objects: readonly JsonObject[]): readonly string[] {
+  const roles = objects.map(referenceOf).filter(({ kind }) => kind === 'Role');
+  return [...new Set(roles.map(({ namespace }) => namespace).filter(mayBeAbsent))];
+}
+
+/** Those of them that the cluster is not known to have. */
+export function unseenNamespaces(
+  input: RenderInput,
+  source: FactsSource,
+  objects: readonly JsonObject[],
+): readonly string[] {
+  const { observed, given } = input;
+  const { snapshot } = observed;
+  const named = roleNamespaces(objects);
+
+  if (!isReportedBySender(input, source)) return named.filter((name) => given.absentNamespaces?.includes(name));
+  if (snapshot?.kind === 'stored') return named.filter((name) => !snapshot.namespaces.includes(name));
+
+  // Without a snapshot, as after the loss of the store, the Roles of earlier files stay.
+  return named.filter((name) => !given.exportedRoles?.includes(name));
+}
+
+/** An export has no access to the cluster. */
+export function isReportedBySender({ given }: RenderInput, source: FactsSource): boolean {
+  return given.mayLag && source === 'snapshot';
+}
+
+/** With `asksSender`, the sender may read the namespaces of the Roles, to tell which exist. */
+export function withApplicableRoles(
+  objects: readonly JsonObject[],
+  unseen: readonly string[],
+  asksSender: boolean,
+): readonly JsonObject[] {
+  const named = roleNamespaces(objects);
+  if (named.length === 0) return objects;
+
+  const inapplicable = objects.filter((object) => unseen.includes(referenceOf(object).namespace ?? ''));
+
+  const addedRules = (name: string): readonly JsonObject[] => [
+    ...(asksSender && name === FACTS_ACCOUNT.name ? [rule('', ['namespaces'], ['list', 'watch'], named)] : []),
+    ...inapplicable
+      .filter((object) => referenceOf(object).name === name)
+      .flatMap((role) => objectsAt(role, 'rules'))
+      // The Secrets of other namespaces are too high a price. Those of this one wait for the next sync.
+      .filter(({ resources }) => !(isList(resources) && resources.includes('secrets'))),
+  ];
+
+  return objects
+    .filter((object) => !inapplicable.includes(object))
+    .map((object) => {
+      const { kind, name } = referenceOf(object);
+      return kind === 'ClusterRole'
+        ? { ...object, rules: [...objectsAt(object, 'rules'), ...addedRules(name)] }
+        : object;
+    });
+}
+
+export function unseenNamespaceWarning(namespace: string): Diagnostic {
+  return {
+    severity: 'warning',
+    code: 'unseen-namespace',
+    message: `the namespace \`${namespace}\` has not been seen in the cluster, so postern may read what policies name there in all namespaces, except Secrets`,
+    help: 'the first sync after it was seen narrows that right to the namespace, and adds its Secrets',
+  };
+}
