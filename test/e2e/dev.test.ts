@@ -5,7 +5,7 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { patternOf } from '../documentation.ts';
@@ -96,11 +96,22 @@ it.each([
   ['--url http://localhost:1', '--url must be like'],
   ['--webhooks a.yaml --http', 'only HTTPS'],
   ['--webhooks a.yaml --host 127.0.0.1', 'needs the --url'],
-  ['--webhooks examples/pod.yaml', 'would overwrite'],
   ['--webhooks missing/a.yaml --port 0', 'cannot write'],
 ])('`serve -f` with %s is bad input', async (flags, message) => {
   const io = testIo();
   io.interrupt();
   expect(await postern(['serve', '-f', 'examples/policies', ...flags.split(' ')], io)).toBe(2);
   expect(io.errors()).toContain(message);
+});
+
+it('`serve --webhooks` does not overwrite a file that it has not written', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-dev-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'mine.yaml');
+  await writeFile(file, 'mine');
+
+  const io = testIo();
+  io.interrupt();
+  expect(await postern(['serve', '-f', 'examples/policies', '--port', '0', '--webhooks', file], io)).toBe(2);
+  expect(await readFile(file, 'utf8')).toBe('mine');
 });
