@@ -67,7 +67,7 @@ it('a review that refreshes a large fleet, waits for a new namespace, and finds 
   vi.clearAllMocks();
   // The pauses between two reads of the snapshot move the clock instead. Longer timers are deadlines.
   vi.spyOn(globalThis, 'setTimeout').mockImplementation((run, ms) => {
-    if (ms > 500) return later(run, ms);
+    if (ms > 600) return later(run, ms);
     tick(ms / 1000);
     return later(run);
   });
