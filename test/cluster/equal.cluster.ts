@@ -22,8 +22,9 @@ import { soon } from './soon.ts';
 const { POSTERN_TEST_SEED, POSTERN_TEST_REQUESTS } = process.env;
 /** `quota` is that of Lambda: ten in many new accounts. */
 const RUN = POSTERN_TEST_REQUESTS
-  ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 8, quota: 40 }
+  ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 12, quota: 60 }
   : { requests: 120, steps: 8, lanes: 2, quota: 10 };
+const REQUESTS_PER_REPORT = 2_000;
 const LONGEST_RUN_MS = 4 * 3_600_000;
 
 const CASES = ['Lambda', 'the Worker', 'a local copy'].map((platform, index) => {
@@ -37,14 +38,19 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
     const { native, joined } = await startClusters(kind === 'managed', platform, seed);
     const { judge, tally } = createJudge(native, joined);
     const stories = storiesOf(seed);
-    onTestFinished(() => console.log(`${platform}, seed ${seed}: ${JSON.stringify(tally)}`));
+    const playUntil = async (requests) => {
+      while (tally.requests < requests) {
+        await judge(stories(Math.min(requests - tally.requests, REQUESTS_PER_REPORT)), RUN.lanes);
+        console.log(`${platform}, seed ${seed}: ${JSON.stringify(tally)}`);
+      }
+    };
     onTestFailed(() => console.log(joined.logs()));
 
     // In the first act the clusters lack a param's namespace, and two kinds of params.
-    await judge(stories(RUN.requests / 6), RUN.lanes);
+    await playUntil(RUN.requests / 6);
 
     await Promise.all([native, joined].map(addWhatWasLacking));
-    await judge(stories(RUN.requests - tally.requests), RUN.lanes);
+    await playUntil(RUN.requests);
 
     // Both verdicts must be common, or equal results would prove little.
     expect(tally.denied / tally.requests).toBeGreaterThan(0.1);
