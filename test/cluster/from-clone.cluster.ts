@@ -2,11 +2,10 @@
  * The sections "From a clone" of docs/deploy, with the top-level serverless.yml and wrangler.toml, up to a denial by a
  * real API server. Neither emulator has a public certificate, so the project is told to trust one of the test.
  */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unzipSync } from 'fflate';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#apps/cli/certificate.ts';
 import { fileStore } from '#runtime/store/fs.ts';
@@ -14,12 +13,14 @@ import { startWorker } from '../../scripts/dev/worker.ts';
 import { commandBlocks } from '../documentation.ts';
 import { roleIn } from '../fleet/scaffold/iam.ts';
 import { runIn, TEMPLATE } from '../fleet/scaffold/packaged.ts';
+import { startLambdaHost } from '../hosts/lambda.ts';
+import { unpackArchive } from '../hosts/lambda-archive.ts';
+import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 import { borrowCluster } from './borrow.ts';
 import { freePort } from './cluster.ts';
-import { startFunctionUrl } from './function-url.ts';
 
-const python = await awsPrograms();
+const python = (await lambdaRuntime()) && (await awsPrograms());
 const tls = selfSigned(['127.0.0.1'], Date.now());
 const TRUST = 'echo "certificate: ../tls.crt" >> examples/postern.yaml';
 const DENIAL = /The pods "web" is invalid: .* denied request: the host network is not allowed/;
@@ -54,7 +55,7 @@ async function openClone(page, variables) {
 }
 
 it.skipIf(!python)('serverless.yml leads to a denial in six commands', async () => {
-  const [account, lambda] = await Promise.all([startAccount(python), startFunctionUrl(tls)]);
+  const [account, lambda] = await Promise.all([startAccount(python), startLambdaHost({ tls })]);
   onTestFinished(() => Promise.all([lambda.stop(), account.stop()]));
   const variables = { ...account.as('admin'), POSTERN_BUCKET: 'trial', URL: `${lambda.url}/` };
   const { root, run, lines } = await openClone('docs/deploy/aws.md', variables);
@@ -62,16 +63,17 @@ it.skipIf(!python)('serverless.yml leads to a denial in six commands', async () 
   await run([...lines.slice(0, 4), TRUST].join('\n'));
 
   // moto runs functions only in Docker. So the archive runs here, with the deployed settings and the rights of its role.
-  for (const [name, bytes] of Object.entries(unzipSync(await readFile(join(root, '.serverless/admission.zip'))))) {
-    await mkdir(dirname(join(root, 'task', name)), { recursive: true });
-    await writeFile(join(root, 'task', name), bytes);
-  }
+  const task = join(root, 'task');
+  await unpackArchive(join(root, '.serverless/admission.zip'), task);
   const template = JSON.parse(await readFile(join(root, TEMPLATE), 'utf8'));
   account.roles.set('function', roleIn(template, 'IamRoleLambdaExecution', { 'AWS::Region': REGION }).rights);
-  const { Handler, Environment } = JSON.parse(
-    await run('aws lambda get-function --function-name postern-dev-admission'),
-  ).Configuration;
-  await lambda.coldStart(join(root, 'task'), Handler, { ...Environment.Variables, ...account.as('function') });
+  const { LoggingConfig } = template.Resources.AdmissionLambdaFunction.Properties;
+  const deployed = JSON.parse(await run('aws lambda get-function --function-name postern-dev-admission')).Configuration;
+  await lambda.deploy(
+    { ...deployed.Environment.Variables, ...account.as('function') },
+    { ...deployed, LoggingConfig, task },
+  );
+  await lambda.warm();
 
   expect(await run(sync)).toContain('enforcing revision 1');
   await expect(run(violate)).rejects.toThrow(DENIAL);

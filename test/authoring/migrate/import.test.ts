@@ -33,13 +33,13 @@ const pod = (spec: object, namespace = 'shop') => ({
 });
 
 /** Whether an imported policy allows an object to be created. */
-async function decides(policy: JsonObject, object: object): Promise<boolean> {
+async function decides(policy: JsonObject, object: object, warnings: unknown = ''): Promise<boolean> {
   const imported = await run(['import', '-'], policy);
   expect(imported).toMatchObject({ code: 0 });
   const policies = join(folder, 'decides.yaml');
   await writeFile(policies, imported.out);
   const { code, err } = await run(['check', '-f', policies, '-'], object);
-  expect({ code: code < 2, err }).toEqual({ code: true, err: '' });
+  expect({ code: code < 2, err }).toEqual({ code: true, err: warnings });
   return code === 0;
 }
 
@@ -229,6 +229,7 @@ describe('match and exclude', () => {
       },
       {},
       true,
+      expect.stringContaining('Service has no field `spec.hostNetwork`'),
     ],
     [
       'all filters must match',
@@ -236,10 +237,9 @@ describe('match and exclude', () => {
       {},
       true,
     ],
-  ])('%s', async (_, rule, spec, isAllowed) => {
-    expect(await decides(clusterPolicy({ ...rule, validate: { pattern } }), pod({ hostNetwork: true, ...spec }))).toBe(
-      isAllowed,
-    );
+  ])('%s', async (_, rule, spec, isAllowed, warnings = '') => {
+    const policy = clusterPolicy({ ...rule, validate: { pattern } });
+    expect(await decides(policy, pod({ hostNetwork: true, ...spec }), warnings)).toBe(isAllowed);
   });
 
   it('objects without a namespace are not in an excluded one', async () => {
