@@ -130,19 +130,25 @@ describe('when it is written', () => {
     expect(await log.batches()).toHaveLength(3);
   });
 
-  it.each(['Deny', 'Warn', 'Audit'])(
-    'when frozen, a new %s at once, and its repetitions with a later call',
-    async (action) => {
-      const log = testLog();
-      for (const name of ['web', 'cart', 'web', 'web']) await report(log, name, action);
-      await log.catchUp();
-      expect(await log.batches()).toHaveLength(2);
+  it('when frozen, 30 repetitions of a denial at once, which leaves the other writes for new records', async () => {
+    const log = testLog();
+    for (let count = 0; count < 40; count++) await report(log, 'web', 'Deny');
+    expect(await log.batches()).toHaveLength(31);
 
-      log.tick(20);
-      await log.catchUp();
-      expect((await log.batches()).at(-1).violations).toMatchObject([{ name: 'web', count: 2 }]);
-    },
-  );
+    await report(log, 'cart', 'Deny');
+    expect(await log.batches()).toHaveLength(32);
+  });
+
+  it.each(['Warn', 'Audit'])('when frozen, a new %s at once, and its repetitions with a later call', async (action) => {
+    const log = testLog();
+    for (const name of ['web', 'cart', 'web', 'web']) await report(log, name, action);
+    await log.catchUp();
+    expect(await log.batches()).toHaveLength(2);
+
+    log.tick(20);
+    await log.catchUp();
+    expect((await log.batches()).at(-1).violations).toMatchObject([{ name: 'web', count: 2 }]);
+  });
 
   it('when frozen, a repetition at once if it is the first of its hour', async () => {
     const log = testLog();

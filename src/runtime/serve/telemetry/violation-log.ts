@@ -137,7 +137,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
 
   const write = async (cluster: string, collected: Collected): Promise<void> => {
     if (collected.reviews === 0) return;
-    if (isFrozen && collected.hasNewRecord) collected.allowance.spend();
+    if (isFrozen && isUrgent(collected)) collected.allowance.spend();
 
     const time = now();
     const keys = [...collected.violations.keys()];
@@ -180,8 +180,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
       if (!collected) return;
 
       const pauseMs = untilDueMs(collected);
-      const isUrgent = isFrozen && collected.hasNewRecord && !collected.allowance.isEmpty();
-      if (pauseMs <= 0 || isUrgent) return write(cluster, collected);
+      if (pauseMs <= 0 || (isFrozen && isUrgent(collected))) return write(cluster, collected);
       if (isFrozen || !collected.hasNews || collected.awaitedUntil >= now()) return;
 
       collected.awaitedUntil = now() + pauseMs;
@@ -198,6 +197,12 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
       await Promise.all([...clusters].map(([cluster, collected]) => write(cluster, collected)));
     },
   };
+}
+
+/** Whether a frozen instance writes before its response, ahead of the regular pace. */
+function isUrgent({ hasNewRecord, allowance, violations }: Collected): boolean {
+  if (hasNewRecord) return !allowance.isEmpty();
+  return allowance.hasSpare() && [...violations.values()].some(({ action }) => action === 'Deny' || action === 'Error');
 }
 
 function nothingCollected(now: () => number): Collected {

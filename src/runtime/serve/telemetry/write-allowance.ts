@@ -1,11 +1,14 @@
 /** How many batches of a cluster's violations one frozen instance may write ahead of its regular pace: a token bucket. */
 
 /** Enough for a large deployment, and a small part of the `VIOLATION_SLOTS` of an hour. */
-export const BURST_WRITES = 300;
+const BURST_WRITES = 300;
+/** So many of them may go to repeated denials, which a person who tries again expects to find counted. */
+const SPARE_WRITES = 30;
 const MS_PER_WRITE = 20_000;
 
 export interface WriteAllowance {
   isEmpty(): boolean;
+  hasSpare(): boolean;
   /** Uses up one write, if one is left. */
   spend(): void;
 }
@@ -17,6 +20,7 @@ export function createWriteAllowance(now: () => number): WriteAllowance {
 
   return {
     isEmpty,
+    hasSpare: () => fullAt - now() <= SPARE_WRITES * MS_PER_WRITE,
     spend() {
       if (!isEmpty()) fullAt = Math.max(fullAt, now()) + MS_PER_WRITE;
     },
