@@ -22,7 +22,7 @@ import {
 } from '#authoring/cluster';
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { cutterFor } from '#fleet/operations/facts/read.ts';
-import { FactError, tooLarge } from '#runtime/facts';
+import { FactError, matchesAnySelector, tooLarge } from '#runtime/facts';
 import { backoffMs, isBrokenConnection, retryAfterOf } from '#runtime/retry';
 
 export interface MirrorTimes {
@@ -87,7 +87,8 @@ export function startMirror(api: PodApi, query: Query, options: MirrorOptions): 
   /** Returns whether the copy has changed. */
   const put = (into: Copy, object: JsonObject, isDeleted = false): boolean => {
     const key = `${stringAt(object, 'metadata', 'namespace')}/${stringAt(object, 'metadata', 'name')}`;
-    const [before, text] = [into.objects.get(key), isDeleted ? undefined : stringifyJson(cut(object))];
+    const isKept = !isDeleted && matchesAnySelector(object, query.anySelector);
+    const [before, text] = [into.objects.get(key), isKept ? stringifyJson(cut(object)) : undefined];
     if (text === undefined) into.objects.delete(key);
     else into.objects.set(key, text);
     into.length += (text?.length ?? 0) - (before?.length ?? 0);

@@ -10,6 +10,8 @@ const DENIED = 0.02;
 const RATE = 10;
 /** For one review: CPU for a Pod over its calls, from `npm run bench -- cluster --platforms`, with a margin. */
 const CPU_MS = { worker: 2, lambda: 4 };
+/** How often a cluster with changing Pods gets a new one. */
+const POD_EVERY_SECONDS = 4;
 const S3_READ_MS = 25;
 /** Lambda's own START, END and REPORT lines. New projects turn them off. */
 const PLATFORM_LOG_BYTES = 270;
@@ -21,10 +23,10 @@ type Bill = Record<'requests' | 'compute' | 'store' | 'logs', number>;
 const HOURS = 720 / 1e6;
 
 /** Adds the calls of the senders to the reviews. Each counts with the CPU time of a review, and waits for each use of the store. */
-function withSenders(reviews: number, usage: Usage, hours: number, hour): readonly [millions: number, usage: Billed] {
+function withSenders(reviews: number, usage: Billed, hours: number, hour): readonly [millions: number, usage: Billed] {
   const millions = reviews + hours * hour.calls;
   const ofSenders = { reads: hour.reads, writes: hour.writes, waits: hour.reads + hour.writes };
-  const averages = Object.entries({ ...usage, writes: 0 }).map(([what, each]) => [
+  const averages = Object.entries(usage).map(([what, each]) => [
     what,
     (reviews * each + hours * (ofSenders[what] ?? 0)) / millions,
   ]);
@@ -65,6 +67,7 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
     throw new Error(`the share of compliant requests must be from 0 to ${1 - DENIED}, not \`${compliant}\``);
   const rows: object[] = [];
   const senders = [await idleHour(false), await idleHour(true)];
+  const changingPods = await idleHour(true, POD_EVERY_SECONDS);
   for (const [platform, billOf] of Object.entries({ worker: workerBill, lambda: lambdaBill })) {
     for (const [clusters, isTuned, hasSnapshots = false, filtered = 0] of [
       [3, true],
@@ -81,7 +84,7 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
     ] as const) {
       const sent = 1 - filtered;
       const logLevel = isTuned ? 'warn' : 'info';
-      const usage = await usageOf({
+      const counted = await usageOf({
         clusters,
         rate: Math.min(RATE, clusters * sent),
         denied: DENIED / sent,
@@ -90,9 +93,16 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         logLevel,
         ...(hasSnapshots && { snapshots: 'heartbeat' }),
       });
+      // New projects record violations. At most, each denial is a new record with a write of its own.
+      const writes = isTuned ? DENIED / sent : 0;
+      const usage = { ...counted, writes, waits: counted.waits + writes };
       const hour = senders[Number(hasSnapshots)];
       const bill = billOf(...withSenders(clusters * MILLIONS * sent, usage, clusters * HOURS, hour), isTuned);
       const idle = billOf(...withSenders(0, usage, clusters * HOURS, hour), isTuned);
+      const allPods = billOf(
+        ...withSenders(clusters * MILLIONS * sent, usage, clusters * HOURS, changingPods),
+        isTuned,
+      );
       rows.push({
         platform,
         clusters,
@@ -102,6 +112,7 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         ...bill,
         total: totalOf(bill),
         idle: totalOf(idle),
+        ...(hasSnapshots && { allPods: totalOf(allPods) }),
       });
     }
   }

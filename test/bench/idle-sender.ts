@@ -1,20 +1,26 @@
-/** Counts what the sender of an idle cluster costs. Its loops and the function are the real ones; the clock and the cluster are simulated. */
+/** Counts what the sender of a cluster without reviews costs. Its loops and the function are the real ones; the clock and the cluster are simulated. */
 import { watchAudits, watchFacts, watchProbes } from '#sender';
 import { exportedFleet } from '../fleet/operations/exported-fleet.ts';
-import { namespace, policy } from '../fleet/operations/manifests.ts';
+import { namespace, object, policy } from '../fleet/operations/manifests.ts';
 
 const EVERY_MS = 60_000;
 const STEP_SECONDS = 1;
 const LOOPS = [watchFacts, watchProbes, watchAudits];
 
-/** In one hour: calls of the function, how many of them are probes, and the function's reads and writes of its store. */
-export async function idleHour(hasSnapshots: boolean) {
+const ALL_PODS = "resource.Find('v1', 'pods', request.namespace, request.name) == null";
+
+/**
+ * In one hour: calls of the function, how many of them are probes, and the function's reads and writes of its store.
+ * With `podEverySeconds`, a policy looks up all Pods, and one is added so often.
+ */
+export async function idleHour(hasSnapshots: boolean, podEverySeconds?: number) {
+  const readsFacts = podEverySeconds ? ALL_PODS : "namespaceObject.metadata.name != 'closed'";
   const cleanUps = [];
   const fleet = await exportedFleet({}, (cleanUp) => cleanUps.push(cleanUp));
   const { world } = fleet;
   await fleet.join();
   for (const _ of ['sender', 'webhooks']) {
-    await fleet.sync([hasSnapshots ? policy('a', "namespaceObject.metadata.name != 'closed'") : policy('a')]);
+    await fleet.sync([hasSnapshots ? policy('a', readsFacts) : policy('a')]);
     await fleet.deliver();
   }
   const sender = startLoops(await fleet.senderFleet(), world);
@@ -35,7 +41,11 @@ export async function idleHour(hasSnapshots: boolean) {
   count(fleet.prod.client, 'dryRun', 'probes');
   count(world.bucket, 'get', 'reads');
   count(world.bucket, 'putIfMatch', 'writes');
-  await sender.runFor(3_600);
+  const stepSeconds = podEverySeconds ?? 3_600;
+  for (let passed = 0; passed < 3_600; passed += stepSeconds) {
+    if (podEverySeconds) fleet.prod.put(object('Pod', `job-${passed}`));
+    await sender.runFor(stepSeconds);
+  }
   const result = { ...counts, errors: await sender.stop(), state: (await fleet.status()).state };
   await Promise.all(cleanUps.map((cleanUp) => cleanUp()));
   return result;

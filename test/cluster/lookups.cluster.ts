@@ -9,8 +9,8 @@ it.each(['live', 'snapshot'])('look-ups with %s facts', async (facts) => {
   onTestFinished(() => cluster.stop());
   const kubectl = (line) => cluster.kubectl(line.split(' '));
   // A list in a snapshot follows the cluster by a second or two.
-  const denies = (line, text) =>
-    vi.waitFor(() => expect(kubectl(`${line} --dry-run=server`)).rejects.toThrow(text), {
+  const denies = (line, text, last = '--dry-run=server') =>
+    vi.waitFor(() => expect(kubectl(`${line} ${last}`)).rejects.toThrow(text), {
       timeout: 30_000,
       interval: facts === 'live' ? 60_000 : 500,
     });
@@ -30,7 +30,7 @@ it.each(['live', 'snapshot'])('look-ups with %s facts', async (facts) => {
   await denies('-n shop scale deployment web --replicas=1', '1 of 1 Pods');
   await kubectl('-n shop run open --image=a:1');
   await kubectl('-n shop run vault --image=a:1 --labels=exec=false');
-  await expect(kubectl('-n shop exec vault -- sh')).rejects.toThrow('it has the label exec=false');
+  await denies('-n shop exec vault', 'it has the label exec=false', '-- sh');
   await expect(kubectl('-n shop exec open -- sh')).rejects.toThrow('does not have a host assigned');
   await run('postern check --context prod');
 });

@@ -185,6 +185,19 @@ it.each([
   expect(times[1] - times[0]).toBeGreaterThan(990);
 });
 
+it('with selectors, other Pods are no change, and a Pod that loses its label leaves the copy', async () => {
+  const { api, client, onChange, watched } = await start([pod('a', { exec: 'false' }), pod('b')]);
+  const list = () => client.list({ resource: 'pods', lookup: LABELS, anySelector: ['exec=false', 'tier=db'] });
+  expect(await list()).toMatchObject([{ metadata: { name: 'a' } }]);
+  await watched();
+  onChange.mockClear();
+
+  api.put(pod('c'), pod('d', { exec: 'true' }), pod('a'));
+
+  await soon(list).toEqual([]);
+  expect(onChange).toHaveBeenCalledOnce();
+});
+
 it('only discovery can say that a resource is not served', async () => {
   const { api, names } = await start();
   const lookup = (resource) => lookupOf([], { apiVersion: 'example.com/v1', resource });

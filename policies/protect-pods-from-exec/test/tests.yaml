@@ -45,7 +45,7 @@ tests:
     object: {apiVersion: v1, kind: PodAttachOptions}
   expect: {violations: ["Pod vault: it has the label"]}
 
-- name: a Pod that is not found
+- name: a Pod that does not exist is left to the API server
   request:
     operation: CONNECT
     kind: {group: "", version: v1, kind: PodExecOptions}
@@ -55,7 +55,7 @@ tests:
     namespace: shop
     userInfo: {username: jane}
     object: {apiVersion: v1, kind: PodExecOptions}
-  expect: {violations: ["not found"]}
+  expect: {allowed: true, violations: []}
 
 - name: an exempt namespace
   request:

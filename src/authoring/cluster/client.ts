@@ -76,6 +76,8 @@ export interface Query {
   readonly selector?: string;
   /** Only the fields that this look-up reads are needed. A client may drop the others, and reject with `FactError` when they are too many. */
   readonly lookup?: CompiledLookup;
+  /** With `lookup`: the client may leave out the objects that match none of these selectors. */
+  readonly anySelector?: readonly string[];
 }
 
 export interface ObjectReference {

@@ -12,7 +12,7 @@ import {
   stringifyJson,
   valueAt,
 } from '#engine/values';
-import { collectionPath, projection } from '#runtime/facts';
+import { collectionPath, matchesAnySelector, projection } from '#runtime/facts';
 import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
 import { ClusterError, unavailableApisIn } from './cluster-error.ts';
 import { getObjects, kubectl } from './kubectl.ts';
@@ -157,10 +157,15 @@ export async function* pagesOf(read: ReadText, path: string): AsyncGenerator<Who
 export const SNAPSHOT_LIMITS = { objects: Number.POSITIVE_INFINITY, length: 12_000_000 } as const;
 
 /** The objects of a query. Of a look-up, only one page is ever whole in memory. Throws `ClusterError` or `FactError`. */
-export async function keptObjects(read: ReadText, path: string, { lookup }: Query): Promise<readonly JsonObject[]> {
+export async function keptObjects(
+  read: ReadText,
+  path: string,
+  { lookup, anySelector }: Query,
+): Promise<readonly JsonObject[]> {
   const cut = lookup && projection(lookup, SNAPSHOT_LIMITS);
   const kept: (readonly JsonObject[])[] = [];
-  for await (const { objects } of pagesOf(read, path)) {
+  for await (const page of pagesOf(read, path)) {
+    const objects = page.objects.filter((object) => matchesAnySelector(object, anySelector));
     // V8 keeps the text of a whole page for as long as a slice of it lives.
     kept.push(cut ? objectsAt(parseJson(stringifyJson(objects.map(cut)))) : objects);
   }

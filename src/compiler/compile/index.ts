@@ -6,6 +6,7 @@ export { type Compilation, compilePolicies } from './compile-policies.ts';
 export { customResource, isDefinition } from './custom-resources.ts';
 export { extensionsOf, whyNotNative } from './extension-calls.ts';
 export { withDefaultHelp } from './help.ts';
+export { factsReadBy } from './lookups/facts-read.ts';
 export { lowestVersion, lowestVersionOfExpression } from './lowest-version.ts';
 export { BUILTIN_GROUPS, type MatchedKinds, matchedKinds } from './matched-kinds.ts';
 export { servedResources } from './mutated-kinds.ts';

@@ -1,9 +1,12 @@
 /** A cluster's document: which tokens may ask in its name, which channel it runs, where its facts come from. */
+
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
+import type { JsonObject } from '#engine/values';
 import { FACTS_SCOPE } from '#runtime/facts';
 import { DOCUMENT_FORMAT, parseDocument, readFields, toBytes } from './document.ts';
 import { DIGEST, MINOR_VERSION, NAME, PIN_FIELDS, PUBLIC_KEY, TIME } from './fields.ts';
+import { withNarrowingsApart, withNarrowingsInPlace } from './older-formats/narrowings.ts';
 import { clusterFormatOf } from './older-formats/oldest-format.ts';
 import { SOURCE_RANGES } from './source-ranges.ts';
 
@@ -100,7 +103,8 @@ export type RemovedCluster = Read<typeof REMOVED_CLUSTER>;
 
 /** Encodes a cluster's document in the oldest version that holds it. */
 export function encodeCluster(cluster: Cluster | RemovedCluster): Uint8Array<ArrayBuffer> {
-  return toBytes(`${JSON.stringify({ cluster: clusterFormatOf(cluster), ...cluster })}\n`);
+  const fields = withNarrowingsApart(cluster as JsonObject);
+  return toBytes(`${JSON.stringify({ cluster: clusterFormatOf(cluster), ...fields })}\n`);
 }
 
 /** Decodes a cluster's document. Throws `BundleError`. */
@@ -108,5 +112,5 @@ export function decodeCluster(bytes: Uint8Array): Cluster | RemovedCluster {
   const { removed, ...fields } = parseDocument(bytes, 'cluster', DOCUMENT_FORMAT);
   return removed === true
     ? readFields(REMOVED_CLUSTER, { removed, ...fields }, 'cluster')
-    : readFields(CLUSTER, fields, 'cluster');
+    : readFields(CLUSTER, withNarrowingsInPlace(fields), 'cluster');
 }

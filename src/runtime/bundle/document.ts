@@ -13,8 +13,9 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
  * The newest format of the store. Format 2 adds routings. Format 3 adds labels in revisions, retired routings and prefilters. Format 4 adds
  * bundles of format 4, and the probes and audits of senders. Format 5 adds the keys that a cluster makes itself, its
  * inventory, and bundles of format 5. Format 6 adds the notice of a cluster's copy, and what a sender says about its snapshot.
+ * Format 7 adds the narrowing of snapshots, and `throttled` in violations.
  */
-export const DOCUMENT_FORMAT = 6;
+export const DOCUMENT_FORMAT = 7;
 
 /** Parses a document `{"<kind>": <version>, …}` and returns its other fields. Throws `BundleError`. */
 export function parseDocument(bytes: Uint8Array, kind: string, version: number): JsonObject {

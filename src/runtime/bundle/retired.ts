@@ -14,7 +14,7 @@ export type Retired = Read<typeof RETIRED>;
 export const LOST_ROUTINGS = 'lost';
 
 export function encodeRetired(retired: Retired): Uint8Array<ArrayBuffer> {
-  return toBytes(`${JSON.stringify({ retired: 3, ...retired })}\n`);
+  return toBytes(`${JSON.stringify({ retired: retired.pin?.facts?.narrowing ? 7 : 3, ...retired })}\n`);
 }
 
 /** Throws `BundleError`. */

@@ -1,4 +1,5 @@
 /** The scope of facts: exactly what bindings and look-ups name. Snapshots hold no more, and service accounts may read no more. */
+
 import * as v from 'valibot';
 import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
 import {
@@ -11,6 +12,7 @@ import {
 } from '#engine/policy';
 import type { Read } from '#engine/schema';
 import { memoFor, order } from '#engine/values';
+import { joinNarrowings, keepsAllOf, NARROWING } from './narrowing.ts';
 
 const PARAM_SCOPE = v.strictObject({
   apiVersion: v.string(),
@@ -38,6 +40,8 @@ export const FACTS_SCOPE = v.strictObject({
   params: v.array(PARAM_SCOPE),
   /** Since format 3; never empty. */
   lookups: v.exactOptional(v.array(LOOKUP_SCOPE)),
+  /** Since format 7, and only for snapshots; never empty. */
+  narrowing: v.exactOptional(NARROWING),
 });
 export type FactsScope = Read<typeof FACTS_SCOPE>;
 
@@ -87,11 +91,13 @@ export function joinScopes(scopes: readonly FactsScope[]): FactsScope {
   const lookups = new Set(
     scopes.flatMap((scope) => scope.lookups ?? []).map((one) => JSON.stringify(one, Object.keys(one).sort())),
   );
+  const narrowing = joinNarrowings(scopes);
   return {
     namespaces: scopes.some(({ namespaces }) => namespaces),
     access: scopes.some(({ access }) => access),
     params: [...params].sort(([a], [b]) => order(a, b)).map(([, one]) => one),
     ...(lookups.size > 0 && { lookups: [...lookups].sort().map((text): CompiledLookup => JSON.parse(text)) }),
+    ...(narrowing && { narrowing }),
   };
 }
 
@@ -100,6 +106,7 @@ export function holdsScope(outer: FactsScope, inner: FactsScope): boolean {
   return (
     (outer.namespaces || !inner.namespaces) &&
     (outer.access || !inner.access) &&
+    keepsAllOf(outer, inner) &&
     inner.params.every((one) => outer.params.some((other) => holds(other, one))) &&
     (inner.lookups ?? []).every((one) => outer.lookups?.some((other) => holdsLookup(other, one)))
   );

@@ -12,9 +12,10 @@
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { type AccessNeed, type Fact, type Facts, type Needs, NO_FACTS, type ParamNeed } from '#engine/policy';
 import { readBy } from '#engine/schema';
-import { isObject, type Json, type JsonObject, objectAt, own, stringAt } from '#engine/values';
+import { isObject, type Json, type JsonObject, objectAt, objectsAt, own, stringAt } from '#engine/values';
 import { type AccessRules, decideAccess, readAccessRules } from './access-rules.ts';
 import { FactError } from './fact-source.ts';
+import { NARROWING_KEY } from './narrowing.ts';
 import { fromNameList, UNSERVED_KINDS, unservedKind } from './presence.ts';
 import { decideByRbac, type Rbac, readRbac } from './rbac.ts';
 import { FACTS_SCOPE, type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scope.ts';
@@ -188,7 +189,8 @@ function paramsOf(
 }
 
 function readScope(document: JsonObject): Pick<Snapshot, 'scope' | 'created'> {
-  const read = readBy(FACTS_SCOPE, own(document, 'scope'));
+  const narrowing = objectAt(objectsAt(document, 'params', NARROWING_KEY)[0], 'narrowing');
+  const read = readBy(FACTS_SCOPE, narrowing ? { ...objectAt(document, 'scope'), narrowing } : own(document, 'scope'));
   if ('faults' in read) throw malformed(`in \`scope\`, ${read.faults[0]?.message}`);
   const times = Object.entries(objectAt(document, 'created') ?? {});
   return { scope: read.value, created: new Map(times.map(([name, time]) => [name, Date.parse(String(time))])) };

@@ -436,7 +436,7 @@ describe('a reader', () => {
     ['none', async () => undefined, 'missing', 'no audit yet'],
     ['another key', async () => audit(await signedBy(await createSigningKey())), 'unusable', 'no signature'],
     ['no gzip', () => putDocument(world.store, auditKey('prod'), toBytes('{}')), 'unusable', 'is not gzip'],
-    ['a newer format', () => store({ audit: 7 }), 'unusable', 'newer than 6'],
+    ['a newer format', () => store({ audit: 8 }), 'unusable', 'newer than 7'],
     ['a finding without fields', () => changed({ findings: [{}] }), 'unusable', 'a list of findings'],
     [
       'an unknown result',

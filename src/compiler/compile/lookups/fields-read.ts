@@ -6,10 +6,10 @@ import { children, type Expr, qualifiedName } from '#engine/cel';
 
 export type Call = Extract<Expr, { readonly kind: 'call' }>;
 
-/** A value that comes from the result of a look-up. */
+/** A value that comes from the result of a look-up, or from a root. */
 interface Origin {
-  /** Its index in `FieldsRead.calls`. */
-  readonly call: number;
+  /** Collects what is read of that. */
+  readonly paths: (readonly string[])[];
   /** From the result to the value. `*` stands for every item of a list or map. */
   readonly path: readonly string[];
   /** The number of lists that expressions have put around it. */
@@ -17,6 +17,8 @@ interface Origin {
 }
 
 type Origins = readonly Origin[];
+/** The strings that the key in `map[key]` or `key in map` can be; `undefined` for any. */
+type KeysOf = (key: Expr) => readonly string[] | undefined;
 type Locals = ReadonlyMap<string, Origins>;
 
 /** Their result is one of their operands, or the items of both. Scalars are always kept, so `+` reads nothing more. */
@@ -30,7 +32,15 @@ const MAX_ORIGINS = 64;
 export class FieldsRead {
   /** The look-ups, each with the paths that are read of its result. A last step `**` says that all below is read. */
   readonly calls: { readonly call: Call; readonly paths: (readonly string[])[] }[] = [];
+  /** The same for the variables of the environment that the constructor names, such as `params`. */
+  readonly roots: ReadonlyMap<string, (readonly string[])[]>;
   readonly #variables = new Map<string, Origins>();
+  readonly #keysOf: KeysOf;
+
+  constructor(roots: readonly string[] = [], keysOf: KeysOf = literalKey) {
+    this.roots = new Map(roots.map((name) => [name, []]));
+    this.#keysOf = keysOf;
+  }
 
   /** Takes the expressions of one policy, its variables first and with their names. */
   add(expr: Expr, variable?: string): void {
@@ -48,10 +58,7 @@ export class FieldsRead {
     const inner = (): Origins => children(expr).flatMap((child) => this.#follow(child, locals));
     switch (expr.kind) {
       case 'ident':
-        return (
-          locals.get(expr.name) ??
-          (/^\.?variables$/.test(expr.name) ? this.#whole([...this.#variables.values()].flat()) : [])
-        );
+        return locals.get(expr.name) ?? this.#global(expr.name.replace(/^\./, ''));
       case 'select': {
         const isVariable = qualifiedName(expr.operand) === 'variables' && !locals.has('variables');
         const origins = isVariable ? (this.#variables.get(expr.field) ?? []) : this.#step(inner(), expr.field);
@@ -80,19 +87,27 @@ export class FieldsRead {
     }
   }
 
+  #global(name: string): Origins {
+    if (name === 'variables') return this.#whole([...this.#variables.values()].flat());
+    const paths = this.roots.get(name);
+    return paths ? [{ paths, path: [], depth: 0 }] : [];
+  }
+
   #call(call: Call, operands: readonly Origins[]): Origins {
     const { name, args } = call;
     const all = operands.flat();
-    const [left, right] = args.map((one) => (one.kind === 'const' ? one.value : undefined));
+    const [left, right] = args.map(this.#keysOf);
     if (isLookup(call)) {
       this.#whole(all);
-      return [{ call: this.calls.push({ call, paths: [] }) - 1, path: [], depth: 0 }];
+      const paths: Origin['paths'] = [];
+      this.calls.push({ call, paths });
+      return [{ paths, path: [], depth: 0 }];
     }
     if (PASSING.has(name)) return all;
-    if (SELECTING.has(name)) return this.#step(operands[0] ?? [], typeof right === 'string' ? right : '*');
+    if (SELECTING.has(name)) return (right ?? ['*']).flatMap((key) => this.#step(operands[0] ?? [], key));
     if (name === 'flatten' && args.length === 0) return this.#flattened(all);
     if (name === 'size') this.#step(all, '*');
-    else if (name === '@in' && typeof left === 'string') this.#step(all, left);
+    else if (name === '@in' && left) for (const key of left) this.#step(all, key);
     else if (!SHALLOW.has(name) && !(/^_[=!]=_$/.test(name) && args.some(isShallowOperand))) this.#whole(all);
     return [];
   }
@@ -107,15 +122,19 @@ export class FieldsRead {
     return origins.map((origin) => {
       if (origin.depth > 0) return { ...origin, depth: origin.depth - 1 };
       const path = [...origin.path, key];
-      this.calls[origin.call]?.paths.push(path);
+      origin.paths.push(path);
       return { ...origin, path };
     });
   }
 
   #whole(origins: Origins): Origins {
-    for (const { call, path } of origins) this.calls[call]?.paths.push([...path, '**']);
+    for (const { paths, path } of origins) paths.push([...path, '**']);
     return [];
   }
+}
+
+function literalKey(expr: Expr): readonly string[] | undefined {
+  return expr.kind === 'const' && typeof expr.value === 'string' ? [expr.value] : undefined;
 }
 
 function isLookup({ target, name }: Call): boolean {

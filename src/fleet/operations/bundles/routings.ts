@@ -1,6 +1,6 @@
 /** A routing as the fleet keeps it: its entries, the view of bundles that it is for, and the facts that are provided for it. */
-import { createHash } from 'node:crypto';
 
+import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
@@ -19,6 +19,7 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { type FactsScope, holdsScope, joinScopes, scopeOf } from '#runtime/facts';
+import { narrowScopeOf } from './narrow-scope.ts';
 import { withFormat3Parts } from './older-prefilter.ts';
 
 export interface FleetRouting extends Routing {
@@ -32,6 +33,8 @@ export interface RoutingRequest extends RoutingOptions {
   readonly exceptions?: readonly string[];
   /** For the routing that a cluster of store format 1 is assumed to have: whether it was connected without facts. */
   readonly lacksFacts?: boolean;
+  /** Whether the facts come in a snapshot, which keeps only what policies read. */
+  readonly narrowsFacts?: boolean;
 }
 
 export interface MadeRouting {
@@ -42,7 +45,7 @@ export interface MadeRouting {
 }
 
 /** The newest format. A routing is written in the oldest one that holds it, and so keeps its digest. */
-const FORMAT = 4;
+const FORMAT = 7;
 
 /** A routing that covers the bundle `main` by the labels of the request, and the views `others`. */
 export function makeRouting(
@@ -56,7 +59,9 @@ export function makeRouting(
   const view = viewOf(main, { labels });
   const views = [activeExceptions.length > 0 ? { ...view, activeExceptions } : view, ...others] as const;
   const { routing: planned, diagnostics } = planRouting(views, request);
-  const facts = joinScopes(request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one)));
+  const facts = joinScopes(
+    request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one, request.narrowsFacts)),
+  );
   return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
 }
 
@@ -72,7 +77,7 @@ export function covers(routing: FleetRouting, compiled: CompiledPolicies, labels
   return (
     paramConflicts(compiled, labels).length === 0 &&
     uncoveredBindings(routing, view).length === 0 &&
-    holdsScope(routing.facts, factsNeeded(routing, view))
+    holdsScope(routing.facts, factsNeeded(routing, view, routing.facts.narrowing !== undefined))
   );
 }
 
@@ -114,13 +119,20 @@ export async function fetchRouting(store: BundleStore, id: string): Promise<Flee
 }
 
 /** What the entries check themselves needs no facts. */
-function factsNeeded({ entries }: Routing, view: CompiledPolicies): FactsScope {
-  return joinScopes(entries.map(({ phase, name }) => scopeOf(policiesOfEntry(view, phase, name))));
+function factsNeeded({ entries }: Routing, view: CompiledPolicies, isNarrowed = false): FactsScope {
+  const scopeFor = isNarrowed ? narrowScopeOf : scopeOf;
+  return joinScopes(entries.map(({ phase, name }) => scopeFor(policiesOfEntry(view, phase, name))));
 }
 
 function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
-  const format = routing.entries.some(({ parts }) => parts) ? FORMAT : routing.prefilter ? 3 : 1;
-  return toBytes(JSON.stringify({ routing: format, ...routing }));
+  return toBytes(JSON.stringify({ routing: formatOf(routing), ...routing }));
+}
+
+function formatOf({ facts, entries, prefilter }: FleetRouting): number {
+  // An older command would ignore it, and publish policies that read what the snapshot lacks.
+  if (facts.narrowing) return 7;
+  if (entries.some(({ parts }) => parts)) return 4;
+  return prefilter ? 3 : 1;
 }
 
 function idOf(bytes: Uint8Array): string {

@@ -16,14 +16,19 @@ import { isObject, type JsonObject, own, stringAt } from '#engine/values';
 import {
   type FactsScope,
   isSecret,
+  matchesAnySelector,
+  NARROWING_KEY,
   OVERSIZED,
   oversizedEntry,
   type ParamScope,
+  partOfLookup,
   projection,
   SEEN_NAMESPACES,
   toNameList,
   UNSERVED_KINDS,
+  withOnlyAnnotations,
 } from '#runtime/facts';
+
 import { readLookups } from './read-lookups.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -47,6 +52,7 @@ export async function readFacts(
   provider: Provider,
   named: ReadonlyMap<string, boolean | undefined> = new Map(),
 ): Promise<ReadFacts> {
+  const { narrowing } = scope;
   const failures = new Set<Error>();
   const list = (query: Query): Promise<readonly JsonObject[] | undefined> =>
     client.list(query).catch((error: Error) => void failures.add(error));
@@ -66,18 +72,20 @@ export async function readFacts(
   // Namespaces first: a param is absent only if it was looked for after its namespace was there.
   const namespaces = listsNamespaces(scope) ? await list({ resource: 'namespaces' }) : undefined;
   const [{ objects, oversized }, found, rbac] = await Promise.all([
-    readLookups((lookup) => listLookup(client, lookup), scope.lookups ?? [], failures),
+    readLookups((lookup) => listLookup(client, lookup, scope), scope.lookups ?? [], failures),
     Promise.all(scope.params.map(listParams)),
     Promise.all(rbacQueries(scope).map(list)),
   ]);
   const params: Record<string, readonly JsonObject[]> = {};
   for (const [index, { apiVersion, kind }] of scope.params.entries()) {
     const key = `${apiVersion}/${kind}`;
-    params[key] = distinct([...(params[key] ?? []), ...(found[index] ?? [])]);
+    const narrowed = (found[index] ?? []).map((param) => withOnlyAnnotations(param, narrowing?.['params']));
+    params[key] = distinct([...(params[key] ?? []), ...narrowed]);
   }
   if (oversized.length > 0) params[OVERSIZED] = oversized.map(oversizedEntry);
   if (unserved.size > 0) params[UNSERVED_KINDS] = toNameList(unserved);
   if (named.size > 0) params[SEEN_NAMESPACES] = toNameList([...named.keys()].filter((name) => named.get(name)));
+  if (narrowing) params[NARROWING_KEY] = [{ metadata: { name: 'narrowing' }, narrowing }];
 
   const read = {
     namespaces: scope.namespaces && namespaces !== undefined,
@@ -89,24 +97,27 @@ export async function readFacts(
   const created = (namespaces ?? []).map((one) =>
     ['name', 'creationTimestamp'].map((field) => stringAt(one, 'metadata', field)),
   );
+  const cutNamespace = (namespace: JsonObject): JsonObject =>
+    withOnlyAnnotations(withoutManagedFields(namespace), narrowing?.['namespaces']);
   const document = {
     ...(objects.size > 0 ? { facts: 3, objects: [...objects.values()] } : { facts: 2 }),
     scope: read,
     created: Object.fromEntries(created),
-    ...(namespaces && read.namespaces ? { namespaces: namespaces.map(withoutManagedFields) } : {}),
+    ...(namespaces && read.namespaces ? { namespaces: namespaces.map(cutNamespace) } : {}),
     params,
     ...(read.access ? { rbac: { ...Object.fromEntries(roles), otherAuthorizers: provider !== 'self-managed' } } : {}),
   };
-  return { document, read, failures: [...failures] };
+  return { document, read: { ...read, ...(narrowing && { narrowing }) }, failures: [...failures] };
 }
 
 /**
  * The objects of a look-up. There are none if the cluster serves the resource in no version. If it serves only another version,
  * objects may exist, and this rejects with the client's error.
  */
-async function listLookup(client: Lister, lookup: CompiledLookup): Promise<readonly JsonObject[]> {
+async function listLookup(client: Lister, lookup: CompiledLookup, scope: FactsScope): Promise<readonly JsonObject[]> {
+  const query = lookupQuery(lookup, scope);
   try {
-    return await client.list(lookupQuery(lookup));
+    return (await client.list(query)).filter((object) => matchesAnySelector(object, query.anySelector));
   } catch (error) {
     if (hasCode(error, 'not-served') && !(await isServed(client, lookup))) return [];
     throw error;
@@ -126,9 +137,12 @@ export async function isServed(client: Lister, lookup: CompiledLookup): Promise<
   );
 }
 
-function lookupQuery(lookup: CompiledLookup): Query {
+function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): Query {
   const { verb: _, fields: __, ...objects } = lookup;
-  return { ...paramQuery(objects), lookup };
+  const anySelector = narrowing?.[partOfLookup(lookup)];
+  // The API server cannot join selectors by "or". It can take a single one, and then sends far less.
+  const selector = anySelector?.length === 1 ? anySelector[0] : undefined;
+  return { ...paramQuery(objects), lookup, ...(anySelector && { anySelector }), ...(selector && { selector }) };
 }
 
 /** Drops from an object of a query what no snapshot holds. Throws `FactError` for a looked-up object that is too large. */
@@ -144,7 +158,7 @@ export function queriesOf(scope: FactsScope): readonly Query[] {
   return [
     ...(listsNamespaces(scope) ? [{ resource: 'namespaces' }] : []),
     ...scope.params.map(paramQuery),
-    ...(scope.lookups ?? []).map(lookupQuery),
+    ...(scope.lookups ?? []).map((lookup) => lookupQuery(lookup, scope)),
     ...rbacQueries(scope),
   ];
 }

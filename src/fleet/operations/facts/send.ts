@@ -3,7 +3,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { type ClusterClient, hasCode } from '#authoring/cluster';
 import { InputError } from '#engine/diagnostics';
-import { type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
+import { type Json, type JsonObject, objectAt, objectsAt, parseJson, stringifyJson } from '#engine/values';
 import {
   type BundleStore,
   type Cluster,
@@ -20,6 +20,7 @@ import {
   holdsScope,
   isSecret,
   joinScopes,
+  NARROWING_KEY,
   TOO_LARGE_MESSAGE,
   TOO_LARGE_SNAPSHOT,
   withSenderNote,
@@ -156,7 +157,9 @@ async function hasScopeOf(store: BundleStore, name: string, cluster: Cluster, do
   const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) }).catch(() => undefined);
   if (got?.kind !== 'object') return false;
   const stored = parseJson(gunzipSync(got.bytes).toString());
-  return canonicalJson(objectAt(stored, 'scope') ?? null) === canonicalJson(document['scope'] ?? null);
+  const scopeText = (snapshot: Json): string =>
+    canonicalJson([objectAt(snapshot, 'scope') ?? null, objectsAt(snapshot, 'params', NARROWING_KEY)]);
+  return scopeText(stored) === scopeText(document);
 }
 
 async function withSealedSecrets(document: JsonObject, sealingKey: string | undefined): Promise<JsonObject> {

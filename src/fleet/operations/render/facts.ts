@@ -46,16 +46,21 @@ export interface Installation {
   readonly lacksPodRights?: boolean | undefined;
 }
 
-/** `routings` are those of the cluster's next document. Live facts need the token of a service account, which no file can provide. */
+/** `routings` are those of the cluster's next document. */
 export function factsSource(
-  { project, published: { last }, given }: RenderInput,
+  input: RenderInput,
   connection: Connection,
   routings: readonly ClusterRouting[],
 ): FactsSource {
   if (!routings.some(({ facts }) => facts)) return 'none';
-  const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
-  if (connection.facts !== 'live' || project.sealingKey === undefined || !hasToken) return 'snapshot';
+  if (usesSnapshots(input, connection)) return 'snapshot';
   return isEmptyScope(providedScope(routings, connection.secretParams)) ? 'none' : 'live';
+}
+
+/** Whether facts, if any are needed, come in snapshots. Live ones need the token of a service account, which no file can provide. */
+export function usesSnapshots({ project, published: { last }, given }: RenderInput, connection: Connection): boolean {
+  const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
+  return connection.facts !== 'live' || project.sealingKey === undefined || !hasToken;
 }
 
 /** The field `facts` of the cluster's document. Live facts have none while their credentials must be fetched. */

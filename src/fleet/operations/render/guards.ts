@@ -13,10 +13,12 @@ import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
 import { isJoined } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
+import { providedScope } from '../facts/send.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
 import type { RenderInput } from './input.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
+import { podLookupWarning } from './pod-lookup-warning.ts';
 import type { Wanted } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
@@ -82,6 +84,7 @@ export function warningsOf(
       ? accessWarnings(made.routing, view)
       : []),
     ...facts.unseenNamespaces.map(unseenNamespaceWarning),
+    ...(facts.source === 'snapshot' ? podLookupWarning(providedScope(document.routings ?? []), view) : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
     ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),

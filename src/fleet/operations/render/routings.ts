@@ -12,6 +12,7 @@ import type { Connection } from '../documents/connection.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';
 import { MOST_ROUTINGS } from '../rollout/pins.ts';
 import { isSameView } from '../rollout/views.ts';
+import { usesSnapshots } from './facts.ts';
 import type { Published, RenderInput } from './input.ts';
 
 export interface Routed {
@@ -66,11 +67,13 @@ function previousWithFacts(input: RenderInput, connection: Connection, kubernete
 
 /** It also covers the canary or shadow and `previous`, so that neither a promotion nor one rollback waits for the cluster. */
 function routingCovering(
-  { request: { name }, published, now, makeRouting }: RenderInput,
+  input: RenderInput,
   connection: Connection,
   kubernetes: string,
   previous: LoadedView | undefined,
 ): Routed['made'] {
+  const { published, now, makeRouting } = input;
+  const { name } = input.request;
   const { wanted, stable, candidate, recipe } = published;
   const { labels } = wanted;
   const others: LoadedView[] = [];
@@ -87,6 +90,7 @@ function routingCovering(
     exceptions,
     splitsVersions: true,
     carriesAccess: connection.provider !== 'self-managed',
+    narrowsFacts: usesSnapshots(input, connection),
   };
   return makeRouting(wanted, others, request, recipe);
 }

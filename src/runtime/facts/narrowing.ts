@@ -1,0 +1,92 @@
+/**
+ * Store format 7: what a snapshot keeps of the objects in its scope. It maps a part of the scope to what is kept of it,
+ * and a part that it does not name is kept whole:
+ *
+ * | part | kept |
+ * |---|---|
+ * | `namespaces`, `params` | the annotations with these keys |
+ * | a looked-up resource, such as `v1/pods` | the objects that match one of these selectors, such as `exec=false,tier=db` |
+ *
+ * Older releases refuse a scope with an unknown field. So snapshots and the documents of clusters store it apart, where
+ * those ignore it. An older sender then sends everything, which is never wrong.
+ */
+import * as v from 'valibot';
+import { labelsOf } from '#engine/kubernetes';
+import type { Read } from '#engine/schema';
+import { type JsonObject, objectAt, own } from '#engine/values';
+
+export const NARROWING = v.record(v.string(), v.array(v.string()));
+export type Narrowing = Read<typeof NARROWING>;
+
+/** Where a snapshot has it: among its `params`, as the note of the sender is. */
+export const NARROWING_KEY = 'postern.dev/v1/Narrowing';
+
+interface Resource {
+  readonly apiVersion: string;
+  readonly resource: string;
+}
+
+/** The fields of a `FactsScope` that matter here. */
+interface Scope {
+  readonly namespaces: boolean;
+  readonly params: readonly unknown[];
+  readonly lookups?: readonly Resource[];
+  readonly narrowing?: Narrowing;
+}
+
+export function partOfLookup({ apiVersion, resource }: Resource): string {
+  return `${apiVersion}/${resource}`;
+}
+
+function partsOf({ namespaces, params, lookups = [] }: Scope): readonly string[] {
+  return [
+    ...(namespaces ? ['namespaces'] : []),
+    ...(params.length > 0 ? ['params'] : []),
+    ...lookups.map(partOfLookup),
+  ];
+}
+
+/** Keeps what any of the scopes keeps, in a fixed order. `undefined` if that is everything. */
+export function joinNarrowings(scopes: readonly Scope[]): Narrowing | undefined {
+  const joined: Record<string, readonly string[]> = {};
+
+  for (const part of new Set(scopes.flatMap(partsOf).sort())) {
+    const lists = scopes.filter((scope) => partsOf(scope).includes(part)).map(({ narrowing }) => narrowing?.[part]);
+    if (lists.every((list) => list !== undefined)) joined[part] = [...new Set(lists.flat())].sort();
+  }
+
+  return Object.keys(joined).length > 0 ? joined : undefined;
+}
+
+/** Whether `outer` keeps all that `inner` does, of the parts that `inner` has. */
+export function keepsAllOf(outer: Scope, inner: Scope): boolean {
+  return partsOf(inner).every((part) => {
+    const [kept, needed] = [outer.narrowing?.[part], inner.narrowing?.[part]];
+    return kept === undefined || needed?.every((item) => kept.includes(item));
+  });
+}
+
+/** An empty map would count as absent, and a policy can ask `has(namespaceObject.metadata.annotations)`. */
+const ALL_LEFT_OUT = { 'postern.dev/left-out': '' };
+
+/** Without `keys` it keeps all. */
+export function withOnlyAnnotations(object: JsonObject, keys: readonly string[] | undefined): JsonObject {
+  const metadata = objectAt(object, 'metadata');
+  const annotations = objectAt(metadata, 'annotations');
+  if (!keys || !annotations || Object.keys(annotations).length === 0) return object;
+
+  const kept = Object.entries(annotations).filter(([key]) => keys.includes(key));
+  return {
+    ...object,
+    metadata: { ...metadata, annotations: kept.length > 0 ? Object.fromEntries(kept) : ALL_LEFT_OUT },
+  };
+}
+
+/** Whether an object has all labels of one of the selectors. Without `selectors`, each object counts. */
+export function matchesAnySelector(object: JsonObject, selectors: readonly string[] | undefined): boolean {
+  const hasLabel = (pair: string): boolean => {
+    const [key = '', value] = pair.split('=');
+    return own(labelsOf(object), key) === value;
+  };
+  return selectors?.some((selector) => selector.split(',').every(hasLabel)) ?? true;
+}

@@ -1,0 +1,46 @@
+/** Format 7: the narrowing of a snapshot, in each document that has it, and violations that were throttled. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { readCluster } from '#fleet/operations';
+import { createArchive } from '#fleet/operations/bundles/archive.ts';
+import { observeSnapshot } from '#fleet/operations/observe/snapshot.ts';
+import { decodeViolations, encodeCluster, signedStore } from '#runtime/bundle';
+import { fileStore } from '#runtime/store/fs.ts';
+import { createWorld } from '../fleet/operations/world.ts';
+
+const FIXTURE = 'test/compat/fixtures/format-7';
+const { time, publicKeys, webhooks, retiredWebhooks } = JSON.parse(readFileSync(`${FIXTURE}/recorded.json`, 'utf8'));
+const store = signedStore(fileStore(`${FIXTURE}/store`), { trusted: publicKeys });
+
+it.each([
+  ['its webhooks', webhooks, { annotated: 'denied', vault: 'denied', web: 'admitted' }],
+  ['retired webhooks', retiredWebhooks, { annotated: 'denied', vault: 'admitted' }],
+])('through %s, a frozen store decides by its narrowed snapshot', async (_, configurations, verdicts) => {
+  const world = await createWorld({}, time);
+  world.app = world.startFunction({ store });
+  world.cluster('prod').put(...configurations);
+
+  for (const [name, verdict] of Object.entries(verdicts))
+    expect(await world.verdict('prod', 'ConfigMap', name), name).toBe(verdict);
+});
+
+it('the cluster, its routing and its snapshot have the same narrowing', async () => {
+  const cluster = await readCluster(store, 'prod');
+  const { routing, facts } = cluster.routings.at(-1);
+
+  expect(facts.narrowing).toEqual({ namespaces: ['reserved'], 'v1/pods': ['exec=false'] });
+  expect((await createArchive(store).routing(routing)).facts).toEqual(facts);
+  expect((await observeSnapshot(store, 'prod', cluster)).scope).toEqual(facts);
+});
+
+it("the cluster's document keeps the format and the facts that older senders read", async () => {
+  const stored = JSON.parse(Buffer.from(encodeCluster(await readCluster(store, 'prod'))));
+
+  expect(stored.cluster).toBe(3);
+  expect(Object.keys(stored.routings.at(-1).facts)).toEqual(['namespaces', 'access', 'params', 'lookups']);
+});
+
+it('frozen violations say that their instance was throttled', async () => {
+  const [key] = await store.list('violations/');
+  expect(await decodeViolations((await store.get(key)).bytes)).toMatchObject({ throttled: 1 });
+});
