@@ -1,11 +1,11 @@
 /** A simulated cluster as the document of facts that a function reads from its store. */
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
-import { scopeOf } from '#runtime/facts';
+import { ASSUMED_NAMESPACES, scopeOf } from '#runtime/facts';
 import { rbacDocument, simulate } from './simulation.ts';
 
 /**
- * The document has no `time` yet. With `assumesNamespaces` it also has `default` and the namespaces of params, without
+ * The document has no `time` yet. With `assumesNamespaces` the function takes any other namespace to exist, without
  * labels. A real cluster can have labels on them, so that is only for requests that are made up.
  */
 export function factsDocument(
@@ -14,12 +14,12 @@ export function factsDocument(
   assumesNamespaces: boolean,
 ): JsonObject {
   const { params, lookups = [] } = scopeOf(compiled);
-  const names = assumesNamespaces ? ['default', ...params.flatMap(({ namespace }) => namespace ?? [])] : [];
-  const assumed = names.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
-  const { snapshot } = simulate(compiled, [...assumed, ...manifests]);
+  const { snapshot } = simulate(compiled, manifests);
 
   // An empty list says that there is no such object. Without it, the function would not know.
   const types = [...params, ...lookups].map(({ apiVersion, kind }) => `${apiVersion}/${kind}`);
+  if (assumesNamespaces) types.push(ASSUMED_NAMESPACES);
+
   const rbac = rbacDocument(snapshot.params);
   return {
     facts: 1,

@@ -4,7 +4,7 @@ export { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts
 export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
 export { matchesAnySelector, NARROWING_KEY, partOfLookup, withOnlyAnnotations } from './narrowing.ts';
-export { fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
+export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
 export { projection, tooLarge } from './projection.ts';
 export { readRbac } from './rbac.ts';
 export {

@@ -9,6 +9,8 @@ import { type JsonObject, stringAt } from '#engine/values';
 export const UNSERVED_KINDS = 'postern.dev/v1/UnservedKind';
 /** Those of the namespaces that params and look-ups name which the sender has seen. */
 export const SEEN_NAMESPACES = 'postern.dev/v1/SeenNamespace';
+/** Only in the facts of `serve -f`, with no entries: as in `check`, any other namespace exists and has no labels. */
+export const ASSUMED_NAMESPACES = 'postern.dev/v1/AssumedNamespace';
 
 export function toNameList(names: Iterable<string>): readonly JsonObject[] {
   return [...names].sort().map((name) => ({ metadata: { name } }));

@@ -1,6 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { openListeners } from '#apps/cli/serve/listeners.ts';
 import { factsDocument } from '#authoring/simulate/facts-document.ts';
+import { readSnapshot } from '#runtime/facts';
+import { snapshotSource } from '#runtime/serve/decide/snapshot-source.ts';
 import { freePort } from '../../cluster/cluster.ts';
 import { policies, validating, validation } from '../../engine/policy/policy-fixtures.ts';
 
@@ -15,9 +17,13 @@ it('when `url` is no longer a loopback address, `serve` listens on all addresses
 });
 
 it.each([
-  ['curl', true, ['default']],
-  ['a real cluster', false, []],
-])('the facts of files for %s assume only what is safe', (_, assumesNamespaces, names) => {
+  ['curl has no labels of its own', true, { 'kubernetes.io/metadata.name': 'shop' }],
+  ['a real cluster is unknown', false, 'not-covered'],
+])('with the facts of files, another namespace in a request of %s', async (_, assumesNamespaces, expected) => {
   const { compiled } = policies(validating({ spec: validation('has(namespaceObject.metadata.labels.env)') }));
-  expect(factsDocument(compiled, [], assumesNamespaces).namespaces.map(({ metadata }) => metadata.name)).toEqual(names);
+  const snapshot = readSnapshot({ time: '2027-01-01T00:00:00Z', ...factsDocument(compiled, [], assumesNamespaces) });
+
+  const answering = snapshotSource({}, snapshot, 0).answer({ namespaces: ['shop'], params: [], access: [] });
+  const labels = answering.then(({ namespaces }) => namespaces.get('shop').value.metadata.labels);
+  expect(await labels.catch(({ code }) => code)).toEqual(expected);
 });

@@ -67,7 +67,7 @@ async function publishFiles({ paths, store, cluster, isForCluster }: LiveOptions
   io.err(
     `loaded ${paths.join(', ')}: ${compiled.validating.length} validating, ${compiled.mutating.length} mutating\n`,
   );
-  if (scopeOf(compiled).namespaces)
+  if (isForCluster && scopeOf(compiled).namespaces)
     io.err('a policy reads namespaces: a request can be decided only if its Namespace is among the files\n');
   if (hasGroups(compiled)) io.err('bindings and params for groups of clusters apply as to a cluster without labels\n');
   return compiled;

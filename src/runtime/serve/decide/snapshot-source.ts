@@ -1,8 +1,9 @@
 /** The facts of a snapshot, as long as it is young enough. It notes what a review has asked of it. */
 
-import type { AdmissionRequest } from '#engine/kubernetes';
+import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type AccessNeed, type Facts, type Needs, NO_FACTS } from '#engine/policy';
 import {
+  ASSUMED_NAMESPACES,
   answerFrom,
   atHandIn,
   FactError,
@@ -49,7 +50,7 @@ export function snapshotSource(reference: FactsReference, snapshot: Snapshot | u
     async answer(needs, request) {
       onRead();
       if (!usable) throw unusable(reference, snapshot);
-      return answerOrNote(withNewNamespace(usable, request), needs, reads);
+      return answerOrNote(withNewNamespace(withAssumedNamespaces(usable, needs), request), needs, reads);
     },
   };
 }
@@ -78,6 +79,17 @@ function withNewNamespace(snapshot: Snapshot, request: AdmissionRequest | undefi
   const { operation, resource, namespace } = request ?? {};
   const isCreation = operation === 'CREATE' && resource?.group === '' && resource.resource === 'namespaces';
   return isCreation && namespace ? { ...snapshot, created: new Map(snapshot.created).set(namespace, 0) } : snapshot;
+}
+
+function withAssumedNamespaces(snapshot: Snapshot, { namespaces, params }: Needs): Snapshot {
+  if (!snapshot.params.has(ASSUMED_NAMESPACES)) return snapshot;
+
+  const assumed = [...namespaces, ...params.flatMap(({ namespace }) => namespace ?? [])].map((name) => {
+    const metadata = { name, labels: { [NAMESPACE_NAME]: name } };
+    const defaults = { spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } };
+    return [name, { apiVersion: 'v1', kind: 'Namespace', metadata, ...defaults }] as const;
+  });
+  return { ...snapshot, namespaces: new Map([...assumed, ...(snapshot.namespaces ?? [])]) };
 }
 
 function answerOrNote(snapshot: Snapshot, needs: Needs, reads: SnapshotReads): Facts {
