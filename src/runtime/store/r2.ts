@@ -57,13 +57,18 @@ export function r2Store(bound: R2BucketLike | undefined, sleep?: (milliseconds: 
           options.ifNoneMatch === undefined ? {} : { onlyIf: { etagDoesNotMatch: options.ifNoneMatch } };
         const object = await abortable(bucket.get(checkedKey(key), condition), options.signal);
         if (!object) return { kind: 'missing' };
-        if (!object.arrayBuffer) return { kind: 'unchanged' };
-        checkSize(key, object.size, options.maxBytes);
-        return {
-          kind: 'object',
-          bytes: new Uint8Array(await abortable(object.arrayBuffer(), options.signal)),
-          etag: object.etag,
-        };
+
+        try {
+          if (!object.arrayBuffer) return { kind: 'unchanged' };
+          checkSize(key, object.size, options.maxBytes);
+          return {
+            kind: 'object',
+            bytes: new Uint8Array(await abortable(object.arrayBuffer(), options.signal)),
+            etag: object.etag,
+          };
+        } finally {
+          release(object);
+        }
       }),
     putIfAbsent: (key, bytes) => put(key, bytes, { etagDoesNotMatch: '*' }),
     putIfMatch: (key, bytes, etag) => put(key, bytes, { etagMatches: etag }),
@@ -106,4 +111,11 @@ const TRANSIENT_STATUSES: Readonly<Record<number, number>> = { 0: 502, 10001: 50
 function retryFor(code: number): Retry | undefined {
   const status = TRANSIENT_STATUSES[code];
   return status === undefined ? undefined : retryForStatus(status);
+}
+
+/** What the store Worker returns holds a reference into that Worker. The runtime warns of one that is not disposed. */
+function release(object: R2ObjectLike): void {
+  // INVARIANT: workerd and Node have this symbol, though the types of ES2023 do not.
+  const dispose: unknown = Reflect.get(object, Reflect.get(Symbol, 'dispose'));
+  if (typeof dispose === 'function') dispose.call(object);
 }
