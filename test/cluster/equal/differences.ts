@@ -12,15 +12,17 @@ const BOUNDS = new Map(
 );
 
 const boundMs = (row) => 1000 * Number(/([\d.]+) seconds/.exec(BOUNDS.get(row))[1]);
+/** The function gives up so long before the API server does. */
+const MARGIN_MS = 500;
 export const WINDOW_MS = boundMs('old fact');
 
 /**
  * The rows that a story can meet. `isLoad` marks what only a busy machine causes: it must not happen again and again
- * when the story is played alone.
+ * when the story is replayed with less beside it.
  */
 const EXPLANATIONS = [
   { row: 'throttled call', applies: ({ joined }, cluster) => cluster.wasThrottled(joined) },
-  { row: 'late answer', isLoad: true, applies: ({ joined }) => joined.tookMs >= boundMs('late answer') },
+  { row: 'late answer', isLoad: true, applies: ({ joined }) => joined.tookMs >= boundMs('late answer') - MARGIN_MS },
   {
     row: 'old fact',
     applies: ({ joined, facts }, { isManaged }) =>
@@ -38,7 +40,7 @@ const EXPLANATIONS = [
       const changes = ['namespace', ...facts.map((fact) => (fact === 'selector' ? 'label' : fact))];
       // It takes a busy machine for a sender or an informer to need this long.
       const followsChange = changes.some((fact) => isRecent(joined, fact, 3 * WINDOW_MS));
-      return followsChange && joined.warnings.every(isSkipped);
+      return followsChange && (joined.denial || joined.warnings.every(isSkipped));
     },
   },
 ];

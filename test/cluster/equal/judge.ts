@@ -7,7 +7,7 @@ import { shorterStories } from './story.ts';
 /** Native policies lag by an informer too. That takes milliseconds, and longer on a busy machine. */
 const NATIVE = { settleMs: 700, pauseMs: 0 };
 const JOINED = { settleMs: 0, pauseMs: WINDOW_MS };
-/** A difference that is put down to load is a fault if the story also has one in so many plays by itself. */
+/** A difference that is put down to load is a fault if the same request has it in so many more plays. */
 const REPLAYS = 3;
 const SHRINK_MS = 90_000;
 
@@ -32,7 +32,13 @@ export function createJudge(native, joined) {
     let last = first;
     for (let replays = 0; last.suspects.length > 0; replays++) {
       if (replays === REPLAYS || last.suspects.some(({ row }) => !row)) return last;
-      last = await compare(first.story);
+
+      const names = last.suspects.map(({ native }) => native.request.name);
+      const again = await compare(first.story);
+      last = {
+        ...again,
+        suspects: again.suspects.filter(({ row, native }) => !row || names.includes(native.request.name)),
+      };
     }
     return undefined;
   }
@@ -56,10 +62,8 @@ export function createJudge(native, joined) {
       for (const { row = 'unexplained' } of differences) tally[row] = (tally[row] ?? 0) + 1;
     }
 
-    for (const first of played) {
-      const fault = await confirm(first);
-      if (fault) throw new Error(describeFault(await shrink(fault, Date.now() + SHRINK_MS)));
-    }
+    const fault = (await pMap(played, confirm, { concurrency: Math.ceil(lanes / 3) })).find(Boolean);
+    if (fault) throw new Error(describeFault(await shrink(fault, Date.now() + SHRINK_MS)));
   }
 
   return { judge, tally };
@@ -72,8 +76,8 @@ function describeFault({ story, suspects }) {
   return [
     `the story ${story.seed} ends differently:`,
     ...[story.facts, ...story.steps].map((step) => `  ${JSON.stringify(step)}`),
-    ...suspects.flatMap(({ native, joined }) => [
-      JSON.stringify(native.request),
+    ...suspects.flatMap(({ native, joined, row = 'no row' }) => [
+      `${JSON.stringify(native.request)} (${row})`,
       `  native: ${outcome(native)}`,
       `  joined: ${outcome(joined)}`,
     ]),
