@@ -32,12 +32,15 @@ replicas: 2
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 1Gi}
-# With a lower class or none, a workload can preempt the server.
-priorityClassName: system-cluster-critical
+
+# For the next three, null keeps what the release has, and is off in a new one. `postern init` turns them on.
+# With a class below system-cluster-critical, or none (""), a workload can preempt the server.
+priorityClassName: null
 # GKE allows a class `system-…` only with a ResourceQuota. Elsewhere you can turn it off.
-resourceQuota: true
+resourceQuota: null
 # Allows calls to the server's port from anywhere, and no others. Turn it off if you have a narrower policy.
-networkPolicy: true
+networkPolicy: null
+
 podAnnotations: {}
 # Added to kubernetes.io/os: linux.
 nodeSelector: {}

@@ -190,7 +190,7 @@ it('join, canary, shadow, promote, rollbacks, rotate, renew, outage, suspend, le
 
   // dev leaves. Its token works until its webhooks are gone.
   await shell.run('rm fleet/dev.json');
-  expect(await ci('sync', 1)).toContain('its folder stays');
+  expect(await ci('sync')).toContain('its folder stays');
   expect(await ci('sync --allow-any-loss')).toContain('`postern disconnect dev --force`');
   await shell.run('test ! -e clusters/dev');
   expect(await ci('disconnect dev', 2)).toContain('still had its webhooks');

@@ -139,7 +139,7 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     await world.destroyCluster('edge');
     await team.run('rm fleet/edge.yaml');
     // Its last report is not five minutes old yet.
-    const { sync } = await team.merge(undefined, { labels: ['allow-any-loss'], sync: 'failure' });
+    const { sync } = await team.merge(undefined, { labels: ['allow-any-loss'] });
     expect(sync).toContain('so its folder stays');
     await team.workflow('schedule', 'master', { doctor: 'success' });
     await team.dispatch((await manual('Remove a cluster'))[0]);

@@ -53,7 +53,9 @@ export async function testRelease(
   fs.cpSync(new URL(`fixtures/${release}`, import.meta.url), folder, { recursive: true });
   const moved = await prepare(folder);
   const recorded = JSON.parse(moved(read('recorded.json')));
-  const { written, reviews } = JSON.parse(moved(read('reviews.json')));
+  const { written, reviews: requests } = JSON.parse(moved(read('reviews.json')));
+  // Later recordings list all webhooks that the API server called for a request.
+  const reviews = requests.flatMap((sent) => sent.routes?.map((route) => ({ ...sent, route, status: 200 })) ?? sent);
   const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];
   const running = { port: 0, server: undefined, log: '' };
 
@@ -199,13 +201,14 @@ export async function testRelease(
       expect(types.match(/\w+/g)).toEqual(expect.arrayContaining(recorded.types));
     });
 
-    it('its variables are documented', () => {
-      const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
-      const named = pages.flatMap(
-        (name) => fs.readFileSync(join('docs', name), 'utf8').match(/\b[A-Z][A-Z\d_]+/g) ?? [],
-      );
-      expect(named).toEqual(expect.arrayContaining(recorded.variables));
-    });
+    if (recorded.variables)
+      it('its variables are documented', () => {
+        const pages = fs.readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md'));
+        const named = pages.flatMap(
+          (name) => fs.readFileSync(join('docs', name), 'utf8').match(/\b[A-Z][A-Z\d_]+/g) ?? [],
+        );
+        expect(named).toEqual(expect.arrayContaining(recorded.variables));
+      });
 
     it('its URLs follow a promotion, a rollback and the end of an exception', async () => {
       for (const write of recorded.writes ?? []) await command(...write);

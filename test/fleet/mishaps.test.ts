@@ -139,7 +139,11 @@ const undeclare = (renamed) => async (fleet) => {
   project.clusters = { other, ...(renamed && { [renamed]: prod }) };
   for (const isDryRun of [true, false]) {
     const request = { allowRemoval: false, allowDeletion: true, isDryRun };
-    expect((await fleet.syncFiles(POLICIES, request, {}, 'prod')).failure).toMatch(/folder stays.*--allow-any-loss/);
+    const { failure, diagnostics } = await fleet.syncFiles(POLICIES, request, {}, 'prod');
+    expect([failure, diagnostics[0].message]).toEqual([
+      undefined,
+      expect.stringMatching(/folder stays.*--allow-any-loss/),
+    ]);
   }
   expect((await fleet.world.store.get(`clusters/${renamed}.json`)).bytes).toBeUndefined();
   await fleet.apply();

@@ -17,7 +17,7 @@ spec:
       # A Service named postern would set POSTERN_PORT to tcp://<address>.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
-      priorityClassName: {{ .Values.priorityClassName | quote }}
+      priorityClassName: {{ include "postern.priorityClassName" . | quote }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ merge (dict) (.Values.nodeSelector | default dict) (dict "kubernetes.io/os" "linux") | toJson }}
       tolerations: {{ toJson .Values.tolerations }}

@@ -1,4 +1,4 @@
-{{- if .Values.networkPolicy }}
+{{- if include "postern.wants" (list . .Values.networkPolicy "networking.k8s.io/v1" "NetworkPolicy") }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

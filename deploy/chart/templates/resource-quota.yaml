@@ -1,4 +1,5 @@
-{{- if and .Values.resourceQuota (hasPrefix "system-" (.Values.priorityClassName | default "")) }}
+{{- $class := include "postern.priorityClassName" . }}
+{{- if and (hasPrefix "system-" $class) (include "postern.wants" (list . .Values.resourceQuota "v1" "ResourceQuota")) }}
 apiVersion: v1
 kind: ResourceQuota
 metadata:
@@ -6,5 +7,5 @@ metadata:
 spec:
   scopeSelector:
     matchExpressions:
-    - {scopeName: PriorityClass, operator: In, values: [{{ quote .Values.priorityClassName }}]}
+    - {scopeName: PriorityClass, operator: In, values: [{{ quote $class }}]}
 {{- end }}

@@ -60,17 +60,29 @@ export async function copyBuilt(
   values: ProjectValues,
   force: boolean,
 ): Promise<void> {
+  const applicationSet = copyOf(folder, APPLICATION_SET);
   const filter = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
-  for (const path of [...COMMON_COPIES, ...copies])
+  for (const path of [...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)])
     await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter });
   if (copies.includes(APPLICATION_SET)) {
     const template = await readFile(join(source, APPLICATION_SET), 'utf8');
-    await writeFile(copyOf(folder, APPLICATION_SET), applicationSetText(template, values));
+    const before = existsSync(applicationSet) ? await readFile(applicationSet, 'utf8') : '';
+    await writeFile(applicationSet, withOwnSource(applicationSetText(template, values), before, values));
   }
   const image = join('dist', IMAGE_FILE);
   // The image of an earlier release must not stay beside a build from a clone.
   if (force) await rm(copyOf(folder, image), { force: true });
   if (existsSync(join(source, image))) await cp(join(source, image), copyOf(folder, image), { force });
+}
+
+/** The user sets the repository in the ApplicationSet, and in a project without `branch` also the revision and the path. */
+function withOwnSource(template: string, before: string, { branch }: ProjectValues): string {
+  const ownFields = branch === undefined ? 'repoURL|targetRevision|path' : 'repoURL';
+
+  return template.replace(new RegExp(`(?<=^ +)(${ownFields}): .+`, 'gm'), (line, field) => {
+    const [ownLine = line] = new RegExp(`(?<=^ +)${field}: .+`, 'm').exec(before) ?? [];
+    return ownLine;
+  });
 }
 
 /** Two projects can share one Argo CD, so each has its own ApplicationSet, Applications and label. */

@@ -158,6 +158,9 @@ function chartValuesText(template: string, { store, publicKeys, statusDigests, r
   return filled(template, [
     [/^store: .*$/m, `store: ${store}`],
     [/^publicKeys: .*$/m, `publicKeys: ${JSON.stringify(publicKeys.split(','))}`],
+    [/^priorityClassName: .*$/m, 'priorityClassName: system-cluster-critical'],
+    [/^resourceQuota: .*$/m, 'resourceQuota: true'],
+    [/^networkPolicy: .*$/m, 'networkPolicy: true'],
     [/^env:$/m, `env:${region ? `\n  AWS_REGION: '${region}'` : ''}\n  POSTERN_STATUS_TOKENS: "${statusDigests}"`],
   ]);
 }

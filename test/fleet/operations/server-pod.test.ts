@@ -71,7 +71,13 @@ describe.skipIf(!helm)('the chart (needs micromamba)', () => {
     ],
     [{ priorityClassName: '', affinity: { podAntiAffinity: rules }, tolerations: [{ operator: 'Exists' }] }, '1.36'],
   ])('agrees with the local copy for %j on %s', async (settings, kubernetes) => {
-    expect(essence(await chartOf(settings, kubernetes))).toEqual(essence(copyOf(settings, kubernetes)));
+    const values = {
+      priorityClassName: 'system-cluster-critical',
+      resourceQuota: true,
+      networkPolicy: true,
+      ...settings,
+    };
+    expect(essence(await chartOf(values, kubernetes))).toEqual(essence(copyOf(settings, kubernetes)));
   });
 
   it('passes its values on to the server', async () => {

@@ -212,6 +212,37 @@ it('--gitops needs a bucket', async () => {
   expect(await init(['--gitops'])).toMatchObject({ code: 2, err: expect.stringContaining('give --store') });
 });
 
+it.each([
+  [['--gitops'], 'postern-manifests'],
+  [[], 'trunk'],
+])(
+  'with %j, an upgrade keeps the repository of the ApplicationSet, and its revision is %s',
+  async (flags, targetRevision) => {
+    await init(['--store', 's3://bundles', ...flags]);
+    const repoURL = 'https://git.example.org/platform.git';
+    const edited = (await read('postern/argo-cd.yaml'))
+      .replace(/(?<=repoURL: ).*/, repoURL)
+      .replace(/(?<=targetRevision: ).*/, 'trunk');
+    await writeFile(join(folder, 'postern/argo-cd.yaml'), edited);
+
+    await init(['--upgrade']);
+
+    expect(parse(await read('postern/argo-cd.yaml')).spec.template.spec.source).toMatchObject({
+      repoURL,
+      targetRevision,
+    });
+  },
+);
+
+it('a new project turns on the priority, the quota and the NetworkPolicy of the chart', async () => {
+  await init(['--store', 's3://bundles', '--url', 'https://gate.infra.svc']);
+  expect(parse(await read('values.yaml'))).toMatchObject({
+    priorityClassName: 'system-cluster-critical',
+    resourceQuota: true,
+    networkPolicy: true,
+  });
+});
+
 it('an upgrade changes no template, and prints a patch that Git applies', async () => {
   await init(['--store', 's3://bundles']);
   const current = await read('serverless.yml');

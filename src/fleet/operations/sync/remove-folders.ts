@@ -14,7 +14,7 @@ import type { ClusterResult } from './sync-clusters.ts';
 interface Removals {
   /** Names of clusters. */
   readonly removed: readonly string[];
-  /** A failure for each cluster that keeps its folder, because it still applies it. */
+  /** A warning for each cluster that keeps its folder, because it still applies it. */
   readonly kept: readonly ClusterResult[];
   /** What the files of those clusters were renamed to. These are not connected, so that a revert leaves nothing behind. */
   readonly newNames: readonly string[];
@@ -44,8 +44,8 @@ export async function planRemovals(
       removed.push(name);
       continue;
     }
-    const failure = `it is no longer declared, but ${found.reason}, so its folder stays. Declare \`${name}\` again, or remove the folder with --allow-any-loss`;
-    kept.push({ name, actions: [], diagnostics: [], failure });
+    const message = `it is no longer declared, but ${found.reason}, so its folder stays. Declare \`${name}\` again, or remove the folder with --allow-any-loss`;
+    kept.push({ name, actions: [], diagnostics: [{ severity: 'warning', code: 'kept-folder', message }] });
     if (found.newName !== undefined && !stored.has(found.newName)) newNames.push(found.newName);
   }
   return { removed, kept, newNames };
