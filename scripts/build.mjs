@@ -6,6 +6,8 @@ import { build } from 'esbuild';
 import { buildConsole } from './build-console.mjs';
 import { importSource, root } from './bundle-module.mjs';
 
+const { lazySdkExtras, requiredBuiltins, SDK_EXTRAS_SOURCE } = await importSource('scripts/lambda-build.ts');
+
 /** A file of its own beside a function: `postern reserve` fills it. */
 const RESERVE = './reserve.mjs';
 
@@ -54,10 +56,11 @@ const products = [
     ...node,
     external: [RESERVE],
     minify: true,
-    plugins: [lazyFiles],
+    plugins: [lazyFiles, lazySdkExtras, requiredBuiltins],
   },
+  { stdin: { contents: SDK_EXTRAS_SOURCE, resolveDir: root }, file: 'lambda/sdk-extras.mjs', ...node, minify: true },
   { file: 'lambda/sigstore.mjs', ...sigstore },
-  { entry: 'src/runtime/settings/ecr.ts', file: 'lambda/ecr.mjs', ...node, minify: true },
+  { entry: 'src/runtime/settings/ecr.ts', file: 'lambda/ecr.mjs', ...node, minify: true, plugins: [lazySdkExtras] },
   { entry: 'functions/node.ts', file: 'node/index.mjs', ...node, external: [RESERVE], plugins: [lazyFiles] },
   { file: 'node/sigstore.mjs', ...sigstore },
   { entry: 'src/runtime/serve/node/thread.ts', file: 'node/thread.mjs', ...node, plugins: [lazyFiles] },
@@ -76,7 +79,7 @@ for (const { entry, file, make = build, ...options } of products) {
   const outfile = join(dist, file);
   const { metafile } = await make({
     absWorkingDir: root,
-    entryPoints: [entry],
+    entryPoints: entry && [entry],
     outfile,
     bundle: true,
     format: 'esm',

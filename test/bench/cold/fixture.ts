@@ -49,7 +49,8 @@ async function recordCalls(folder: string) {
     cluster.put(namespace(`team-${index}`), networkPolicy(`team-${index}`));
 
   const inCluster = { ...fleet, cluster: () => cluster.client };
-  await sendFacts(inCluster, CLUSTER);
+  // With a snapshot that is newer than the review, no build waits for another one.
+  await sendFacts({ ...inCluster, now: () => Date.now() + 600_000 }, CLUSTER);
   await sendProbe(inCluster, CLUSTER);
   const probe = calls.at(-1);
 
