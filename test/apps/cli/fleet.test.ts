@@ -76,6 +76,7 @@ describe('init', () => {
       ...(built === 'lambda' ? ['ecr.mjs'] : []),
       'index.mjs',
       'reserve.mjs',
+      ...(built === 'lambda' ? ['sdk-extras.mjs'] : []),
       'sigstore.mjs',
     ]);
   });

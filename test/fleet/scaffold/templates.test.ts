@@ -163,6 +163,7 @@ describe('AWS, with every optional setting', () => {
       'postern/lambda/ecr.mjs',
       'postern/lambda/index.mjs',
       'postern/lambda/reserve.mjs',
+      'postern/lambda/sdk-extras.mjs',
       'postern/lambda/sigstore.mjs',
     ]);
   });
