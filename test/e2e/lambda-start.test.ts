@@ -1,4 +1,7 @@
 /** The start of a Lambda instance, and what it leaves of the first review's time. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundleKey, publish } from '#runtime/bundle';
 import { build, object, policy, requestOf } from '../fleet/operations/manifests.ts';
@@ -52,4 +55,29 @@ it('a review that has waited for most of its timeout does not wait out a store t
 
   // With all of its 20 seconds, it would see the reads fail after 10, and get 503.
   expect((await send(host, { ...VIOLATION, path: `${VALIDATE}?timeout=20s` })).status).toBe(504);
+});
+
+it('a denial and its record need none of the classes for which Node loads its HTTP client', async () => {
+  const removal = 'for(const%20name%20of[`Request`,`Response`,`Headers`])delete%20globalThis[name]';
+  const host = await startedHost({
+    POSTERN_VIOLATIONS: 'true',
+    NODE_OPTIONS: `--import=data:text/javascript,${removal}`,
+  });
+
+  expect((await send(host, VIOLATION)).body).toContain('"allowed":false');
+  expect(host.logs.filter(({ event }) => ['error', 'lost-violations'].includes(event))).toEqual([]);
+  // The other routes do need them, which shows that they are gone.
+  expect((await send(host, { path: '/healthz' })).status).toBe(502);
+});
+
+it('without credentials in its environment, the function loads the other sources of the SDK', async () => {
+  const host = await startedHost();
+  const { accessKeyId, secretAccessKey } = host.bucket.credentials;
+  const folder = await mkdtemp(join(tmpdir(), 'postern-credentials-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const file = join(folder, 'credentials');
+  await writeFile(file, `[default]\naws_access_key_id=${accessKeyId}\naws_secret_access_key=${secretAccessKey}\n`);
+
+  await host.deploy({ ...TRUST, AWS_ACCESS_KEY_ID: '', AWS_SHARED_CREDENTIALS_FILE: file });
+  expect((await send(host, VIOLATION)).body).toContain('"allowed":false');
 });

@@ -36,7 +36,8 @@ export function own<T>(object: { readonly [key: string]: T }, key: string): T | 
 
 /** The name as a key that the JavaScript engine compares by address. `JSON.parse` gives only short strings that form. */
 export function interned(name: string): string {
-  return Object.keys({ [name]: true })[0] ?? name;
+  // Without a prototype the object is a dictionary, and V8 makes no hidden class for each name.
+  return Object.keys({ __proto__: null, [name]: true })[0] ?? name;
 }
 
 /** Sets a member. A member `__proto__` is one like any other. */

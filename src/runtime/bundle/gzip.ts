@@ -2,7 +2,7 @@
  * Gzip with the same output on every machine, and with a limit when unpacking.
  *
  * A JavaScript library compresses, because the output of zlib differs between builds (docs/adr/0001-bundle-bytes.md). The
- * platform decompresses. Functions never compress.
+ * platform decompresses. Functions compress only violations, for which the platform will do.
  */
 import { gzipSync } from 'fflate';
 import { BundleError } from './errors.ts';
@@ -14,10 +14,23 @@ export function gzip(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return packed;
 }
 
+/** Compresses with the platform's zlib. It needs no `Response`, for which Node would load its whole HTTP client. */
+export async function platformGzip(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>> {
+  const reader = transformed(bytes, new CompressionStream('gzip'));
+  const chunks: Uint8Array[] = [];
+  for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
+  return concat(chunks);
+}
+
 /** Unpacks gzip, up to `maxBytes`. Rejects with `BundleError`. */
 export async function gunzip(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<Uint8Array<ArrayBuffer>> {
   const chunks: Uint8Array[] = [];
-  const joined = new Uint8Array(await inflate(bytes, maxBytes, (chunk) => chunks.push(chunk)));
+  await inflate(bytes, maxBytes, (chunk) => chunks.push(chunk));
+  return concat(chunks);
+}
+
+function concat(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const joined = new Uint8Array(chunks.reduce((size, chunk) => size + chunk.byteLength, 0));
   let offset = 0;
   for (const chunk of chunks) {
     joined.set(chunk, offset);
@@ -26,7 +39,7 @@ export async function gunzip(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): 
   return joined;
 }
 
-/** The same for UTF-8, without a buffer of the whole: V8 frees large buffers late. */
+/** `gunzip` for UTF-8, without a buffer of the whole: V8 frees large buffers late. */
 export async function gunzipText(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
@@ -36,23 +49,28 @@ export async function gunzipText(bytes: Uint8Array<ArrayBuffer>, maxBytes: numbe
   return text + decoder.decode();
 }
 
-/** Resolves to the number of unpacked bytes. */
+function transformed(
+  bytes: Uint8Array<ArrayBuffer>,
+  { readable, writable }: CompressionStream | DecompressionStream,
+): ReadableStreamDefaultReader<Uint8Array> {
+  const writer = writable.getWriter();
+  // The reader gets the same error.
+  Promise.all([writer.write(bytes), writer.close()]).catch(() => undefined);
+  return readable.getReader();
+}
+
 async function inflate(
   bytes: Uint8Array<ArrayBuffer>,
   maxBytes: number,
   onChunk: (chunk: Uint8Array) => void,
-): Promise<number> {
-  const { readable, writable } = new DecompressionStream('gzip');
-  const writer = writable.getWriter();
-  // The reader gets the same error.
-  Promise.all([writer.write(bytes), writer.close()]).catch(() => undefined);
-  const reader = readable.getReader();
+): Promise<void> {
+  const reader = transformed(bytes, new DecompressionStream('gzip'));
   let size = 0;
   for (;;) {
     const { done, value } = await reader.read().catch((cause: unknown) => {
       throw new BundleError('corrupt', 'the bytes are not whole gzip data', cause);
     });
-    if (done) return size;
+    if (done) return;
     size += value.byteLength;
     if (size > maxBytes) {
       reader.cancel().catch(() => undefined);

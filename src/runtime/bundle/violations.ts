@@ -4,7 +4,7 @@
  */
 import { isObject, type JsonObject, objectAt, own, parseJson, stringAt } from '#engine/values';
 import { BundleError } from './errors.ts';
-import { gunzipText } from './gzip.ts';
+import { gunzipText, platformGzip } from './gzip.ts';
 
 export interface Violation {
   /** When it was first seen, RFC 3339. */
@@ -50,8 +50,7 @@ const FORMAT = 1;
 
 /** Compresses with the gzip of the platform: nobody compares these bytes. */
 export async function encodeViolations(batch: ViolationBatch): Promise<Uint8Array<ArrayBuffer>> {
-  const text = new Blob([violationsText(batch)]);
-  return new Uint8Array(await new Response(text.stream().pipeThrough(new CompressionStream('gzip'))).arrayBuffer());
+  return platformGzip(new TextEncoder().encode(violationsText(batch)));
 }
 
 /** A batch before compression. */

@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { ClusterVersion } from '#engine/kubernetes';
 import { encodeBundle } from '#runtime/bundle';
+import { loadEngine } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
 import { policies, validating } from '../../engine/policy/policy-fixtures.ts';
 import { outcome, review } from './fixtures.ts';
@@ -77,4 +78,59 @@ it('checks a bundle once, however many clusters take it into use', async () => {
   await decider.loadBundle(bundle.digest, bundle.bytes);
   for (let cluster = 0; cluster < 3; cluster++) await decider.checkBundle(bundle.digest);
   expect(whole).toBe(1);
+});
+
+describe('a probe', () => {
+  const { compiled } = policies(validating({ spec: 'validations: [{expression: "false"}]' }));
+  const [policy] = compiled.validating;
+
+  /** Probes once for each of the tasks, and resolves to what the engines have evaluated meanwhile. */
+  async function evaluatedBy(tasks, validating = [policy]) {
+    const evaluated = [];
+    const load = (view, options) => {
+      const engine = loadEngine(view, options);
+      const admit = (phase, ...rest) =>
+        evaluated.push([options.version.kubernetes, phase, engine.admit(phase, ...rest).verdict.allowed]);
+      return { admit };
+    };
+    const decider = createDecider({ load });
+    const { digest, bytes } = await encodeBundle({ compiled: { ...compiled, validating } });
+    await decider.loadBundle(digest, bytes);
+
+    const probe = { report: { cluster: 'prod', routing: '1', revision: 1, digest } };
+    const common = {
+      cluster: 'prod',
+      phase: 'validate',
+      version: { kubernetes: '1.34' },
+      digest,
+      budgetMs: 4500,
+      probe,
+    };
+    for (const task of tasks) {
+      const { body } = await decider.decide({ ...common, text: review(), ...task });
+      expect(JSON.parse(body).response.allowed).toBe(true);
+    }
+    return evaluated;
+  }
+
+  it('runs the policies once for each version of Kubernetes', async () => {
+    expect(await evaluatedBy([{}, { cluster: 'stage' }, { version: { kubernetes: '1.36' } }])).toEqual([
+      ['1.34', 'validate', false],
+      ['1.34', 'mutate', true],
+      ['1.36', 'validate', false],
+      ['1.36', 'mutate', true],
+    ]);
+  });
+
+  it.each([
+    ['it is late', { budgetMs: 1000 }, [policy]],
+    ['there are too many', {}, Array(301).fill(policy)],
+    [
+      'one cannot run',
+      {},
+      [{ ...policy, variables: [{ name: 'a', expression: { source: 'a', type: 'bool', code: [] } }] }],
+    ],
+  ])('is answered without running the policies if %s', async (_, task, validating) => {
+    expect(await evaluatedBy([task], validating)).toEqual([]);
+  });
 });

@@ -17,25 +17,11 @@ export function ruleIndex<Policy extends { readonly matchConstraints?: MatchReso
   policies: readonly Policy[],
   load: (policy: Policy) => Loaded,
 ): RuleIndex<Loaded> {
-  const always: number[] = [];
-  const index: Buckets = new Map();
-  policies.forEach((policy, position) => {
-    const rules = policy.matchConstraints?.resourceRules ?? [];
-    // A policy without rules matches everything, or has a configuration error to report.
-    if (rules.length === 0) always.push(position);
-    for (const rule of rules) {
-      for (const operation of rule.operations ?? []) {
-        for (const group of rule.apiGroups ?? []) {
-          for (const entry of rule.resources ?? []) {
-            add(index, operation, group, splitResource(entry).resource, position);
-          }
-        }
-      }
-    }
-  });
+  const indexed = once(() => indexRules(policies));
   const loaded = policies.map((policy) => once(() => load(policy)));
   return {
     candidates: (operation, resources) => {
+      const { always, index } = indexed();
       const hits: (readonly number[])[] = always.length > 0 ? [always] : [];
       for (const groups of [index.get(operation), index.get('*')]) {
         if (!groups) continue;
@@ -59,6 +45,30 @@ export function ruleIndex<Policy extends { readonly matchConstraints?: MatchReso
       for (const policy of loaded) policy();
     },
   };
+}
+
+/** `always` has the positions of the policies that are candidates for every request. */
+function indexRules(policies: readonly { readonly matchConstraints?: MatchResources }[]): {
+  always: number[];
+  index: Buckets;
+} {
+  const always: number[] = [];
+  const index: Buckets = new Map();
+  policies.forEach((policy, position) => {
+    const rules = policy.matchConstraints?.resourceRules ?? [];
+    // A policy without rules matches everything, or has a configuration error to report.
+    if (rules.length === 0) always.push(position);
+    for (const rule of rules) {
+      for (const operation of rule.operations ?? []) {
+        for (const group of rule.apiGroups ?? []) {
+          for (const entry of rule.resources ?? []) {
+            add(index, operation, group, splitResource(entry).resource, position);
+          }
+        }
+      }
+    }
+  });
+  return { always, index };
 }
 
 /** Operation → group → resource → positions, ascending. */

@@ -5,7 +5,10 @@
  */
 import { isList, isObject } from '#engine/values';
 
-/** The place and nature of the first fault; `undefined` when the value is valid. */
+/**
+ * The place and nature of the first fault; `undefined` when the value is valid. A fault begins with `place`. So a list
+ * or an object checks its parts with an empty one, and builds a place only for a fault.
+ */
 type Check = (value: unknown, place: string) => string | undefined;
 
 /** The check that a value is a `T`. */
@@ -43,9 +46,9 @@ export function unchecked<T>(): Shape<T> {
 export function listOf<T>(item: Shape<T>): Shape<readonly T[]> {
   return (value, place) => {
     if (!isList(value)) return `${place} is not a list`;
-    for (const [index, element] of value.entries()) {
-      const fault = item(element, `${place}[${index}]`);
-      if (fault !== undefined) return fault;
+    for (let index = 0; index < value.length; index++) {
+      const fault = item(value[index], '');
+      if (fault !== undefined) return `${place}[${index}]${fault}`;
     }
     return undefined;
   };
@@ -55,9 +58,9 @@ export function listOf<T>(item: Shape<T>): Shape<readonly T[]> {
 export function mapOf<T>(member: Shape<T>): Shape<Readonly<Record<string, T>>> {
   return (value, place) => {
     if (!isObject(value)) return `${place} is not an object`;
-    for (const [name, item] of Object.entries(value)) {
-      const fault = member(item, `${place}.${name}`);
-      if (fault !== undefined) return fault;
+    for (const name in value) {
+      const fault = member(value[name], '');
+      if (fault !== undefined) return `${place}.${name}${fault}`;
     }
     return undefined;
   };
@@ -101,20 +104,20 @@ export function shapeOf<T>(members: MembersOf<T>): Shape<T> {
 }
 
 function exactly(members: Members): Check {
-  const entries = Object.entries(members);
   return (value, place) => {
     if (!isObject(value)) return `${place} is not an object`;
-    const unknown = Object.keys(value).find((name) => !Object.hasOwn(members, name));
-    if (unknown !== undefined) return `${place} has an unknown field ${unknown}`;
-    for (const [name, member] of entries) {
+    for (const name in value) if (!Object.hasOwn(members, name)) return `${place} has an unknown field ${name}`;
+
+    for (const name in members) {
+      const member = members[name] as Members[string];
       const required = typeof member === 'function';
       const found = value[name];
       if (found === undefined) {
         if (required) return `${place}.${name} is missing`;
         continue;
       }
-      const fault = (required ? member : member.optional)(found, `${place}.${name}`);
-      if (fault !== undefined) return fault;
+      const fault = (required ? member : member.optional)(found, '');
+      if (fault !== undefined) return `${place}.${name}${fault}`;
     }
     return undefined;
   };

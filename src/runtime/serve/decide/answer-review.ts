@@ -45,6 +45,8 @@ export interface ReviewQuestion {
   readonly failsOpen?: boolean;
   /** Set if another call can get the same request. Each then reports only its own decisions. */
   readonly pair?: Pair | undefined;
+  /** That of the engine's policies. A pair counts only if it was made for them. */
+  readonly fingerprint?: () => string;
   /** Lets a denial list its other reasons and its help. If absent, a denial has only the API server's message. */
   readonly denialContext?: (request: AdmissionRequest) => DenialContext;
 }
@@ -89,13 +91,10 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
 }
 
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: Decided | Undecided): ReviewAnswer {
-  const { listsMatches, failsOpen = false, pair, phase } = input;
+  const { listsMatches, failsOpen = false, phase } = input;
   const subject = subjectOf(review.request);
-  const { username } = review.request.userInfo;
   const reported = (outcome: Outcome): Partial<ReviewSubject> =>
-    resultOf(
-      pair ? { ...outcome, decisions: decisionsOfCall(outcome.decisions, pair, { failsOpen, username }) } : outcome,
-    );
+    resultOf(withOwnDecisions(input, review.request, outcome));
 
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
@@ -111,6 +110,20 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: Decided | 
     subject: Object.assign(subject, reported(outcome), { rounds }),
     ...(listsMatches ? { matched: matchedPolicies(outcome.records) } : {}),
   };
+}
+
+/** Leaves out the decisions that the other call of a pair reports. */
+function withOwnDecisions(
+  { pair, fingerprint, failsOpen = false }: ReviewQuestion,
+  { userInfo: { username } }: AdmissionRequest,
+  outcome: Outcome,
+): Outcome {
+  if (!pair) return outcome;
+
+  // The first fingerprint takes a twentieth of a cold start, so it is made only if it makes a difference.
+  const decisions = decisionsOfCall(outcome.decisions, pair, { failsOpen, username });
+  if (decisions.length === outcome.decisions.length || fingerprint?.() !== pair.fingerprint) return outcome;
+  return { ...outcome, decisions };
 }
 
 /** So many undecided bindings are named. */

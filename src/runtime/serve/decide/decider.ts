@@ -37,7 +37,7 @@ export interface ReviewTask extends EngineChoice {
   readonly failsOpen?: boolean;
   /** What the URL says of the other webhook of the entry. */
   readonly pair?: Pair;
-  /** Set for a call of the probe entry: no policy is evaluated. */
+  /** Set for a call of the probe entry: no policy decides. */
   readonly probe?: ProbeTask;
   /** Fewer steps than a review may take, for a first try. */
   readonly maxSteps?: number;
@@ -82,6 +82,9 @@ export interface DeciderOptions extends Pick<PlatformLimits, 'memoryBytes' | 'ma
   /** In place of the platform's `fetch`. */
   readonly registryFetch?: RegistryFetch;
 }
+
+/** A probe with less time left than this leaves the preparation of the policies to the next one. */
+const PREPARE_MS = 2_000;
 
 /** A decider in this thread. */
 export function createDecider({
@@ -149,6 +152,9 @@ export function createDecider({
       const stored = facts && !liveSource ? snapshotSource(facts, snapshot, now()) : undefined;
 
       if (probe) {
+        // With the prefilter, probes can be all that an instance gets before its first denial.
+        if (budgetMs >= PREPARE_MS) bundle.prepare(task, now());
+
         const registries =
           bundle.attestors && text.includes(PROBE_REGISTRIES)
             ? await images.probe(bundle.attestors, imageDeadline)
@@ -173,7 +179,8 @@ export function createDecider({
         work,
         listsMatches,
         failsOpen,
-        pair: task.pair && task.pair.fingerprint === engine.fingerprint() ? task.pair : undefined,
+        pair: task.pair,
+        fingerprint: engine.fingerprint,
         images: bundle.attestors && images.source(imageDeadline),
         carriedAccess: engine.carriedAccess,
         bySnapshot: stored && ((decoded) => decideBySnapshot(decoded, stored, snapshot, engine.isStrict)),

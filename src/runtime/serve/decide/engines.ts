@@ -14,6 +14,7 @@ import { memo, once } from '#engine/values';
 import { carriedAccess, fingerprintOf, policiesOfEntry } from '#engine/webhook';
 import type { DenialContext, Engine, LoadPolicies } from '#runtime/review';
 import { denialContexts } from './denial-context.ts';
+import { rehearse } from './rehearsal.ts';
 
 export interface EngineChoice {
   readonly cluster: string;
@@ -42,16 +43,22 @@ export interface Engines {
   engineFor(choice: EngineChoice, now: number): EntryEngine;
   /** Throws `BundleError` when any part of the bundle cannot run. */
   check(): void;
+  /** Does ahead of time what the first reviews of a cluster would wait for. Never throws. */
+  prepare(choice: EngineChoice, now: number): void;
 }
 
 /** Engines share their programs, so each is small. More than these are for names that were made up. */
 const MAX_ENGINES = 256;
+
+/** A policy takes about two milliseconds to prepare, and a probe must be answered in time. Larger sets stay lazy. */
+const MAX_PREPARED_POLICIES = 300;
 
 /** Throws `BundleError` when the policies do not have the form of a bundle. */
 export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engines {
   load(compiled, { lazy: true });
   const engines = memo<EntryEngine>(MAX_ENGINES);
   const keyOfView = hasGroups(compiled) || compiled.exceptions ? cachedViewKeys(compiled) : () => '';
+  const prepared = memo<boolean>(MAX_ENGINES);
   let isChecked = false;
   return {
     attestors: compiled.attestors,
@@ -74,7 +81,25 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
       if (!isChecked) load(compiled);
       isChecked = true;
     },
+    prepare({ cluster, version, labels }, now) {
+      const viewpoint = { cluster, labels, now };
+      const key = `${version?.kubernetes} ${version?.celCosts} ${keyOfView(viewpoint)}`;
+      prepared(key, () => prepareView(viewOf(compiled, viewpoint), version, load));
+    },
   };
+}
+
+/** Makes the programs of a view, which the engines of all its entries share, and runs them. Returns whether it has. */
+function prepareView(view: CompiledPolicies, version: ClusterVersion | undefined, load: LoadPolicies): boolean {
+  if (view.validating.length + view.mutating.length > MAX_PREPARED_POLICIES) return false;
+
+  try {
+    rehearse(load(view, version && { version }));
+    return true;
+  } catch {
+    // A review that needs the faulty policy reports it. The others work, and so must the probe.
+    return false;
+  }
 }
 
 /** It has `failurePolicy: Fail`, and does more than warn or audit. Without a `binding`, one of its policy's must. */
