@@ -15,7 +15,8 @@ provider:
   region: ${opt:region, env:AWS_REGION, env:AWS_DEFAULT_REGION}
   runtime: nodejs24.x
   architecture: arm64
-  memorySize: 512
+  # Lambda gives CPU by memory. With less, a cold start takes much of a webhook's timeout.
+  memorySize: 1024
   # The longest `timeoutSeconds` of a webhook. The function itself answers before the timeout of each call.
   timeout: 30
   logRetentionInDays: 14

@@ -46,16 +46,18 @@ function workerBill(millions: number, { reads, lists, writes, logLines }: Billed
   };
 }
 
-/** With 512 MB. A whole core comes with 1,769 MB. */
+/** As in serverless.yml. A whole core comes with 1,769 MB. */
+const LAMBDA_MB = 1_024;
+
 function lambdaBill(
   millions: number,
   { reads, lists, writes, waits, logBytes, metricBytes }: Billed,
   isTuned: boolean,
 ): Bill {
-  const milliseconds = (CPU_MS.lambda * 1_769) / 512 + (waits + lists) * S3_READ_MS;
+  const milliseconds = (CPU_MS.lambda * 1_769) / LAMBDA_MB + (waits + lists) * S3_READ_MS;
   return {
     requests: 0.2 * millions,
-    compute: 0.0000133334 * 0.5 * milliseconds * 1_000 * millions,
+    compute: 0.0000133334 * (LAMBDA_MB / 1_024) * milliseconds * 1_000 * millions,
     store: millions * (0.4 * reads + 5 * (lists + writes)),
     logs: (0.5 * millions * (logBytes + (isTuned ? metricBytes : PLATFORM_LOG_BYTES))) / 1_000,
   };
