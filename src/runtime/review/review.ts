@@ -69,8 +69,17 @@ export function encodeReview(
 }
 
 /** The response that denies a review, for a reason that is not in the policies. */
-export function encodeDenial({ apiVersion, uid }: ReviewHead, rejection: Rejection): string {
-  const response = { uid, allowed: false, status: statusOfRejection(rejection) };
+export function encodeDenial(
+  { apiVersion, uid }: ReviewHead,
+  rejection: Rejection,
+  warnings: readonly string[] = [],
+): string {
+  const response = {
+    uid,
+    allowed: false,
+    status: statusOfRejection(rejection),
+    ...(warnings.length > 0 && { warnings }),
+  };
   return JSON.stringify({ kind: 'AdmissionReview', apiVersion, response });
 }
 

@@ -114,6 +114,17 @@ describe('in a namespace that no snapshot brings', () => {
     });
   });
 
+  it('the denial has the warnings of the other policies', async () => {
+    const cluster = await changingCluster([
+      TIER,
+      policy('owner', 'false', { binding: { validationActions: ['Warn'] } }),
+    ]);
+    expect(await cluster.ask(IN_NEW_NAMESPACE)).toMatchObject({
+      allowed: false,
+      warnings: [expect.stringContaining("'owner'")],
+    });
+  });
+
   it('a failed read of the store does not turn the denial into an outage', async () => {
     const cluster = await changingCluster([TIER]);
     cluster.beforeRead = failing('facts/');

@@ -99,8 +99,11 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: Decided | 
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
 
+    // As with any denial, the user also gets the warnings of the other policies.
     const head = { apiVersion: review.apiVersion, uid: review.request.uid };
-    return { ...tooMuch(head, reject(decided.isExcessive ? 413 : 403, decided.message)), subject };
+    const rejection = reject(decided.isExcessive ? 413 : 403, decided.message);
+    const warnings = decided.isDenied ? decided.partial?.verdict.rawWarnings : undefined;
+    return { rejection, body: encodeDenial(head, rejection, warnings), subject };
   }
 
   const { outcome, rounds } = decided;

@@ -53,7 +53,7 @@ export async function decideBySnapshot(
 
   // Anybody who may create a namespace can get ahead of the snapshot, so that must not count as an outage.
   const strict = !isDenied && 'kind' in result ? result.skipped?.find(isStrict) : undefined;
-  return { result: strict ? namespaceDenial(question, strict) : result, snapshotUse };
+  return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshotUse };
 }
 
 async function deniesWithoutFacts(question: Question): Promise<boolean> {

@@ -32,7 +32,9 @@ export async function decideWithUnknownRights(
   const cause = causeOf(first.right);
   const skipped = ('kind' in first.result && first.result.skipped) || [];
   const mustDeny = skipped.some((binding) => question.phase === 'validate' || isStrict(binding));
-  const inexact: Result = mustDeny ? { kind: 'undecided', message: cause, isDenied: true } : first.result;
+  const inexact: Result = mustDeny
+    ? { ...first.result, kind: 'undecided', message: cause, isDenied: true }
+    : first.result;
 
   // Depth first and "no" first: that is the likely answer, so its message or its warnings are sent.
   const open = bothAnswers(first.access, first.right);
