@@ -1,15 +1,18 @@
 /** Format 7: the narrowing of a snapshot, in each document that has it, and violations that were throttled. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { readCluster } from '#fleet/operations';
+import { carriedAccess, policiesOfEntry } from '#engine/webhook';
+import { putFacts, readCluster } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { observeSnapshot } from '#fleet/operations/observe/snapshot.ts';
 import { decodeViolations, encodeCluster, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
+import { compile, object, policy, requestOf } from '../fleet/operations/manifests.ts';
 import { createWorld } from '../fleet/operations/world.ts';
 
 const FIXTURE = 'test/compat/fixtures/format-7';
 const { time, publicKeys, webhooks, retiredWebhooks } = JSON.parse(readFileSync(`${FIXTURE}/recorded.json`, 'utf8'));
+const managed = JSON.parse(readFileSync(`${FIXTURE}/managed-cluster.json`, 'utf8'));
 const store = signedStore(fileStore(`${FIXTURE}/store`), { trusted: publicKeys });
 
 it.each([
@@ -43,4 +46,20 @@ it("the cluster's document keeps the format and the facts that older senders rea
 it('frozen violations say that their instance was throttled', async () => {
   const [key] = await store.list('violations/');
   expect(await decodeViolations((await store.get(key)).bytes)).toMatchObject({ throttled: 1 });
+});
+
+it("an installed webhook's URL still selects its policy, and carries the answer of its access check", () => {
+  const policies = policiesOfEntry(compile([policy('p', managed.expression)]), 'validate', managed.entry);
+  const access = carriedAccess(policies, 'validate', managed.entry)(requestOf(object('ConfigMap', 'web')));
+  expect([...access.values()]).toEqual([{ kind: 'found', value: { decision: 'Allow' } }]);
+});
+
+it('a frozen snapshot says which kind and which namespace its cluster lacks', async () => {
+  const { bucket } = await createWorld();
+  await putFacts(bucket, 'prod', managed.snapshot);
+
+  expect(await observeSnapshot(bucket, 'prod', { facts: { source: 'snapshot' } })).toMatchObject({
+    missingParams: [{ scope: { kind: 'Limit' }, isUnserved: true }],
+    namespaces: [],
+  });
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { diagnose, fleetStatus } from '#fleet/operations';
 import { reminders } from '#fleet/operations/health/reminders.ts';
+import { createLiveCache, liveSource } from '#runtime/facts';
 import { definitionOf, GROUP } from '../../cluster/equal/policies.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { namespace, object, policy, withParam } from './manifests.ts';
@@ -140,3 +141,16 @@ it.each([
     expect(await lines()).toEqual([]);
   },
 );
+
+it.each([
+  ['the API server is an error of the policy', 200, 'failed to find resource referenced by paramKind'],
+  ['a proxy is an outage', 404, 'does not serve /apis/'],
+])('with live facts, a 404 for a param kind from %s', async (_, discoveryStatus, words) => {
+  const callApi = async ({ path }) => ({ status: path === '/apis' ? discoveryStatus : 404, text: '{"groups": []}' });
+  const need = { key: 'limit', apiVersion: `${GROUP}/v1`, kind: 'Limit', resource: 'limits', name: 'limit' };
+  const source = liveSource(callApi, createLiveCache(Date.now), Date.now, Date.now() + 60_000);
+
+  const answering = source.answer({ namespaces: [], access: [], params: [need] });
+  const { message } = await answering.then(({ params }) => params.get('limit')).catch((error) => error);
+  expect(message).toContain(words);
+});

@@ -1,7 +1,7 @@
 /** When a review reads the snapshot again, and how long it waits for a newer one. */
 import { describe, expect, it, vi } from 'vitest';
-import { StoreError, toBytes } from '#runtime/bundle';
-import { mutation, object, policy, withParam } from '../../fleet/operations/manifests.ts';
+import { encodeBundle, publish, StoreError, toBytes } from '#runtime/bundle';
+import { build, mutation, object, policy, withParam } from '../../fleet/operations/manifests.ts';
 import { changingCluster } from './changing-cluster.ts';
 import { putDocument } from './fixtures.ts';
 
@@ -195,6 +195,14 @@ describe('where an instance takes one request at a time', () => {
     for (const name of 'abcdefghij')
       seconds.add((await cluster.ask(object('ConfigMap', name, 'shop'), { timeout })).retryAfter);
     expect([...seconds].sort()).toEqual(expected);
+  });
+
+  it('a review waits in its instance if the policies can ask a registry', async () => {
+    const cluster = await start();
+    const { compiled } = await build([TIER]);
+    await publish(cluster.bucket, 'stable', await encodeBundle({ compiled: { ...compiled, attestors: [] } }), '');
+    await cluster.pass(60_000);
+    expect(await cluster.ask()).toMatchObject({ allowed: false, waitedMs: 1_500 });
   });
 
   it('a review is denied at once when the store cannot say whether it is a repetition', async () => {
