@@ -27,6 +27,9 @@ const RUN = POSTERN_TEST_REQUESTS
 const REQUESTS_PER_REPORT = 2_000;
 const LONGEST_RUN_MS = 4 * 3_600_000;
 
+const GENEROUS_FACTS = ['label', 'named', 'selected', 'custom', 'late'].map((change) => ({ change, value: '2' }));
+const COMPLIANT = { user: 'developer', level: 1, image: 'web:2' };
+
 const CASES = ['Lambda', 'the Worker', 'a local copy'].map((platform, index) => {
   const seed = Number(POSTERN_TEST_SEED ?? index + 1);
   return [seed % 2 === 1 ? 'managed' : 'self-managed', platform, seed];
@@ -75,12 +78,19 @@ async function startClusters(isManaged, platform, seed) {
   const failurePolicyOf = (name) => policies.find(({ metadata }) => metadata.name === name)?.spec.failurePolicy;
 
   await discovered(native, 'Limit');
+  await Promise.all([native, joined].map(warmUp));
   return { native, joined: { ...joined, isManaged, failurePolicyOf } };
 }
 
 /** The API server looks for new kinds of params every 30 seconds. */
 function discovered(cluster, kind) {
   return soon(async () => expect(await cluster.log()).toMatch(new RegExp(`informer started for .*Kind=${kind}`)));
+}
+
+/** An API server prepares schemas and conditions for the first request. In a burst, each request would do that. */
+function warmUp({ api }) {
+  const steps = ['create', 'update'].map((action) => ({ requests: [{ ...COMPLIANT, action }] }));
+  return play(api, { facts: GENEROUS_FACTS, steps }, 'warm-up', { settleMs: 500 });
 }
 
 /** Each call of the result gives the next stories, with at least so many requests. */
@@ -103,11 +113,10 @@ async function addWhatWasLacking({ api, kubectl }) {
   await changeFact(api, SHARED_NAMESPACE, { change: 'shared', value: '2' });
   await kubectl(['create', '-f', '-'], listOf([definitionOf('Late')]));
 
-  const facts = ['label', 'named', 'selected', 'custom', 'late'].map((change) => ({ change, value: '3' }));
-  const steps = [{ requests: [{ action: 'debug', user: 'developer', level: 1, image: 'web:2' }] }];
+  const steps = [{ requests: [{ ...COMPLIANT, action: 'debug' }] }];
   let attempts = 0;
   await soon(async () => {
-    const [{ denial }] = await play(api, { facts, steps }, `late-${attempts++}`, { settleMs: 500 });
+    const [{ denial }] = await play(api, { facts: GENEROUS_FACTS, steps }, `late-${attempts++}`, { settleMs: 500 });
     expect(denial).toBeUndefined();
   });
 }
