@@ -23,6 +23,12 @@ export async function idleHour(hasSnapshots: boolean, podEverySeconds?: number) 
     await fleet.sync([hasSnapshots ? policy('a', readsFacts) : policy('a')]);
     await fleet.deliver();
   }
+  if (podEverySeconds) {
+    // The simulated cluster reports each change to every watch, but a new Pod causes no probe.
+    const { watch } = fleet.prod.client;
+    fleet.prod.client.watch = (query, onChange, signal) =>
+      watch(query, query.resource === 'pods' ? onChange : () => undefined, signal);
+  }
   const sender = startLoops(await fleet.senderFleet(), world);
   // A change between two regular turns must not leave the loops out of step.
   await sender.runFor(25);
