@@ -62,10 +62,10 @@ export async function writeProject(command: string, folder: string, clusters: nu
 }
 
 /** Starts the project's function, and returns how to stop it. */
-export async function serve(command: string, cwd: string): Promise<() => void> {
+export async function serve(command: string, cwd: string): Promise<() => Promise<void>> {
   const server = spawn(process.execPath, [command, 'serve'], { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
   await Promise.race([once(server.stdout.resume(), 'data'), once(server.stderr.resume(), 'data')]);
-  return () => server.kill();
+  return async () => void (server.kill() && (await once(server, 'exit')));
 }
 
 /** A cluster in memory that has applied its exported webhooks. It calls them through `fetch`. */

@@ -33,7 +33,7 @@ async function measure(command: string, clusters: number) {
       status,
     };
   } finally {
-    stop();
+    await stop();
     rmSync(folder, { recursive: true, force: true });
   }
 }

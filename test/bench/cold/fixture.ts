@@ -17,24 +17,26 @@ const NAMESPACES = 100;
 
 /** Makes the project in `folder`, unless that exists. The snapshot is always new. */
 export async function coldFixture(folder: string) {
-  const isNew = !existsSync(folder);
-  if (isNew) {
+  if (!existsSync(folder)) {
     mkdirSync(folder, { recursive: true });
     await writeProject(COMMAND, folder, 1);
+    await whileServing(folder, connectCluster);
   }
 
+  // A new server, which does not hold the snapshot of the first one.
+  return { store: fileStore(join(folder, 'store')), ...(await whileServing(folder, recordCalls)) };
+}
+
+async function whileServing(folder: string, run) {
   const stop = await serve(COMMAND, folder);
-  try {
-    if (isNew) {
-      // The webhooks wait for the sender's facts, and come with the second sync.
-      await measured(COMMAND, folder, 'sync');
-      await runSenders(folder);
-      await measured(COMMAND, folder, 'sync');
-    }
-    return { store: fileStore(join(folder, 'store')), ...(await recordCalls(folder)) };
-  } finally {
-    stop();
-  }
+  return run(folder).finally(stop);
+}
+
+/** The webhooks wait for the sender's facts, and come with the second sync. */
+async function connectCluster(folder: string) {
+  await measured(COMMAND, folder, 'sync');
+  await runSenders(folder);
+  await measured(COMMAND, folder, 'sync');
 }
 
 async function recordCalls(folder: string) {
