@@ -23,7 +23,7 @@ export interface Question {
   /** By default that of `source`. */
   readonly images?: ImageSource | undefined;
   /** Gets what is missing before anything is fetched. It may throw to end the decision. */
-  readonly onNeeds?: ((needs: Needs) => void) | undefined;
+  readonly onNeeds?: ((needs: Needs & { readonly denial?: Outcome }) => void) | undefined;
   /** Bounds the evaluation; by default `MAX_STEPS`. */
   readonly work?: Work;
 }

@@ -55,6 +55,15 @@ describe.each([
   });
 });
 
+it('a denial by a label waits also when another policy makes a look-up', async () => {
+  const cluster = await changingCluster([
+    TIER,
+    policy('maps', "size(resource.List('v1', 'configmaps', '').items) == 0"),
+  ]);
+  cluster.sendAfter(500, LABELLED);
+  expect(await cluster.ask()).toMatchObject({ allowed: true });
+});
+
 it('a mutation uses a changed label after a second', async () => {
   const cluster = await changingCluster([mutation('tier', 'namespaceObject.metadata.labels.tier')], LABELLED);
   await cluster.send({ labels: { shop: { tier: 'silver' } } });

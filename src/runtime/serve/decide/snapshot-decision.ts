@@ -34,8 +34,16 @@ export async function decideBySnapshot(
   isStrict: (binding: Skipped) => boolean,
 ): Promise<SnapshotDecision> {
   const { reads, isRenewed } = source;
-  const result = await decideWithUnknownRights({ ...question, source }, reads, isStrict);
-  if (!reads.isRead) return { result };
+
+  // A denial before any fact was read rests on none. Seeing that here saves most denials a run without facts.
+  let isDeniedUnread = false;
+  const onNeeds: Question['onNeeds'] = (needs) => {
+    isDeniedUnread ||= needs.denial !== undefined && !reads.isRead;
+    question.onNeeds?.(needs);
+  };
+
+  const result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
+  if (!reads.isRead || isDeniedUnread) return { result };
 
   const isDenied = isDenial(result);
   if (isDenied && (await deniesWithoutFacts(question))) return { result };
