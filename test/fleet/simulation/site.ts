@@ -23,6 +23,8 @@ export function createSite(scheduler, random, skewMs, broken) {
     return createApp({
       store: { ...store, ...broken.functionStore?.(store) },
       now,
+      // The clock stands still during a review, so a real pause would bring no newer snapshot.
+      sleep: async () => undefined,
       log: () => undefined,
       decider: createDecider({ now, connectApi, unsealingKey: sealing.privateKey }),
     });
