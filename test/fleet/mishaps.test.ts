@@ -370,6 +370,7 @@ it('the folder of an undeclared cluster goes once its sender is silent', async (
 
 /** These need a real API server, a kubelet or another tool. */
 const ELSEWHERE = [
+  ['fleet/operations/owner.test.ts', "a sync leaves the team's cluster alone"],
   ['fleet/scaffold/setup-guards.test.ts', 'a second project is set up in the same repository'],
   ['fleet/scaffold/setup-guards.test.ts', "a cluster's Flux has a deploy key that may write"],
   ['fleet/scaffold/init.test.ts', 'the default branch is `master`'],

@@ -14,6 +14,7 @@ import { copyBuilt, HOOK, renderTemplates } from './files.ts';
 import { CLUSTERS_README, clusterFolderBeside, DENYING_POLICY, FIRST_BINDING, gitOpsSteps, OUT } from './gitops.ts';
 import { platformOf } from './platforms.ts';
 import { projectText } from './project-file.ts';
+import { refuseSiblingStore } from './siblings.ts';
 import { type Step, subfolderOf, type Target, targetOf } from './values.ts';
 
 export interface CreateOptions {
@@ -58,6 +59,7 @@ export async function createProject(folder: string, options: CreateOptions): Pro
     throw new InputError(
       `\`${folder}\` has a ${PROJECT_FILE} already; \`postern init --upgrade ${folder}\` brings it this version of postern`,
     );
+  if (store !== undefined) await refuseSiblingStore(folder, store);
   const platform = platformOf(target);
   if (isGitOps && !platform.setup)
     throw new InputError(

@@ -168,7 +168,7 @@ it.each([
 it('two projects on Cloudflare share no name, also after an interrupted run and an upgrade', async () => {
   inProject('git init -q');
   const make = (path, io = testIo()) =>
-    postern(['init', join(folder, path), '--gitops', '--store=r2://abc/bundles'], io);
+    postern(['init', join(folder, path), '--gitops', `--store=r2://abc/${path.replace('/', '-')}`], io);
   const namesIn = async (project, file) => {
     await make(project);
     await rm(join(folder, project, 'postern.yaml'));
@@ -206,6 +206,21 @@ it.each([
 ])('the Worker at %s has %j', async (url, lines) => {
   await init(['--store', 'r2://abc/bundles', '--url', url]);
   expect((await read('wrangler.toml')).match(/^(routes|workers_dev) .*/gm)).toEqual(lines);
+});
+
+it.each([
+  ['beside it', 'staging', []],
+  ['elsewhere in the repository', 'eu/staging', ['--gitops']],
+])('the store of a project %s is refused before anything is written', async (_, path, flags) => {
+  inProject('git init -q');
+  await postern(['init', join(folder, 'production'), '--store=s3://bundles', ...flags], testIo());
+  const before = await readdir(folder);
+
+  const io = testIo();
+  const code = await postern(['init', join(folder, path), '--store=s3://bundles/', ...flags], io);
+
+  expect([code, io.errors()]).toEqual([2, expect.stringContaining('production` has the store s3://bundles')]);
+  expect(await readdir(folder)).toEqual(before);
 });
 
 it('--gitops needs a bucket', async () => {

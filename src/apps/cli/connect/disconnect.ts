@@ -21,6 +21,7 @@ export const disconnect: Verb = defineVerb({
     project: PROJECT_FLAG,
     context: CONTEXT_FLAG,
     uninstall: { help: 'first delete what postern made in the cluster' },
+    'take-over': { help: 'with --uninstall: also if the cluster belongs to another project' },
     force: {
       help: 'do not look at the cluster: it does not exist any more, or you have deleted its webhooks',
     },
@@ -28,13 +29,14 @@ export const disconnect: Verb = defineVerb({
   examples: [['postern disconnect staging --uninstall', 'remove postern from a cluster']],
   async run(args, io): Promise<ExitCode> {
     const name = clusterName(args);
+    if (args.given('take-over') && !args.given('uninstall')) throw new InputError('--take-over is for --uninstall');
     const fleet = await openFleet(await readProject(args), io);
     const reminder = declaredIn(fleet.project, name)
       ? 'remove it from postern.yaml, or the next `postern sync` connects it again\n'
       : '';
     if (args.given('uninstall')) {
       if (args.given('force')) throw new InputError('give only one of --uninstall and --force');
-      for (const one of await uninstallCluster(fleet, name, args.text('context')))
+      for (const one of await uninstallCluster(fleet, name, args.text('context'), args.given('take-over')))
         io.out(`deleted ${referenceText(one)}\n`);
       io.out(`${name} is disconnected\n${reminder}`);
       return 0;

@@ -27,6 +27,7 @@ export const joinFleet: Verb = defineVerb({
     context: { value: 'name', help: 'the context of the cluster in your kubeconfig; by default its name' },
     'local-copy': { help: 'run a copy of the function in the cluster, because its API server cannot call out' },
     rotate: { help: 'add a new token and key; the old ones end once the cluster uses these' },
+    'take-over': { help: 'join a cluster that belongs to another project' },
     output: {
       short: 'o',
       value: 'format',
@@ -48,6 +49,7 @@ export const joinFleet: Verb = defineVerb({
       context,
       isPrinted,
       rotates: args.given('rotate'),
+      takesOver: args.given('take-over'),
       wantsLocalCopy: args.given('local-copy'),
       source: await manifestSourceOf(project, name, io),
       certify: (hosts) => selfSigned(hosts, io.now(), PROJECT_CERTIFICATE_DAYS),

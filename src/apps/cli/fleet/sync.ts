@@ -24,6 +24,7 @@ const NOT_WITH_ROLES = [
   'out',
   'adopt',
   'rotate',
+  'take-over',
   'republish',
   'forget-previous',
   'output',
@@ -66,6 +67,7 @@ export const sync: Verb = defineVerb({
     },
     adopt: { help: 'first add the clusters to postern.yaml that are connected already' },
     rotate: { help: 'give each cluster a new token' },
+    'take-over': { help: 'replace the webhooks and native policies of another project' },
     'allow-any-loss': {
       help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster; remove the folder of a cluster that still reports',
       formerly: 'allow-removal',
@@ -121,6 +123,7 @@ export const sync: Verb = defineVerb({
         isDryRun,
         out: args.text('out') ?? fleet.project.out,
         rotates: args.given('rotate'),
+        takesOver: args.given('take-over'),
         allowRemoval: args.given('allow-any-loss'),
         allowDeletion: args.given('allow-deletion'),
         isShadow: args.given('shadow'),

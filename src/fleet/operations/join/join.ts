@@ -9,6 +9,7 @@ import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { objectAt } from '#engine/values';
 import type { DeclaredCluster, ManifestSource, Project } from '#fleet/project';
+import { trustOf } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
@@ -19,6 +20,7 @@ import { observe } from '../observe/directly.ts';
 import { LOCAL_HOST, LOCAL_TLS_SECRET } from '../pods/local-copy.ts';
 import { SENDER_KEY_FILE, senderKey } from '../pods/sender.ts';
 import { refuseOldVersion } from '../render/guards.ts';
+import { otherOwnerError, otherOwnerOf, TAKE_OVER_FIX } from '../state/owner.ts';
 import type { FluxObjects } from './flux.ts';
 import { fluxObjects, fluxRepositories, GIT_SECRET, knowsDeletionPolicy } from './flux.ts';
 import type { FoundSecrets, OwnSecrets } from './own-secrets.ts';
@@ -29,6 +31,8 @@ export interface JoinRequest {
   readonly context: string;
   /** Adds a second token and key. */
   readonly rotates: boolean;
+  /** Goes on although the cluster belongs to another project. */
+  readonly takesOver?: boolean;
   readonly wantsLocalCopy: boolean;
   /** Only returns the objects. Somebody else delivers them. */
   readonly isPrinted: boolean;
@@ -55,17 +59,30 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
 
 /** Throws `InputError`. */
 export async function joinCluster(project: Project, client: ClusterClient, request: JoinRequest): Promise<Joined> {
-  const { name, context, rotates } = request;
+  const { name, context } = request;
   const declared = declaredIn(project, name) ?? {};
   const observed = await observe(client, name);
   const { installed, kubernetes, provider, uid } = observed;
-  if (installed.otherName !== undefined)
+
+  // A clone may lack the file of the certificate, which `join` does not need otherwise.
+  const certificate = (): Promise<string | undefined> =>
+    trustOf(project).then(
+      (trust) => trust.certificate,
+      () => undefined,
+    );
+  const owner = await otherOwnerOf({ project, certificate }, client, name, installed);
+  if (owner !== undefined && !request.takesOver)
+    throw otherOwnerError(owner, `If that is your former \`url\`, sync first. ${TAKE_OVER_FIX}`);
+  // The former owner knows the credentials in use.
+  const rotates = request.rotates || owner !== undefined;
+
+  if (owner === undefined && installed.otherName !== undefined)
     throw new InputError(
       `the context \`${context}\` points to the cluster that is connected as \`${installed.otherName}\``,
     );
   // A copy from a backup has the same Secrets, so only its uid shows that the context is wrong.
   const replaces = uid && declared.uid !== uid ? declared.uid : undefined;
-  if (replaces !== undefined && !rotates)
+  if (replaces !== undefined && !request.rotates)
     throw new InputError(
       `this cluster has another uid than Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
     );
@@ -74,8 +91,11 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const existing = indexObjects(await client.get([...TOKEN_SECRETS, KEY_SECRET, TLS_SECRET, GIT_SECRET]));
   const find = (reference: ObjectReference): JsonObject | undefined => existing.get(referenceText(reference));
   const [ofToken] = TOKEN_SECRETS.map(find).filter((one) => one !== undefined);
-  const found = { token: ofToken, key: find(KEY_SECRET), inUse: installed.tokens };
-  await refuseOtherOwner(project, request, found);
+  const key = find(KEY_SECRET);
+  // Without a key there is no pair to rotate, and the token of the former owner would be kept.
+  const isFresh = owner !== undefined && !key;
+  const found = isFresh ? { token: undefined, key, inUse: [] } : { token: ofToken, key, inUse: installed.tokens };
+  await refuseOtherName(project, request, found);
   const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
   const tokenNamespace = repositories || find(tokenSecretIn(FLUX_NAMESPACE)) ? FLUX_NAMESPACE : OWN_NAMESPACE;
   const tls =
@@ -112,7 +132,7 @@ const KEY_SECRET = referenceOf(senderKey(''));
 const TLS_SECRET: ObjectReference = { ...KEY_SECRET, name: LOCAL_TLS_SECRET };
 
 /** A cluster that has joined under one name has no webhooks until the merge, so only its key shows that. Throws `InputError`. */
-async function refuseOtherOwner(
+async function refuseOtherName(
   { clusters }: Project,
   { name, context }: JoinRequest,
   { key }: FoundSecrets,

@@ -18,6 +18,7 @@ import { probeCluster } from '../observe/probe.ts';
 import { isStale } from '../observe/snapshot.ts';
 import type { ClusterRequest, Preconditions, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
+import { otherOwnerError, otherOwnerOf, TAKE_OVER_FIX } from '../state/owner.ts';
 import { copyInCluster, copyInFiles } from './present-copy.ts';
 
 export type Known = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
@@ -28,20 +29,27 @@ export type Known = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
  */
 export async function observeWithAccess(
   fleet: Fleet,
-  { name, settings }: ClusterRequest,
+  { name, settings, takesOver, isByHand }: ClusterRequest,
   before: Cluster | undefined,
   isNewContext = false,
-): Promise<Known> {
+): Promise<Known & { readonly isTakenOver: boolean }> {
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
-  const observed = await observe(client, name);
+  const seen = await observe(client, name);
+  const owner = isByHand ? undefined : await otherOwnerOf(fleet, client, name, seen.installed);
+  // What another project calls the cluster says nothing about the context.
+  const observed = owner === undefined ? seen : { ...seen, installed: { ...seen.installed, otherName: undefined } };
+
   const connection = { ...connectionOf(name, before), context };
   if (settings.uid) refuseOtherCluster(name, { ...connection, record: { uid: settings.uid } }, observed);
   else if (!isNewContext) refuseOtherCluster(name, connection, observed);
+  if (owner !== undefined && !takesOver) throw otherOwnerError(owner, TAKE_OVER_FIX);
+
   const live = before?.facts?.source === 'live' ? before.facts : undefined;
   // Only the credentials of a joined cluster depend on its sender.
   const { stored } = before && isJoined(settings) ? await observeInStore(fleet, name, before) : {};
   return {
+    isTakenOver: owner !== undefined,
     observed: { ...stored, ...observed },
     presentCopy: await copyInCluster(client, connection.record),
     given: {

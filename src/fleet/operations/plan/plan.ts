@@ -113,7 +113,16 @@ async function planWithAccess(
 ): Promise<Plan> {
   const client = fleet.cluster(request.settings.context ?? request.name);
   const known = await observeWithAccess(fleet, request, before, isNewContext);
-  let input = await inputOf(fleet, request, { before, last: before }, channel, known, isDryRun);
+  // The former owner knows the token in use, and would still take the cluster for its own.
+  const needsNewToken = known.isTakenOver && !isJoined(request.settings);
+  let input = await inputOf(
+    fleet,
+    needsNewToken ? { ...request, rotates: true } : request,
+    { before, last: before },
+    channel,
+    known,
+    isDryRun,
+  );
   let target = renderTarget(input);
   const missing = await missingRights(client, target);
   const named = await findNamespaces(client, roleNamespaces(target.facts.objects));

@@ -39,6 +39,8 @@ export interface ClusterRequest {
   readonly isByHand?: boolean;
   /** Makes a new token. */
   readonly rotates?: boolean;
+  /** Replaces the webhooks of another project. */
+  readonly takesOver?: boolean;
   /** The webhooks need not cover the previous revision. */
   readonly forgets?: boolean;
   /** The function is known to have the store routes, so a new sender needs no access to the bucket. */

@@ -11,13 +11,14 @@ import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { removeExport } from '../gitops/folder.ts';
 import { exportFolder, leavingFix } from '../hints.ts';
-import { asObject, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
+import { asObject, type Installed, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
 import { whenUnbound } from '../objects/suspend.ts';
 import { type Observed, observe, refuseOtherCluster } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import { senderKey } from '../pods/sender.ts';
+import { otherOwnerError, otherOwnerOf } from '../state/owner.ts';
 
 export interface Disconnection {
   readonly isDone: boolean;
@@ -38,7 +39,8 @@ export function disconnectCluster(
     const context = givenContext ?? contextOf(fleet.project, name, cluster);
     const { installed, uid } = isGone ? {} : await lookBeforeLeaving(fleet, name, cluster, context);
     const webhooks = installed?.configurations ?? [];
-    if (webhooks.length > 0) {
+    if (installed && webhooks.length > 0) {
+      await refuseOtherOwner(fleet, name, context, installed);
       // Once the user has deleted the webhooks, only the uid shows that the context is still this cluster.
       if (uid) await record(fleet, name, cluster, { uid });
       return { isDone: false, context, left: webhooks.map(asObject).map(referenceOf) };
@@ -62,6 +64,7 @@ export function uninstallCluster(
   opened: Fleet,
   name: string,
   givenContext?: string,
+  takesOver = false,
 ): Promise<readonly ObjectReference[]> {
   return withLease(opened, 'disconnect', async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
@@ -72,6 +75,7 @@ export function uninstallCluster(
     const client = fleet.cluster(connection.context);
     const observed = await observeSame(fleet, name, cluster, connection.context);
     refuseOtherCluster(name, connection, observed);
+    if (!takesOver) await refuseOtherOwner(fleet, name, connection.context, observed.installed);
     const noted = observed.uid ? await record(fleet, name, cluster, { uid: observed.uid }) : cluster;
     const native = (await nativeIn(client)).toReversed();
     await client.delete(native);
@@ -116,6 +120,15 @@ async function observeSame(fleet: Fleet, name: string, cluster: Cluster, context
   throw new InputError(
     `${found}. Give the right one with --context, or add --force if ${name} is gone or no longer has postern's webhooks`,
   );
+}
+
+async function refuseOtherOwner(fleet: Fleet, name: string, context: string, installed: Installed): Promise<void> {
+  const owner = await otherOwnerOf(fleet, fleet.cluster(context), name, installed);
+  if (owner !== undefined)
+    throw otherOwnerError(
+      owner,
+      "--force only ends your own token; --uninstall --take-over deletes that project's objects",
+    );
 }
 
 function rightsOf(name: string, cluster: Cluster): readonly ObjectReference[] {

@@ -38,6 +38,8 @@ export interface SyncRequest {
   /** Publishes what a rollback took back. */
   readonly republishes?: boolean;
   readonly rotates?: boolean;
+  /** Replaces the webhooks of another project. */
+  readonly takesOver?: boolean;
   readonly forgets?: boolean;
   /** A folder for manifests. The clusters are then not touched. */
   readonly out?: string | undefined;

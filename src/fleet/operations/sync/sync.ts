@@ -53,7 +53,7 @@ export function syncFleet(fleet: Fleet, request: SyncRequest): Promise<SyncResul
 
 async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const { project, store, archive } = fleet;
-  const { selector, isDryRun = false, rotates = false, forgets = false, out } = request;
+  const { selector, isDryRun = false, rotates = false, forgets = false, takesOver = false, out } = request;
   const declared = Object.entries(project.clusters);
   const { clusters: stored } = await readClusters(store);
   const others = undeclaredAmong(project, stored);
@@ -106,7 +106,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const { removed, kept, newNames } = await planRemovals(fleet, request, stored);
   const requests = selected
     .filter(([name]) => !newNames.includes(name))
-    .map(([name, settings]) => ({ name, settings, out, rotates, forgets, hasStoreRoutes }));
+    .map(([name, settings]) => ({ name, settings, out, rotates, forgets, takesOver, hasStoreRoutes }));
   // INVARIANT: `planChannels` has the channel of each selected cluster
   const channelOf = ({ settings }: ClusterRequest): Channel =>
     channels.get(settings.channel ?? project.channel) as Channel;

@@ -1,0 +1,83 @@
+/**
+ * Whether the webhooks in a cluster belong to this project. They say so in two ways: by their token, which outlasts a
+ * new URL and a lost key, and by the function that they call, which outlasts a lost bucket. Every release wrote both.
+ */
+import { type ClusterReader, hasCode } from '#authoring/cluster';
+import { InputError } from '#engine/diagnostics';
+import { stringAt } from '#engine/values';
+import { PROJECT_FILE } from '#fleet/project';
+import { readCluster } from '../documents/clusters.ts';
+import { declaredIn, OWN_NAMESPACE, serviceReference } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+import { endpointOf, type Installed, installedIn, serviceAddress } from '../objects/installed.ts';
+import { LOCAL_SERVICE } from '../pods/local-copy.ts';
+
+/** `join` has no store. */
+type Claimant = Pick<Fleet, 'project' | 'certificate'> & Partial<Pick<Fleet, 'store'>>;
+
+const SENDER_SETTINGS = { apiVersion: 'v1', kind: 'ConfigMap', namespace: OWN_NAMESPACE, name: 'postern-facts' };
+
+/**
+ * The address of the function of another project, if the cluster's webhooks call one. `seen` are the webhooks for the
+ * name `seenAs`. Throws `InputError`, and rejects with `StoreError`.
+ */
+export async function otherOwnerOf(
+  claimant: Claimant,
+  client: ClusterReader,
+  seenAs: string,
+  seen: Installed,
+): Promise<string | undefined> {
+  const name = seen.otherName ?? seenAs;
+  const installed = name === seenAs ? seen : await installedIn(client, name);
+  const endpoint = endpointOf(installed.configurations);
+  if (!endpoint || (await knowsToken(claimant, name, installed))) return undefined;
+
+  const { project } = claimant;
+  const { service } = declaredIn(project, name) ?? declaredIn(project, seenAs) ?? {};
+  const callsService = (text: string): boolean => endpoint.address === serviceAddress(serviceReference(text));
+  if (endpoint.address === project.url || (service !== undefined && callsService(service))) {
+    // Two laptops have the same address, such as host.docker.internal, but each has its own certificate.
+    const isOther = areUnrelated(endpoint.certificate, await claimant.certificate());
+    return isOther ? `${endpoint.address} with another certificate` : undefined;
+  }
+
+  const address = (callsService(LOCAL_SERVICE) && (await functionOfSender(client))) || endpoint.address;
+  return address === project.url ? undefined : address;
+}
+
+/** `owner` is from `otherOwnerOf`. `fix` says what the command offers. */
+export function otherOwnerError(owner: string, fix: string): InputError {
+  return new InputError(
+    `the cluster belongs to another project, whose function is ${owner}. Check the context. ${fix}`,
+  );
+}
+
+export const TAKE_OVER_FIX = "To replace that project's policies with yours, add --take-over";
+
+async function knowsToken({ project, store }: Claimant, name: string, { tokenDigests }: Installed): Promise<boolean> {
+  const inGit = Object.values(project.clusters).flatMap(({ credentials = [] }) => credentials);
+  if (inGit.some(({ token }) => tokenDigests.includes(token))) return true;
+
+  const stored = store && (await readCluster(store, name));
+  return stored?.tokens.some((token) => tokenDigests.includes(token)) ?? false;
+}
+
+/** Both are PEM. During a renewal, one of them has the old and the new certificate. */
+function areUnrelated(trusted: string | undefined, own: string | undefined): boolean {
+  if (!trusted || !own) return false;
+
+  const bodiesOf = (pem: string): string[] =>
+    pem
+      .replace(/\s/g, '')
+      .split(/-----\w+-----/)
+      .filter(Boolean);
+  return !bodiesOf(trusted).some((body) => bodiesOf(own).includes(body));
+}
+
+/** The local copies of all projects have the same address. The sender beside one knows the function behind it. */
+async function functionOfSender(client: ClusterReader): Promise<string | undefined> {
+  const [settings] = await client
+    .get([SENDER_SETTINGS])
+    .catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
+  return /"url":"([^"]+)"/.exec(stringAt(settings, 'data', PROJECT_FILE))?.[1];
+}
