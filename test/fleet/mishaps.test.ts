@@ -1,15 +1,18 @@
 /**
  * The ordinary mishaps of running clusters. After each, the violator is still refused, or `status` fails and names the cause. The other
- * clusters notice nothing. A new mishap is a new row.
+ * clusters notice nothing. After the fix that it names, the cluster enforces again. A new mishap is a new row.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it } from 'vitest';
 import { ClusterError } from '#authoring/cluster';
 import { diagnose, fleetStatus, readCluster, reminders, sendFacts } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
-import { auditKey, factsKey, gzip, inventoryKey, probeKey, toBytes } from '#runtime/bundle';
+import { auditKey, factsKey, gzip, inventoryKey, MAX_BUNDLE_BYTES, probeKey, toBytes } from '#runtime/bundle';
 import { senderReportText } from '#runtime/report-schemas';
 import { putDocument } from '../runtime/serve/fixtures.ts';
 import { exportedFleet } from './operations/exported-fleet.ts';
@@ -65,6 +68,11 @@ async function outcome({ prod }, name) {
   return warnings.length > 0 ? 'warned' : 'admitted';
 }
 
+async function statusOfProd({ world, ci }) {
+  world.tick();
+  return (await fleetStatus(ci(), true)).clusters.find(({ name }) => name === 'prod');
+}
+
 async function drill(fleet) {
   const [copy, before] = [await fleet.restoreInto('drill'), await fleet.stored()];
   const refusal = expect.stringMatching(/has the Secrets of `prod`, but is another one: its uid is drill, not prod/);
@@ -90,6 +98,7 @@ async function olderCopy(fleet) {
 const failingLists = (error) => async (fleet) => {
   const { client } = fleet.prod;
   const { list } = client;
+  fleet.restoreAccess = () => Object.assign(client, { list });
   client.list = (query) => (query.resource === 'serviceaccounts' ? Promise.reject(error) : list(query));
   fleet.prod.put(account('late'));
   for (const _ of [1, 2, 3]) await fleet.own.run();
@@ -136,6 +145,7 @@ const revertRotation = (hasEnded) => async (fleet) => {
 const undeclare = (renamed) => async (fleet) => {
   const { project } = fleet.world;
   const { prod, other } = project.clusters;
+  fleet.declareAgain = () => Object.assign(project, { clusters: { other, prod } });
   project.clusters = { other, ...(renamed && { [renamed]: prod }) };
   for (const isDryRun of [true, false]) {
     const request = { allowRemoval: false, allowDeletion: true, isDryRun };
@@ -162,7 +172,55 @@ const wait = (seconds) => (fleet) => fleet.world.tick(seconds);
 const COPY = /another cluster, with the uid drill, has a copy of its Secrets/;
 const REBUILT = /If prod was rebuilt, declare `uid: drill` for it/;
 
-/** `violator` is the name that is tried, and `says` what `status` prints. It fails unless the row has `isWell`. */
+const VALIDATING = 'ValidatingWebhookConfiguration postern';
+const applyFiles = ({ apply }) => apply();
+const restoreAccess = (fleet) => fleet.restoreAccess();
+const declareAgain = (fleet) => fleet.declareAgain();
+const syncWith =
+  (policies) =>
+  ({ sync }) =>
+    sync(policies);
+const deleteWebhooks = ({ prod }) => prod.objects.delete(VALIDATING);
+
+const editWebhooks =
+  (edit) =>
+  ({ prod }) => {
+    const configuration = prod.objects.get(VALIDATING);
+    if (!configuration) return;
+    edit(configuration.webhooks);
+    prod.put(configuration);
+  };
+const addSelector = editWebhooks(([first]) => Object.assign(first, { objectSelector: { matchLabels: { a: 'b' } } }));
+
+/** Runs the `kubectl patch` of the message. */
+function runPatch({ prod }, reason) {
+  const [, target, patch] = /`kubectl patch (.+) --type=json -p '(.+)'`/.exec(reason);
+  prod.put(fastJsonPatch.applyPatch(prod.objects.get(target), JSON.parse(patch), true).newDocument);
+}
+
+function refuseProbe(fleet) {
+  const { client } = fleet.prod;
+  const { dryRun } = client;
+  const text = "ValidatingAdmissionPolicy 'classes' with binding 'classes' denied request";
+  client.dryRun = async () => ({ isAdmitted: false, text });
+  fleet.exemptProbe = () => Object.assign(client, { dryRun });
+}
+const exemptProbe = (fleet) => fleet.exemptProbe();
+
+function deleteNamespace({ prod: { objects } }) {
+  for (const [key, { metadata }] of objects) if (metadata.namespace === 'postern') objects.delete(key);
+}
+
+async function declareNewUid({ prod, declare, sync }) {
+  prod.put({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'kube-system', uid: 'drill' } });
+  declare({ uid: 'drill' });
+  await sync();
+}
+
+/**
+ * `violator` is the name that is tried, and `says` what `status` prints. It fails unless the row has `isWell`. `fix` are
+ * the steps that its message names; the sender then starts again.
+ */
 const MISHAPS = [
   { mishap: 'nothing has happened', steps: [], gets: 'denied', isWell: true },
   ...[
@@ -189,6 +247,7 @@ const MISHAPS = [
     steps: [olderCopy],
     gets: 'admitted',
     says: /older sender there replaces/,
+    fix: [wait(600)],
   },
   {
     mishap: 'the same, after a sync and after its own sender has reported again',
@@ -196,9 +255,22 @@ const MISHAPS = [
     steps: [olderCopy, ({ sync }) => sync(), reportAgain],
     gets: 'denied',
     says: /older sender there replaces/,
+    fix: [wait(600)],
   },
-  { mishap: 'a cluster is rebuilt from its backup', steps: [drill], gets: 'denied', says: REBUILT },
-  { mishap: 'the same, ten minutes later', steps: [drill, wait(600), drill], gets: 'warned', says: REBUILT },
+  {
+    mishap: 'a cluster is rebuilt from its backup',
+    steps: [drill],
+    gets: 'denied',
+    says: REBUILT,
+    fix: [declareNewUid],
+  },
+  {
+    mishap: 'the same, ten minutes later',
+    steps: [drill, wait(600), drill],
+    gets: 'warned',
+    says: REBUILT,
+    fix: [declareNewUid],
+  },
   {
     mishap: 'users grow the snapshot beyond its limit',
     steps: [
@@ -209,12 +281,14 @@ const MISHAPS = [
     violator: 'late',
     gets: 'denied',
     says: /more than the 4 MiB/,
+    fix: [({ prod }) => prod.objects.delete('ServiceAccount default/big')],
   },
   {
     mishap: 'a sender stores a signed report with a missing field',
     steps: [(fleet) => storeOlderReport(fleet, ({ proof }) => delete proof.objects[0].webhooks[0].clientConfig)],
     gets: 'denied',
     says: /report of its sender cannot be used .*clientConfig` is missing/,
+    fix: [],
   },
   ...[
     ['taken', 'denied'],
@@ -225,6 +299,7 @@ const MISHAPS = [
     violator,
     gets,
     says: /its sender cannot renew its facts: Unauthorized/,
+    fix: [restoreAccess],
   })),
   {
     mishap: 'a right of the sender is withdrawn',
@@ -232,6 +307,7 @@ const MISHAPS = [
     violator: 'late',
     gets: 'warned',
     says: /lacks facts.*serviceaccounts is forbidden/,
+    fix: [restoreAccess],
   },
   {
     mishap: 'the bucket is restored to yesterday',
@@ -239,20 +315,29 @@ const MISHAPS = [
     violator: 'late',
     gets: 'admitted',
     says: /the store has lost revision 2/,
+    fix: [syncWith(STRICTER)],
   },
   {
     mishap: 'the bucket is restored to before the present webhooks',
     steps: [restoreBeforeWebhooks],
     gets: 'admitted',
     says: /the store does not know its webhooks, as after a restore/,
+    fix: [syncWith(POLICIES)],
   },
   { mishap: "a cluster's file is deleted", steps: [undeclare()], gets: 'denied', isWell: true },
-  { mishap: "a cluster's file is renamed", steps: [undeclare('shop')], gets: 'denied', says: /disconnect prod/ },
+  {
+    mishap: "a cluster's file is renamed",
+    steps: [undeclare('shop')],
+    gets: 'denied',
+    says: /disconnect prod/,
+    fix: [declareAgain],
+  },
   {
     mishap: "a cluster's file is renamed while its sender is silent",
     steps: [wait(600), undeclare('shop'), reportAgain],
     gets: 'denied',
     says: /disconnect prod/,
+    fix: [declareAgain],
   },
   {
     mishap: 'Flux or Argo CD no longer applies the files',
@@ -262,12 +347,14 @@ const MISHAPS = [
     ],
     gets: 'denied',
     says: /needs its newest files.*Flux or Argo CD/,
+    fix: [applyFiles],
   },
   {
     mishap: 'the same, in a change that takes two stages',
     steps: [({ syncFiles }) => syncFiles(WITH_NEW_FACTS), reportAgain],
     gets: 'denied',
     says: /Flux or Argo CD/,
+    fix: [applyFiles, reportAgain, syncWith(WITH_NEW_FACTS)],
   },
   {
     mishap: 'the branch is emptied',
@@ -280,6 +367,61 @@ const MISHAPS = [
     steps: [emptyBranch, ({ sync }) => sync(WITH_NEW_FACTS), reportAgain],
     gets: 'denied',
     isWell: true,
+  },
+  {
+    mishap: 'the webhooks are deleted',
+    steps: [deleteWebhooks, reportAgain],
+    gets: 'admitted',
+    says: /no validating webhook.*let Flux or Argo CD apply/,
+    fix: [applyFiles],
+  },
+  {
+    mishap: 'a webhook loses its rules',
+    steps: [editWebhooks(([first]) => Object.assign(first.rules[0], { resources: ['pods'] })), reportAgain],
+    gets: 'admitted',
+    says: /\(webhooks\[0\]\.rules\): let Flux or Argo CD apply/,
+    fix: [applyFiles],
+  },
+  {
+    mishap: 'a webhook gets an objectSelector',
+    steps: [addSelector, reportAgain],
+    gets: 'admitted',
+    says: /\(webhooks\[0\]\.objectSelector\)/,
+    fix: [runPatch],
+  },
+  {
+    mishap: 'all webhooks, also that of the probe, get two further conditions',
+    steps: [
+      editWebhooks((webhooks) => {
+        const added = ['a', 'b'].map((name) => ({ name, expression: 'false' }));
+        for (const webhook of webhooks) webhook.matchConditions = [...added, ...(webhook.matchConditions ?? [])];
+      }),
+      reportAgain,
+    ],
+    gets: 'admitted',
+    says: /webhooks\[0\]\.matchConditions/,
+    fix: [runPatch],
+  },
+  {
+    mishap: 'another policy refuses the probe, and the webhooks are deleted',
+    steps: [refuseProbe, deleteWebhooks, reportAgain],
+    gets: 'admitted',
+    says: /no validating webhook/,
+    fix: [applyFiles, exemptProbe],
+  },
+  {
+    mishap: 'another policy refuses the probe, and a webhook is edited',
+    steps: [refuseProbe, addSelector, reportAgain],
+    gets: 'admitted',
+    says: /objectSelector/,
+    fix: [runPatch, exemptProbe],
+  },
+  {
+    mishap: 'the namespace postern is deleted',
+    steps: [deleteNamespace, wait(600)],
+    gets: 'warned',
+    says: /namespace was deleted, run `postern join prod`, and sync/,
+    fix: [({ join }) => join(), syncWith(POLICIES)],
   },
   { mishap: 'a rotation is reverted', steps: [revertRotation(false)], gets: 'denied', isWell: true },
   { mishap: 'a rotation is reverted after its end', steps: [revertRotation(true)], gets: 'denied', isWell: true },
@@ -304,6 +446,44 @@ it.each(MISHAPS.map((row) => [row.mishap, row]))('%s', async (_, row) => {
   expect(findings.map(({ message }) => message).join()).toMatch(says);
   expect(await fleet.syncOther()).not.toHaveProperty('failure');
 });
+
+it.each(MISHAPS.filter(({ isWell }) => !isWell))('the named fix works: $mishap', async (row) => {
+  const { options, steps, violator = 'taken', fix } = row;
+  const fleet = await start(options);
+  for (const step of steps) await step(fleet);
+
+  const { reason } = await statusOfProd(fleet);
+  for (const step of fix) await step(fleet, reason);
+  await (await fleet.sender()).run();
+
+  const after = await statusOfProd(fleet);
+  expect([after.state, await outcome(fleet, violator)], after.reason).toEqual(['enforcing', 'denied']);
+});
+
+/** Each is a mishap of any kind, and then one in the cluster that needs nothing of a sound fleet. */
+const PAIRS = fc.sample(
+  fc.tuple(
+    fc.constantFrom(...MISHAPS),
+    fc.constantFrom(
+      ...MISHAPS.filter(({ fix = [] }) => [runPatch, exemptProbe, restoreAccess].some((step) => fix.includes(step))),
+    ),
+  ),
+  { seed: Number(process.env.POSTERN_TEST_SEED ?? 1), numRuns: process.env.POSTERN_TEST_ALL ? 60 : 12 },
+);
+
+it.each(PAIRS.map((pair) => [pair[0].mishap, pair[1].mishap, pair]))(
+  '%s, and then %s: no violator passes unnoticed',
+  async (_, __, pair) => {
+    const fleet = await start(pair[0].options);
+    for (const step of pair.flatMap(({ steps }) => steps)) await step(fleet);
+    fleet.world.tick();
+
+    const { healthy, clusters } = await fleetStatus(fleet.ci(), true);
+    // A cluster whose file was deleted has left the fleet, and `status` says so.
+    const isNoticed = !healthy || clusters.some(({ removed }) => removed);
+    for (const { violator = 'taken' } of pair) if (!isNoticed) expect(await outcome(fleet, violator)).toBe('denied');
+  },
+);
 
 describe('a rebuilt cluster gets back', () => {
   const rebuild = async (fleet) => {
@@ -343,14 +523,6 @@ describe('a rebuilt cluster gets back', () => {
   });
 });
 
-it('a sync brings back what a restored bucket has lost', async () => {
-  const fleet = await start();
-  await restoreBucket(fleet);
-  await fleet.sync(STRICTER);
-  await fleet.own.run();
-  expect([await outcome(fleet, 'late'), (await fleetStatus(fleet.ci(), true)).healthy]).toEqual(['denied', true]);
-});
-
 it('a cluster that no longer gets its files cannot send its first facts, and `status` names the controller', async () => {
   const fleet = await exportedFleet();
   await fleet.join();
@@ -366,6 +538,36 @@ it('the folder of an undeclared cluster goes once its sender is silent', async (
   fleet.world.tick(600);
   expect(await fleet.syncFiles(POLICIES, { allowRemoval: false }, {}, 'prod')).toBeUndefined();
   expect(await fleet.textOf('webhooks.yaml')).toBeUndefined();
+});
+
+it('an undeclared cluster keeps its folder while its report cannot be read', async () => {
+  const fleet = await start();
+  await putDocument(fleet.own.signedBucket, probeKey('prod'), toBytes('no gzip'));
+  fleet.world.tick(600);
+
+  await undeclare()(fleet);
+
+  expect(await fleet.textOf('webhooks.yaml')).toContain('ValidatingWebhookConfiguration');
+});
+
+it('a restored copy that may not read its uid yet stores nothing', async () => {
+  const fleet = await start();
+  const [copy, before] = [await fleet.restoreInto('drill'), await fleet.stored()];
+  const { client } = fleet.world.cluster('drill');
+  const { list } = client;
+  client.list = (query) =>
+    query.name === 'kube-system' ? Promise.reject(new ClusterError('forbidden', 'no role')) : list(query);
+
+  await copy.run();
+
+  expect(await fleet.stored()).toEqual(before);
+});
+
+it('a small report that unpacks to more than the limit is not read', async () => {
+  const fleet = await start();
+  await putDocument(fleet.own.signedBucket, probeKey('prod'), gzipSync(Buffer.alloc(MAX_BUNDLE_BYTES + 1, ' ')));
+
+  expect((await statusOfProd(fleet)).reason).toContain(`is not gzip of at most ${MAX_BUNDLE_BYTES} bytes`);
 });
 
 /** These need a real API server, a kubelet or another tool. */

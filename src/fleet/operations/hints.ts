@@ -21,6 +21,11 @@ export const ADOPT_FIX = 'run `postern sync --adopt`';
 /** For a cluster whose sender does not do its job. */
 export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` in the cluster says why';
 
+/** For a sender that has stopped. The key of a joined cluster is only in its namespace, so no apply brings it back. */
+export function silentSenderFix(name: string, { keys }: Cluster): string {
+  return keys ? `${SENDER_LOGS}. If that namespace was deleted, run \`postern join ${name}\`, and sync` : SENDER_LOGS;
+}
+
 /** A sentence, for a cluster that has another uid than the store knows. */
 export function rebuiltFix(name: string, uid: string): string {
   return `If ${name} was rebuilt, declare \`uid: ${uid}\` for it, and sync`;

@@ -63,6 +63,16 @@ it.each([
     'failing',
     /was changed/,
   ],
+  [
+    'the probe is refused, and an entry got a selector',
+    [
+      (_, { client }) => Object.assign(client, { dryRun: async () => ({ isAdmitted: false, text: 'forbidden' }) }),
+      (_, { objects }) =>
+        Object.assign(objects.get(VALIDATING).webhooks[0], { objectSelector: { matchLabels: { a: 'b' } } }),
+    ],
+    'failing',
+    /objectSelector\): run `postern sync`/,
+  ],
   ['a revision needs new webhooks', [(world) => world.publish(WIDER)], 'pending', /revision 2 needs new webhooks/],
   ['the same, out of reach', [(world) => world.publish(WIDER), set({ isDown: true })], 'pending', /needs new webhooks/],
   [

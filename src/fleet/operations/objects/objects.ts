@@ -120,9 +120,14 @@ export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, pr
   if (!actual || !contains(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
     return contains(actual, withoutDefaults(wanted));
-  const content = ({ webhooks, spec }: JsonObject): Json => withoutDefaults(webhooks ?? spec) ?? null;
-  const [one, other] = [content(wanted), content(withoutManagedNamespaces(actual, wanted, provider))];
-  return contains(one, other) && contains(other, one);
+  const content = ({ webhooks, spec }: JsonObject): Json | undefined => webhooks ?? spec;
+  return isEquivalent(content(wanted), content(withoutManagedNamespaces(actual, wanted, provider)));
+}
+
+/** Whether two parts of a webhook or a policy are equal, apart from what the API server fills in. */
+export function isEquivalent(wanted: Json | undefined, actual: Json | undefined): boolean {
+  const [left, right] = [withoutDefaults(wanted) ?? null, withoutDefaults(actual) ?? null];
+  return contains(left, right) && contains(right, left);
 }
 
 /** Whether postern made an object. */

@@ -5,7 +5,7 @@ import { type Cluster, StoreError } from '#runtime/bundle';
 import type { CopyNotice, SenderReport } from '#runtime/report-schemas';
 import { canDeploySender } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
+import { NO_SENDER_FIX, SENDER_LOGS, silentSenderFix } from '../hints.ts';
 import { asConfigurations, installedAmong } from '../objects/installed.ts';
 import type { Observation } from './observation.ts';
 
@@ -77,7 +77,8 @@ function silenceOf(
     return `the report of its sender cannot be used (${report.message}): ${fix}`;
   }
   const { proof, sender } = report;
-  const help = canDeploySender(project, cluster.keys !== undefined) ? SENDER_LOGS : NO_SENDER_FIX;
+  const deployedFix = proof ? silentSenderFix(name, cluster) : SENDER_LOGS;
+  const help = canDeploySender(project, cluster.keys !== undefined) ? deployedFix : NO_SENDER_FIX;
   if (!proof) return `its sender has not reported yet; once its files are applied, ${help}`;
   const ageMs = now() - Date.parse(proof.time);
   if (ageMs > MAX_REPORT_AGE_MS) return `its sender has been silent for ${age(proof.time, now())}; ${help}`;

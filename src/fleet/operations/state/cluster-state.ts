@@ -30,7 +30,7 @@ export interface ClusterState extends ObservedCluster {
   readonly newest?: Pin | undefined;
   /** The native policies that were last applied or exported are not those of `wanted`. */
   readonly isBackstopDue?: boolean;
-  /** Present when a probe was answered through webhooks that still follow the channel. */
+  /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
   /** By the routing in the cluster, if that has a prefilter. */
   readonly outage?: ClusterOutage | undefined;

@@ -18,11 +18,12 @@ import { indexObjects, marked, type ObjectChanges, objectChanges } from '../obje
 import { addressOf, clusterConfigurations } from '../render/configurations.ts';
 import { declaredConnection } from '../render/connection.ts';
 import type { Wanted } from '../render/wanted.ts';
+import { editOf, type WebhookEdit } from './webhook-edit.ts';
 
 /** The first difference of each kind. */
 export interface Drift {
   /** A webhook configuration that somebody has changed or deleted. */
-  readonly edited: ObjectReference | undefined;
+  readonly edited: WebhookEdit | undefined;
   /** Like "it still fails open". */
   readonly setting: string | undefined;
   /** A native policy or binding that a sync would apply or delete. */
@@ -36,11 +37,12 @@ export interface DriftInput {
   readonly name: string;
   readonly cluster: Cluster;
   readonly wanted: LoadedView;
-  /** The routing that has answered the probe. */
+  /** The routing that has answered the probe, or else the one in the webhooks. */
   readonly routing: FleetRouting;
   readonly routingId: string;
   readonly installed: Installed;
-  readonly natives: readonly JsonObject[];
+  /** `undefined` when they were not read. */
+  readonly natives: readonly JsonObject[] | undefined;
   readonly kubernetes: string | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -81,19 +83,29 @@ export function driftOf(input: DriftInput): Drift {
     ownedWebhooks({ configurations }),
     connection.provider,
   );
+  const changed = isMoving ? undefined : firstOf(webhooks);
   return {
-    edited: isMoving ? undefined : firstOf(webhooks),
+    edited:
+      changed &&
+      editOf(
+        changed,
+        configurations.map(({ object }) => object),
+        installed,
+        connection.provider,
+      ),
     setting:
       changes.find((one) => one.pending)?.pending ??
       (lacksToken ? 'the function does not know its new token yet' : undefined),
-    native: firstOf(
-      objectChanges(
-        indexObjects(natives),
-        backstop.objects.map(marked),
-        removableNatives(natives),
-        connection.provider,
+    native:
+      natives &&
+      firstOf(
+        objectChanges(
+          indexObjects(natives),
+          backstop.objects.map(marked),
+          removableNatives(natives),
+          connection.provider,
+        ),
       ),
-    ),
   };
 }
 

@@ -6,7 +6,7 @@ import { holdsScope } from '#runtime/facts';
 import { iso } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
-import { CHECK_FILES, NO_SENDER_FIX, SENDER_LOGS } from '../hints.ts';
+import { CHECK_FILES, NO_SENDER_FIX, SENDER_LOGS, silentSenderFix } from '../hints.ts';
 import type { Installed } from '../objects/installed.ts';
 import type { SnapshotState } from '../observe/observation.ts';
 import { isStale } from '../observe/snapshot.ts';
@@ -37,7 +37,8 @@ export function snapshotProblem(
     return `its facts are missing: ${fix}${hasSender && unwritten ? `, but ${CHECK_FILES}` : ''}`;
   if (snapshot.kind === 'unusable') return snapshot.reason;
   if (snapshot.failure !== undefined) return `its sender cannot renew its facts: ${oneLine(snapshot.failure)}`;
-  if (isStale(snapshot.time, cluster, now)) return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${fix}`;
+  if (isStale(snapshot.time, cluster, now))
+    return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${hasSender ? silentSenderFix(name, cluster) : fix}`;
   return undefined;
 }
 

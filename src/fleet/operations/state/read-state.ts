@@ -61,7 +61,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
       ...state,
       drift,
       newest: (await presentPins(fleet.archive, channel, name, cluster)).at(-1),
-      isBackstopDue: !drift && (await isBackstopDue(fleet, name, cluster, state.wanted)),
+      isBackstopDue: !(drift && observed.natives) && (await isBackstopDue(fleet, name, cluster, state.wanted)),
     };
   } catch (error) {
     return { ...state, storeProblem: error instanceof Error ? error.message : String(error) };
@@ -96,7 +96,7 @@ async function observeReached(
 ): Promise<Observation> {
   if (hasOldWebhooks(installed)) return { installed };
   const probed = await probeSettled(fleet, request, client);
-  if (probed.kind !== 'answered') return { installed, probed };
+  if (probed.kind === 'failed' || probed.kind === 'uncalled') return { installed, probed };
   try {
     const [info, uid, natives] = await Promise.all([
       client.info(),
@@ -136,10 +136,12 @@ function readNatives(
 /** Rejects with `StoreError` or `BundleError`, also when there is nothing to compare and the cluster's bundle is lost. */
 async function readDrift({ archive, certificate }: Fleet, state: ClusterState): Promise<Drift | undefined> {
   const { name, cluster, channel, observed, wanted } = state;
-  const { installed, probed, natives = [], kubernetes } = observed;
+  const { installed, probed, natives, kubernetes } = observed;
   const compiled = await archive.policies(wanted.digest);
-  if (!installed || probed?.kind !== 'answered') return undefined;
-  const { routing: routingId } = probed.report;
+  // While calls fail, a sync may have opened the webhooks in place. That is no edit.
+  if (!installed || probed?.kind === 'failed') return undefined;
+  const routingId = probed?.kind === 'answered' ? probed.report.routing : installed.routings[0];
+  if (routingId === undefined) return undefined;
   if (installed.routings.length > 1 || !pinFor(channel, name, cluster, routingId)) return undefined;
   return driftOf({
     ...state,

@@ -1,6 +1,6 @@
 /** Whether a cluster's webhooks and native policies are those of its revision and its settings. */
 import { referenceText } from '#authoring/cluster';
-import { oneLine } from '#authoring/output';
+import { oneLine, shellCommand } from '#authoring/output';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
@@ -13,6 +13,7 @@ import { isSameLabels, isSameView } from '../rollout/views.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { failing, type Problem, pending } from './condition.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
+import type { WebhookEdit } from './webhook-edit.ts';
 
 export function webhooksProblem(state: ClusterState): Problem | undefined {
   const { project, cluster, observed, fix } = state;
@@ -25,8 +26,12 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
     const problem = oldWebhooksProblem(project, cluster, installed);
     return problem === undefined ? byStoreAlone(state) : failing(`${problem}: ${fix}`);
   }
-  if (probed?.kind === 'uncalled') return failing(`the cluster has no validating webhook of postern: ${fix}`);
-  return probed?.kind === 'answered' ? byAnswer(state, installed, probed.report) : byStoreAlone(state);
+  if (probed?.kind === 'answered') return byWebhooks(state, installed, probed.report);
+
+  const isDeleted = !installed.configurations.some(({ kind }) => kind === 'ValidatingWebhookConfiguration');
+  if (isDeleted || (probed?.kind === 'uncalled' && !state.drift?.edited))
+    return failing(`the cluster has no validating webhook of postern: ${restoreFix(state)}`);
+  return (probed?.kind === 'failed' ? undefined : byWebhooks(state, installed)) ?? byStoreAlone(state);
 }
 
 /** Without a probe entry, the selector of a policy could look the same. */
@@ -43,15 +48,16 @@ function byStoreAlone({ channel, wanted, newest, isBackstopDue, fix }: ClusterSt
   return isBackstopDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
 }
 
-function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport): Problem | undefined {
+/** `report` is absent when the probe was not answered, as when another policy refuses it. */
+function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeReport): Problem | undefined {
   const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
   if (installed.routings.length > 1)
     return pending(`its two webhook configurations are of different revisions: ${fix}`);
-  const pin = pinFor(channel, name, cluster, report.routing);
+  const pin = pinFor(channel, name, cluster, report?.routing ?? installed.routings[0] ?? '');
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
-  if (drift?.edited) return failing(`its ${drift.edited.kind} was changed or deleted: ${fix}`);
+  if (drift?.edited) return failing(editText(state, drift.edited));
   if (!isSameView(pin, wanted)) return pending(`revision ${channel.revision} needs ${missingWebhooks(state)}`);
-  if (report.digest !== wanted.digest || (channel.labels && report.revision < pin.revision))
+  if (report && (report.digest !== wanted.digest || (channel.labels && report.revision < pin.revision)))
     return pending(
       observed.reported
         ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`
@@ -65,6 +71,27 @@ function byAnswer(state: ClusterState, installed: Installed, report: ProbeReport
   if (state.outage?.outdated && state.lacksFiles)
     return pending(`its webhooks are of an earlier sync, which matters in an outage: ${fix}`);
   return undefined;
+}
+
+function editText(state: ClusterState, { kind, name, fields, additions }: WebhookEdit): string {
+  const what = `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
+  if (!getsFiles(state) || additions.length === 0) return `${what}: ${restoreFix(state)}`;
+
+  // Backwards, because a removal shifts the later items of a list.
+  const patch = JSON.stringify(additions.toReversed().map((path) => ({ op: 'remove', path })));
+  const command = shellCommand(['kubectl', 'patch', kind, name, '--type=json', '-p', patch]);
+  return `${what}: an apply keeps what was added, so run \`${command}\` in the cluster`;
+}
+
+/** If the files are right already, a sync alone changes nothing. */
+function restoreFix(state: ClusterState): string {
+  return getsFiles(state) && !state.lacksFiles
+    ? `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`
+    : state.fix;
+}
+
+function getsFiles({ name, cluster }: ClusterState): boolean {
+  return connectionOf(name, cluster).record.out !== undefined;
 }
 
 /** Webhooks move to or from a local copy only once the new address answers. Until then, another sync does not help. */

@@ -1,0 +1,70 @@
+/** What somebody has changed in a webhook configuration. */
+import type { ObjectReference } from '#authoring/cluster';
+import type { Provider, WebhookConfiguration } from '#compiler/webhook';
+import { type JsonObject, objectsAt } from '#engine/values';
+import { asObject, type Installed, isLate, LATE } from '../objects/installed.ts';
+import { withoutManagedNamespaces } from '../objects/managed-namespaces.ts';
+import { isEquivalent } from '../objects/objects.ts';
+
+export interface WebhookEdit {
+  readonly kind: string;
+  /** As in the cluster. */
+  readonly name: string;
+  /** Like `webhooks[0].objectSelector`. Empty if the configuration, or a whole webhook, was deleted. */
+  readonly fields: readonly string[];
+  /** JSON Pointers, in ascending order, to what the files lack. An apply leaves that in place, because it has another field manager. */
+  readonly additions: readonly string[];
+}
+
+/** `changed` is the one of the `wanted` configurations that the cluster does not have as it should. */
+export function editOf(
+  changed: ObjectReference,
+  wanted: readonly WebhookConfiguration[],
+  installed: Installed,
+  provider: Provider,
+): WebhookEdit {
+  const { kind, name } = changed;
+  const isChanged = (configuration: WebhookConfiguration): boolean =>
+    configuration.kind === kind && isLate(configuration) === (name === LATE);
+  const [own, actual] = [wanted.find(isChanged), installed.configurations.find(isChanged)];
+  if (!own || !actual) return { kind, name, fields: [], additions: [] };
+
+  const fields: string[] = [];
+  const additions: string[] = [];
+  const entries = objectsAt(withoutManagedNamespaces(asObject(actual), asObject(own), provider), 'webhooks');
+  for (const [index, entry] of entries.entries()) {
+    const ownEntry = namesake(entry, objectsAt(asObject(own), 'webhooks'));
+    if (!ownEntry) {
+      fields.push(`webhooks[${index}]`);
+      additions.push(`/webhooks/${index}`);
+      continue;
+    }
+
+    for (const field of Object.keys({ ...ownEntry, ...entry })) {
+      if (isEquivalent(only(field, ownEntry), only(field, entry))) continue;
+      fields.push(`webhooks[${index}].${field}`);
+      additions.push(...additionsTo(field, ownEntry, entry).map((path) => `/webhooks/${index}/${path}`));
+    }
+  }
+  return { kind, name: actual.metadata.name, fields, additions };
+}
+
+/** An apply replaces rules and selectors as a whole, but merges `matchConditions` by their names. */
+function additionsTo(field: string, wanted: JsonObject, actual: JsonObject): readonly string[] {
+  if (wanted[field] === undefined) return [field];
+  if (field !== 'matchConditions') return [];
+
+  return objectsAt(actual, field).flatMap((condition, index) =>
+    namesake(condition, objectsAt(wanted, field)) ? [] : [`${field}/${index}`],
+  );
+}
+
+function namesake(item: JsonObject, others: readonly JsonObject[]): JsonObject | undefined {
+  return others.find(({ name }) => name === item['name']);
+}
+
+/** A default is known by the name of its field, so the value alone cannot be compared. */
+function only(field: string, entry: JsonObject): JsonObject {
+  const value = entry[field];
+  return value === undefined ? {} : { [field]: value };
+}
