@@ -4,7 +4,7 @@ import type { Io } from '#authoring/output';
 import { clusterView, type ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, hasGroups, withoutGroups } from '#engine/policy';
-import { findProject, type Project } from '#fleet/project';
+import { findProject, loadProject, type Project, refuseBroken } from '#fleet/project';
 import type { Arguments, Flag } from './arguments.ts';
 import { readProject } from './project-flag.ts';
 
@@ -19,14 +19,19 @@ export async function viewRequest(
   io: Io,
   implied?: string,
 ): Promise<ViewRequest> {
-  const declared = await declaredClusters(args);
+  const project = (await findProject(args.text('project'))) ? await readProject(args, args.text('cluster')) : undefined;
+  const declared = project?.clusters ?? {};
   const [name] = Object.entries(declared).find(([one, { context = one }]) => context === implied) ?? [];
+  // The context may be that of a cluster whose file cannot be read.
+  if (project && implied !== undefined && name === undefined && !args.given('cluster')) refuseBroken(project);
   return { cluster: args.text('cluster') ?? name, declared, now: io.now() };
 }
 
-/** None outside of a project. Throws `InputError`. */
+/** None outside of a project. Throws `InputError`, also for the file of any cluster. */
 export async function declaredClusters(args: Arguments<'project'>): Promise<Project['clusters']> {
-  return (await findProject(args.text('project'))) === undefined ? {} : (await readProject(args)).clusters;
+  return (await findProject(args.text('project'))) === undefined
+    ? {}
+    : (await loadProject(args.text('project'))).clusters;
 }
 
 /** The view, for a command that judges objects. It warns when the result differs by cluster and `--cluster` is missing. */

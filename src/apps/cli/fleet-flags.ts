@@ -16,7 +16,7 @@ export const FORGET_FLAG: Flag = {
 
 export const STALE_FLAG: Flag = { help: 'go on although this checkout lacks the commit that was last published' };
 
-/** Throws `InputError`. */
-export async function fleetOf(args: Arguments<keyof typeof FLEET_FLAGS>, io: Io): Promise<Fleet> {
-  return openFleet(await readProject(args), io, { isDeployed: args.given('deployed') });
+/** `cluster` is as for `readProject`. Throws `InputError`. */
+export async function fleetOf(args: Arguments<keyof typeof FLEET_FLAGS>, io: Io, cluster?: string): Promise<Fleet> {
+  return openFleet(await readProject(args, cluster), io, { isDeployed: args.given('deployed') });
 }

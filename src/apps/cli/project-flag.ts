@@ -1,7 +1,7 @@
 /** The flag `--project`. */
 import { type Io, oneLine } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { findProject, loadProject, PROJECT_FILE, type Project } from '#fleet/project';
+import { findProject, loadUsableProject, PROJECT_FILE, type Project, refuseBroken } from '#fleet/project';
 import type { Arguments, Flag } from './arguments.ts';
 
 /** The flag that all verbs for a fleet have. */
@@ -11,22 +11,28 @@ export const PROJECT_FLAG: Flag = {
   help: `the folder of ${PROJECT_FILE}; by default this one or the next one above that has it`,
 };
 
-/** Reads the project. Throws `InputError`. */
-export function readProject(args: Arguments<'project'>): Promise<Project> {
-  return loadProject(args.text('project'));
+/** Reads the project. An error in a cluster's file stops only a command for that `cluster`. Throws `InputError`. */
+export async function readProject(args: Arguments<'project'>, cluster?: string): Promise<Project> {
+  const project = await loadUsableProject(args.text('project'));
+  if (cluster !== undefined) refuseBroken(project, cluster);
+  return project;
 }
 
-/** For an emergency: a cluster's file with an error gets a warning, and does not stop the command. `skipped` has its name. Throws `InputError`. */
+/**
+ * For an emergency: an error gets only a warning, unless it is in a field of postern.yaml that the command `needs`.
+ * `skipped` has the clusters whose settings are not known. Throws `InputError`.
+ */
 export async function readUsableProject(
   args: Arguments<'project'>,
   io: Io,
+  needs: readonly string[],
 ): Promise<{ readonly project: Project; readonly skipped: readonly string[] }> {
-  const skipped: string[] = [];
-  const project = await loadProject(args.text('project'), (name, message) => {
-    skipped.push(name);
-    io.err(`warning: skipped ${oneLine(message)}\n`);
-  });
-  return { project, skipped: skipped.filter((name) => !Object.hasOwn(project.clusters, name)) };
+  const warn = (message: string): void => io.err(`warning: skipped ${oneLine(message)}\n`);
+  const project = await loadUsableProject(args.text('project'), { needs, warn });
+  project.broken?.forEach(warn);
+
+  const skipped = [...(project.broken?.keys() ?? [])].filter((name) => !Object.hasOwn(project.clusters, name));
+  return { project, skipped };
 }
 
 /** The paths that a verb was given, or else the policies of the project. Throws `InputError`. */

@@ -13,7 +13,7 @@ import { DECLARED_CLUSTER, type DeclaredCluster } from './schema.ts';
 type Clusters = Readonly<Record<string, DeclaredCluster>>;
 
 /** Hears of a file that cannot be used. `name` is that of the file without its extension. */
-export type SkipFile = (name: string, message: string) => void;
+type SkipFile = (name: string, message: string) => void;
 
 const EXTENSIONS = ['.yaml', '.yml', '.json'];
 /** Files that belong in any folder of a repository. */
@@ -22,9 +22,9 @@ const DOCUMENTATION = /^(?:README|OWNERS|CODEOWNERS|LICENSE)(?:\.txt)?$|\.md$/i;
 /**
  * Adds the clusters of a folder to those that are `declared`. A cluster that is overlooked counts as removed, so anything in doubt is an
  * error: a missing folder, a subfolder, an empty file, an unknown extension. Hidden files, documentation and backups of a cluster's file
- * are skipped. With `skip`, so is a file with an error: only a command that removes nothing may give it. Throws `InputError`.
+ * are skipped. `skip` gets the error of each file. Throws `InputError` for the folder.
  */
-export async function withClusterFiles(declared: Clusters, folder: string, skip?: SkipFile): Promise<Clusters> {
+export async function withClusterFiles(declared: Clusters, folder: string, skip: SkipFile): Promise<Clusters> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
     throw new InputError(
       `cannot read \`${folder}\`, the \`clusterFolder\` of postern.yaml: ${reasonOf(error)}. Git keeps no empty folder, so give it a README`,
@@ -41,7 +41,7 @@ export async function withClusterFiles(declared: Clusters, folder: string, skip?
         throw new InputError(`\`${path}\`: the cluster \`${name}\` is declared twice: remove one of them`);
       clusters.set(name, await readClusterFile(path));
     } catch (error) {
-      if (!skip || !(error instanceof InputError)) throw error;
+      if (!(error instanceof InputError)) throw error;
       skip(name, error.message);
     }
   }

@@ -1,3 +1,4 @@
+export { refuseBroken } from './broken.ts';
 export { type Checkout, COMMIT, type Commit, checkoutOf } from './checkout.ts';
 export { withDefaults } from './cluster-files.ts';
 export { type ClusterCredential, generationIn, tokenVariable } from './credentials.ts';
@@ -15,6 +16,7 @@ export {
   hasPresentSignature,
   isAddress,
   loadProject,
+  loadUsableProject,
   openProjectStore,
   openRawStore,
   PROJECT_FILE,

@@ -10,7 +10,8 @@ import { InputError } from '#engine/diagnostics';
 import { type Read, readBy } from '#engine/schema';
 import { type BundleStore, readSigningKey, type Signer, StoreError, signedStore, withHead } from '#runtime/bundle';
 import { openStore } from '#runtime/settings/open-store.ts';
-import { type SkipFile, withClusterFiles, withDefaults } from './cluster-files.ts';
+import { type BrokenClusters, type Emergency, refuseBroken, usableSettings } from './broken.ts';
+import { withClusterFiles, withDefaults } from './cluster-files.ts';
 import { releasedImage } from './released-image.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
 
@@ -18,6 +19,8 @@ import { PROJECT_SCHEMA } from './schema.ts';
 export interface Project extends Read<typeof PROJECT_SCHEMA> {
   /** The folder of `postern.yaml`. */
   readonly folder: string;
+  /** Declarations with an error. They must not count as removed, although `clusters` lacks them. Absent if there is none. */
+  readonly broken?: BrokenClusters;
 }
 
 export const PROJECT_FILE = 'postern.yaml';
@@ -25,13 +28,33 @@ export const PROJECT_FILE = 'postern.yaml';
 export const SECRETS = '.postern';
 
 /** Reads the project of a folder; without one, of the working folder or the next above it. Throws `InputError`. */
-export async function loadProject(given: string | undefined, skip?: SkipFile): Promise<Project> {
+export async function loadProject(given: string | undefined): Promise<Project> {
+  const project = await loadUsableProject(given);
+  refuseBroken(project);
+  return project;
+}
+
+/** The same, but a cluster's file with an error is only listed in `broken`. */
+export async function loadUsableProject(given: string | undefined, emergency?: Emergency): Promise<Project> {
   const path = await findProject(given);
   if (path === undefined) {
     const where = given === undefined ? 'here or in a folder above' : `in \`${given}\``;
     throw new InputError(`found no ${PROJECT_FILE} ${where}; \`postern init <folder>\` makes one`);
   }
-  const read = readBy(PROJECT_SCHEMA, readSettingsDocument(path, decodeText(await readBytes(path), path)));
+
+  const written = readSettingsDocument(path, decodeText(await readBytes(path), path));
+  const { document, skipped } = emergency
+    ? usableSettings(written, emergency.needs)
+    : { document: written, skipped: [] };
+  const broken = new Map<string, string>();
+  for (const fault of skipped) {
+    const [section, name] = fault.path;
+    const message = `\`${path}\`: ${fault.message}`;
+    if (section === 'clusters' && name !== undefined) broken.set(String(name), message);
+    else emergency?.warn(message);
+  }
+
+  const read = readBy(PROJECT_SCHEMA, document);
   if ('faults' in read) {
     const faults = read.faults.map(({ message }) => message).join('; ');
     throw new InputError(`\`${path}\`: ${faults}. docs/reference/settings.md lists the fields`);
@@ -39,8 +62,12 @@ export async function loadProject(given: string | undefined, skip?: SkipFile): P
   const folder = dirname(path);
   const { store, url, certificate, policies, signingKey, out, clusters, clusterDefaults } = read.value;
   const clusterFolder = read.value.clusterFolder && resolve(folder, read.value.clusterFolder);
-  const declared = clusterFolder ? await withClusterFiles(clusters, clusterFolder, skip) : clusters;
-  const all = withDefaults(declared, clusterDefaults);
+  const declared = clusterFolder
+    ? await withClusterFiles(clusters, clusterFolder, (name, message) => broken.set(name, message))
+    : clusters;
+  // Of two declarations of a cluster, either may be the wrong one. Only an emergency goes by the first.
+  const usable = Object.entries(declared).filter(([name]) => emergency || !broken.has(name));
+  const all = withDefaults(Object.fromEntries(usable), clusterDefaults);
   // With an image, `sync` deploys Pods and needs more rights. So that of the release counts only once a cluster asks for a Pod.
   const wantsPod = Object.values(all).some(({ sender, localCopy }) => sender || localCopy);
   const image = read.value.image ?? (wantsPod ? await releasedImage(folder) : undefined);
@@ -56,6 +83,7 @@ export async function loadProject(given: string | undefined, skip?: SkipFile): P
     ...(out && { out: relative('.', resolve(folder, out)) || '.' }),
     ...(clusterFolder && { clusterFolder }),
     clusters: all,
+    ...(broken.size > 0 && { broken }),
   };
 }
 

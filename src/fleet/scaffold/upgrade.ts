@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
-import { loadProject, NO_IMAGE, PROJECT_FILE, portablePath, releasedImage } from '#fleet/project';
+import { loadUsableProject, NO_IMAGE, PROJECT_FILE, portablePath, releasedImage } from '#fleet/project';
 import { copyBuilt, copyOf, renderTemplates } from './files.ts';
 import { PLATFORMS, platformOf } from './platforms.ts';
 import { subfolderOf, targetOf } from './values.ts';
@@ -20,7 +20,7 @@ export interface Upgraded {
 
 /** `source` is the folder of the package. Throws `InputError`. */
 export async function upgradeProject(folder: string, source: string, defaultBranch: string): Promise<Upgraded> {
-  const { name, store, url, publicKeys, out, branch, sealingKey, image } = await loadProject(folder);
+  const { name, store, url, publicKeys, out, branch, sealingKey, image } = await loadUsableProject(folder);
   const target = targetOf(store, url);
   const present = PLATFORMS.filter(({ copies }) => existsSync(copyOf(folder, copies[0])));
   const platform = present.find((one) => one.suits(target)) ?? platformOf(target);
@@ -67,7 +67,7 @@ export async function upgradeProject(folder: string, source: string, defaultBran
 /** `before` is the image that the project had before the upgrade. */
 async function imageWarning(folder: string, before: string | undefined): Promise<string | undefined> {
   if (before === undefined) return undefined;
-  const [{ image }, released] = await Promise.all([loadProject(folder), releasedImage(folder)]);
+  const [{ image }, released] = await Promise.all([loadUsableProject(folder), releasedImage(folder)]);
   if (image === undefined) return `the clusters will lose their senders: ${NO_IMAGE}`;
   const stays = `\`image\` in ${PROJECT_FILE} is still ${image}`;
   if (released === undefined) return `${stays}: build one of this version (docs/start/install.md#a-clone)`;

@@ -1,8 +1,8 @@
-/** An error in one cluster's file stops no emergency command for the others. */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+/** An error in one cluster's file stops no command for the others. */
+import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { createApp, createDecider } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
@@ -17,21 +17,23 @@ clusterFolder: fleet
 clusterDefaults: {kubernetes: "1.36"}
 policies: [all.json]
 `;
-const folder = await mkdtemp(join(tmpdir(), 'postern-emergency-'));
-const out = join(folder, 'out');
+let [folder, out] = [];
+const read = (name) => readFile(join(folder, name), 'utf8');
 
 async function run(...args) {
   const io = { ...testIo(), now: Date.now };
   return { code: await postern([...args, '-C', folder], io), text: io.output() + io.errors() };
 }
 
-beforeAll(async () => {
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'postern-emergency-'));
+  out = join(folder, 'out');
   for (const name of ['fleet', 'store']) await mkdir(join(folder, name));
   const app = createApp({ store: fileStore(join(folder, 'store')), decider: createDecider(), log: () => undefined });
   const server = await listen(app, { host: '127.0.0.1', port: 0, tls: TLS });
   await writeFile(join(folder, 'tls.crt'), TLS.cert);
   await writeFile(join(folder, 'postern.yaml'), `${PROJECT}url: ${server.url}`);
-  for (const name of ['dev', 'prod']) await writeFile(join(folder, 'fleet', `${name}.yaml`), '{}');
+  for (const name of ['dev', 'prod']) await writeFile(join(folder, 'fleet', `${name}.yaml`), `labels: {env: ${name}}`);
   for (const name of ['a', 'b']) {
     const items = policy('maps', `object.metadata.name != '${name}'`);
     await writeFile(join(folder, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
@@ -42,8 +44,57 @@ beforeAll(async () => {
   return () => Promise.all([server.stop(0), rm(folder, { recursive: true })]);
 });
 
-it('a sync refuses, because it would take the cluster for removed', async () => {
-  expect(await run('sync', '--out', out)).toEqual({ code: 2, text: expect.stringContaining('dev.yaml') });
+it('a sync fails for that cluster alone, which keeps its folder, labels and token', async () => {
+  const kept = () => Promise.all(['out/dev/webhooks.yaml', 'store/clusters/dev.json'].map(read));
+  const before = await kept();
+  const items = policy('maps', 'false', { resources: ['secrets'] });
+  await writeFile(join(folder, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+
+  const { code, text } = await run('sync', '--out', out, '--allow-any-loss');
+
+  expect([code, text]).toEqual([1, expect.stringMatching(/^dev .*dev\.yaml/ms)]);
+  expect(text).not.toMatch(/--adopt|disconnect/);
+  expect(await read('out/prod/webhooks.yaml')).toContain('secrets');
+  expect(await kept()).toEqual(before);
+  expect(JSON.parse(await read('store/channels/stable.json')).labels).toContainEqual({
+    cluster: 'dev',
+    labels: { env: 'dev' },
+  });
+});
+
+it('a cluster whose file has a wrong name keeps its folder', async () => {
+  await rm(join(folder, 'fleet/dev.yaml'));
+  await writeFile(join(folder, 'fleet/dev.yaml.txt'), '{}');
+
+  expect((await run('sync', '--out', out)).code).toBe(1);
+  expect(await read('out/dev/webhooks.yaml')).toContain('configmaps');
+});
+
+it('commands for the fleet go on, and those that need the file name its error', async () => {
+  for (const [line, code, text] of [
+    ['status --no-probe', 1, /^prod .*^dev .*failing.*dev\.yaml/ms],
+    ['doctor', 1, /dev cluster.*dev\.yaml.*prod probe/s],
+    ['history', 0, /sha256-/],
+    ['disconnect dev --force', 2, /dev\.yaml/],
+    ['join dev', 2, /dev\.yaml/],
+    ['connect dev', 2, /dev\.yaml/],
+    ['sync --adopt', 2, /dev\.yaml/],
+    ['sync --renew-certificate', 2, /dev\.yaml/],
+    ['lint', 2, /dev\.yaml/],
+  ])
+    expect(await run(...line.split(' ')), line).toEqual({ code, text: expect.stringMatching(text) });
+});
+
+it.each([
+  ['timeoutSeconds: soon\nhelp: {contakt: us}\nclusters: {edge: {chanel: late}}', 0, 0],
+  ['chanel: late', 2, 0],
+  ['out: [a]', 0, 2],
+])('with %j in postern.yaml, a rollback exits with %i, and suspend with %i', async (lines, ...codes) => {
+  await appendFile(join(folder, 'postern.yaml'), `\n${lines}`);
+
+  const results = [await run('rollback'), await run('suspend', 'prod', '--out', out)];
+
+  expect(results).toEqual(codes.map((code) => ({ code, text: expect.stringContaining('postern.yaml`: ') })));
 });
 
 it('a rollback moves the channel', async () => {

@@ -20,7 +20,7 @@ import {
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
-import type { Project } from '#fleet/project';
+import { type Project, refuseBroken } from '#fleet/project';
 import type { Arguments, Flag } from '../arguments.ts';
 import { versionOfContext } from '../kubernetes-version.ts';
 import { selectorOf } from '../selector-flag.ts';
@@ -46,7 +46,7 @@ type FleetArguments = Arguments<
 >;
 
 /** The names of the clusters that the flags choose. Throws `InputError`, also for flags that do not go with them. */
-export function chosenClusters(args: FleetArguments, { clusters }: Project, io: Io): readonly string[] {
+export function chosenClusters(args: FleetArguments, { clusters, broken }: Project, io: Io): readonly string[] {
   const flag = args.given('all') ? '--all' : '--selector';
   const other = OF_ONE_CLUSTER.find((one) => args.given(one));
   if (args.given('all') && args.given('selector')) throw new InputError('give either --all or --selector');
@@ -62,6 +62,8 @@ export function chosenClusters(args: FleetArguments, { clusters }: Project, io: 
   const names = Object.entries(clusters)
     .filter(([, { labels = {} }]) => !selector || selectorMatches(selector, labels))
     .map(([name]) => name);
+  // Their labels are not known, so any selector may mean them.
+  names.push(...(broken?.keys() ?? []));
   if (names.length > 0) return names;
   throw new InputError(
     selector
@@ -111,6 +113,7 @@ async function open(
   all: PolicySet,
   io: Io,
 ): Promise<OpenedCheck> {
+  refuseBroken(project, name);
   const settings = project.clusters[name] ?? {};
   const { context = name } = settings;
   const { cluster: found, kubernetes: running } = await versionOfContext(context, io).then(

@@ -30,7 +30,7 @@ export const connect: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     const [name, settings] = [clusterName(args), settingsOfFlags(args)];
-    const fleet = await fleetOf(args, io);
+    const fleet = await fleetOf(args, io, name);
     if (declaredIn(fleet.project, name) && Object.keys(settings).some((field) => field !== 'context'))
       io.err(`postern.yaml declares ${name}: change it there too, or the next \`postern sync\` undoes these flags\n`);
     const connected = await connectCluster(fleet, name, settings, { forgets: args.given('forget-previous') });

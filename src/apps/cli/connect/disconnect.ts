@@ -30,7 +30,7 @@ export const disconnect: Verb = defineVerb({
   async run(args, io): Promise<ExitCode> {
     const name = clusterName(args);
     if (args.given('take-over') && !args.given('uninstall')) throw new InputError('--take-over is for --uninstall');
-    const fleet = await openFleet(await readProject(args), io);
+    const fleet = await openFleet(await readProject(args, name), io);
     const reminder = declaredIn(fleet.project, name)
       ? 'remove it from postern.yaml, or the next `postern sync` connects it again\n'
       : '';

@@ -37,7 +37,7 @@ export const facts: Verb = defineVerb({
     if (!(every >= 5 && every < FACTS_MAX_AGE_SECONDS))
       throw new InputError(`--every must be from 5 to ${FACTS_MAX_AGE_SECONDS - 1} seconds`);
     const context = args.text('context');
-    const target = { name, context, readProject: () => readProject(args) };
+    const target = { name, context, readProject: () => readProject(args, name) };
     if (action === 'push') {
       const fleet = await (await readSenderSettings(target, io)).open();
       const code = print(name, await snapshotSender(fleet, name, { context })(), io);

@@ -40,7 +40,8 @@ export const joinFleet: Verb = defineVerb({
     ['postern join prod --context prod --rotate', 'somebody may have seen the token'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const [name, project] = [clusterName(args), await readProject(args)];
+    const name = clusterName(args);
+    const project = await readProject(args, name);
     const context = args.text('context') ?? declaredIn(project, name)?.context ?? name;
     const image = project.image ?? (await releasedImage(project.folder));
     const isPrinted = args.text('output') === 'yaml';

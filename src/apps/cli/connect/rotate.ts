@@ -31,7 +31,7 @@ export const rotate: Verb = defineVerb({
   async run(args, io): Promise<ExitCode> {
     const [name, context] = [clusterName(args), args.text('context')];
     const step = await rotateToken(
-      await fleetOf(args, io),
+      await fleetOf(args, io, name),
       name,
       context === undefined ? {} : { context },
       args.given('again'),

@@ -25,7 +25,7 @@ export const rollback: Verb = defineVerb({
     ['postern rollback stable --to 12', 'to a known revision'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const { project } = await readUsableProject(args, io);
+    const { project } = await readUsableProject(args, io, ['store', 'channel', 'publicKeys', 'signingKey']);
     const fleet = await openFleet(project, io, { isDeployed: args.given('deployed') });
     const [name = fleet.project.channel, ...more] = args.paths;
     if (more.length > 0) throw new InputError('give one channel');

@@ -34,7 +34,13 @@ export const suspend: Verb = defineVerb({
     ['postern suspend --all', 'the function is down, and clusters fail closed'],
   ],
   async run(args, io): Promise<ExitCode> {
-    const { project, skipped } = await readUsableProject(args, io);
+    const needs = [
+      'out',
+      'clusters',
+      'clusterFolder',
+      ...(args.given('selector') ? ['clusterDefaults', 'labels'] : []),
+    ];
+    const { project, skipped } = await readUsableProject(args, io, needs);
     // The cluster itself is the faster way, so --context wins over `out` of postern.yaml.
     const out = args.text('out') ?? (args.given('context') ? undefined : project.out);
     if (args.given('out') && args.given('context')) throw new InputError('give only one of --out and --context');

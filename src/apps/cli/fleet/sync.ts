@@ -3,7 +3,7 @@
 import { type ExitCode, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Fleet, fleetImpact, syncFleet, undeclaredClusters } from '#fleet/operations';
-import { declareClusters, withDefaults } from '#fleet/project';
+import { declareClusters, refuseBroken, withDefaults } from '#fleet/project';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
 import { FLEET_FLAGS, FORGET_FLAG, fleetOf, STALE_FLAG } from '../fleet-flags.ts';
 import { KUBERNETES_FLAG } from '../kubernetes-version.ts';
@@ -116,6 +116,8 @@ export const sync: Verb = defineVerb({
     const built = await buildBundle(opened.project, args, say, io);
     if (!built) return 1;
     const renews = args.given('renew-certificate');
+    // A cluster that was left out would not trust the new certificate.
+    if (renews) refuseBroken(opened.project);
     const run = async (fleet: Fleet): Promise<ExitCode> => {
       const result = await syncFleet(fleet, {
         ...built,

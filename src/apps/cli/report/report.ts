@@ -52,6 +52,7 @@ export const report: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     const project = await readProject(args);
+    for (const message of project.broken?.values() ?? []) io.err(`warning: ${oneLine(message)}\n`);
     const now = io.now();
     const age = durationOf(args, 'prune');
     if (age !== undefined) return prune(project, now - age, io);

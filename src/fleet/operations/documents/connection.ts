@@ -193,5 +193,6 @@ export function serviceReference(text: string): ServiceReference {
 
 /** Whether a cluster got its manifests through Git, and is no longer declared. It may be gone, and keeps its token until `disconnect`. */
 export function hasLeft(project: Project, name: string, cluster: Cluster): boolean {
+  if (project.broken?.has(name)) return false;
   return !declaredIn(project, name) && connectionOf(name, cluster).record.out !== undefined;
 }

@@ -35,9 +35,15 @@ export interface Diagnosis {
 /** One cluster, or without a name all that are connected or declared. Throws `InputError` when there is none. */
 export async function diagnose(fleet: Fleet, name?: string, context?: string): Promise<Diagnosis> {
   const { store, project, progress } = fleet;
-  if (name !== undefined && !declaredIn(project, name)) await existingCluster(store, name);
+  if (name !== undefined && !declaredIn(project, name) && !project.broken?.has(name))
+    await existingCluster(store, name);
   const stored = await readClusters(store);
-  const all = new Set([...stored.clusters.keys(), ...stored.unreadable.keys(), ...Object.keys(project.clusters)]);
+  const all = new Set([
+    ...stored.clusters.keys(),
+    ...stored.unreadable.keys(),
+    ...Object.keys(project.clusters),
+    ...(project.broken?.keys() ?? []),
+  ]);
   const names = name === undefined ? [...all].sort() : [name];
   if (names.length === 0) throw new InputError('neither the store nor postern.yaml has a cluster');
   const usesUrl = (cluster: string): boolean =>
@@ -45,6 +51,9 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const callsUrl = names.some(usesUrl);
   const functionFailure = callsUrl ? await functionOutage(fleet) : undefined;
   const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
+    const message = project.broken?.get(one);
+    if (message !== undefined) return { name: one, findings: [{ check: 'cluster', result: 'failed', message }] };
+
     const cluster = stored.clusters.get(one);
     if (name === undefined && cluster && hasLeft(project, one, cluster))
       return { name: one, findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }] };

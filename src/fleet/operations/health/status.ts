@@ -136,9 +136,11 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   );
   const fix = await syncFix(fleet, stored.clusters);
   const notConnected: Health = { state: 'pending', reason: `it is not connected yet: ${fix}` };
+  const unusable = new Map([...stored.unreadable, ...(project.broken ?? [])]);
+  const usable = [...stored.clusters].filter(([name]) => !unusable.has(name));
   const all: readonly ClusterStatus[] = [
-    ...(await pMap(stored.clusters, statusOf, IN_PARALLEL)),
-    ...[...stored.unreadable].map(([name, why]) => ({ name, channel: '-', tokens: 0, ...failing(why) })),
+    ...(await pMap(usable, statusOf, IN_PARALLEL)),
+    ...[...unusable].map(([name, why]) => ({ name, channel: '-', tokens: 0, ...failing(why) })),
     ...unconnected.map(([name, { channel = project.channel }]) => ({ name, channel, tokens: 0, ...notConnected })),
   ];
   const clusters = all.map((one) => (one.state === 'failing' ? { ...one, problem: one.reason } : one));

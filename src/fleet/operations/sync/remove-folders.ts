@@ -22,6 +22,9 @@ interface Removals {
 
 /** The undeclared clusters that have a folder in `out`. Only those that this store knows: another project may write to the same place. */
 export async function undeclaredFolders(fleet: Fleet, out: string): Promise<readonly string[]> {
+  // A stray file or folder can hold the declaration of any cluster.
+  if (fleet.project.broken) return [];
+
   const names: string[] = [];
   for (const name of await clusterNames(fleet.store))
     if (!declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name), true))) names.push(name);

@@ -2,12 +2,12 @@
 
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
-import type { DeclaredCluster, Project } from '#fleet/project';
+import { type DeclaredCluster, type Project, refuseBroken } from '#fleet/project';
 import { type Channel, type Cluster, decodeBundle, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
-import { declarationOf, declaredIn, hasLeft } from '../documents/connection.ts';
+import { connectionOf, declarationOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
 import { Overtaken, withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
@@ -57,8 +57,12 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const declared = Object.entries(project.clusters);
   const { clusters: stored } = await readClusters(store);
   const others = undeclaredAmong(project, stored);
-  const [undeclared, all] = [Object.keys(others), { ...others, ...project.clusters }];
+  const [undeclared, all] = [
+    Object.keys(others).filter((name) => !project.broken?.has(name)),
+    { ...others, ...project.clusters },
+  ];
   const adopt = syncCommand(project, out, '--adopt');
+  const broken = brokenResults(project, stored);
   if (declared.length === 0 && !(await hasLastClusterLeft(fleet, stored, out))) {
     const fix =
       undeclared.length > 0 ? `${adopt} adds those that are connected` : 'add `clusters: {prod: {context: prod}}`';
@@ -138,10 +142,20 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   return {
     moves,
     ...(withheld && { withheld }),
-    clusters: [...clusters, ...kept],
+    clusters: [...clusters, ...kept, ...broken],
     ...common,
     ...(out !== undefined && { out, removed }),
   };
+}
+
+/** A failure for each file with an error. Throws `InputError` if no other cluster can be synced without that file. */
+function brokenResults(project: Project, stored: ReadonlyMap<string, Cluster>): readonly ClusterResult[] {
+  return [...(project.broken ?? [])].map(([name, failure]) => {
+    // The image of the release counts only while a cluster asks for a Pod. Without it, the others would lose their senders.
+    const losesImage = project.image === undefined && connectionOf(name, stored.get(name)).record.hasSender;
+    if (losesImage || Object.keys(project.clusters).length === 0) throw new InputError(failure);
+    return { name, actions: [], diagnostics: [], failure };
+  });
 }
 
 /** A project that loses several clusters at once, and has none left, has more likely lost its folder of clusters. */
@@ -155,11 +169,12 @@ async function hasLastClusterLeft(
   return haveAllLeft && (await undeclaredFolders(fleet, out)).length <= 1;
 }
 
-/** The declarations that take over the connected clusters which postern.yaml lacks. */
+/** The declarations that take over the connected clusters which postern.yaml lacks. Throws `InputError` while a file has an error. */
 export async function undeclaredClusters({
   project,
   store,
 }: Fleet): Promise<Readonly<Record<string, DeclaredCluster>>> {
+  refuseBroken(project);
   return undeclaredAmong(project, (await readClusters(store)).clusters);
 }
 
