@@ -83,16 +83,12 @@ export function driftOf(input: DriftInput): Drift {
     ownedWebhooks({ configurations }),
     connection.provider,
   );
-  const changed = isMoving ? undefined : firstOf(webhooks);
+  const declared = configurations.map(({ object }) => object);
+  const edits = [...webhooks.apply.map(referenceOf), ...webhooks.prune].map((changed) =>
+    editOf(changed, declared, installed, connection.provider),
+  );
   return {
-    edited:
-      changed &&
-      editOf(
-        changed,
-        configurations.map(({ object }) => object),
-        installed,
-        connection.provider,
-      ),
+    edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
     setting:
       changes.find((one) => one.pending)?.pending ??
       (lacksToken ? 'the function does not know its new token yet' : undefined),
@@ -107,6 +103,11 @@ export function driftOf(input: DriftInput): Drift {
         ),
       ),
   };
+}
+
+/** While a cluster waits for a new address or certificate, its old one is no edit. */
+function withoutAddress(edit: WebhookEdit): WebhookEdit {
+  return { ...edit, fields: edit.fields.filter((field) => !field.endsWith('.clientConfig')) };
 }
 
 /** A cluster that postern.yaml lacks does not follow the project's defaults either. */
