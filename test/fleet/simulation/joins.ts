@@ -2,12 +2,13 @@
 import { joinCluster } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { readSigningKey } from '#runtime/bundle';
+import { URL } from './site.ts';
 
 /** Runs `postern join`, with `--rotate` for a cluster that has joined. Returns the commit with its file. */
 export async function joined(site, commit, name) {
   const { clusters, number } = commit;
   const request = { name, context: name, rotates: clusters[name].credentials !== undefined };
-  const { fields } = await joinCluster({ clusters, out: 'out' }, site.clusters[name].client, request);
+  const { fields } = await joinCluster({ clusters, url: URL, out: 'out' }, site.clusters[name].client, request);
   return {
     ...commit,
     number: number + 1,

@@ -10,7 +10,7 @@ import { STORED } from '../operations/model-steps.ts';
 import { NAMES } from './commits.ts';
 
 export const REFRESH_MS = 15_000;
-const URL = 'https://postern.test';
+export const URL = 'https://postern.test';
 const sealing = await createSealingKey();
 
 /** `skewMs` is how far the clock of the second instance is off. `broken` changes a part, to see that the simulation notices. */
