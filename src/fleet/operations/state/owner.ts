@@ -30,7 +30,7 @@ export async function otherOwnerOf(
   const name = seen.otherName ?? seenAs;
   const installed = name === seenAs ? seen : await installedIn(client, name);
   const endpoint = endpointOf(installed.configurations);
-  if (!endpoint || (await knowsToken(claimant, name, installed))) return undefined;
+  if (!endpoint) return undefined;
 
   const { project } = claimant;
   const { service } = declaredIn(project, name) ?? declaredIn(project, seenAs) ?? {};
@@ -38,8 +38,10 @@ export async function otherOwnerOf(
   if (endpoint.address === project.url || (service !== undefined && callsService(service))) {
     // Two laptops have the same address, such as host.docker.internal, but each has its own certificate.
     const isOther = areUnrelated(endpoint.certificate, await claimant.certificate());
-    return isOther ? `${endpoint.address} with another certificate` : undefined;
+    if (!isOther || (await knowsToken(claimant, name, installed))) return undefined;
+    return `${endpoint.address} with another certificate`;
   }
+  if (await knowsToken(claimant, name, installed)) return undefined;
 
   const address = (callsService(LOCAL_SERVICE) && (await functionOfSender(client))) || endpoint.address;
   return address === project.url ? undefined : address;
