@@ -3,9 +3,10 @@ import { BlockList, isIP } from 'node:net';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Empty without a proxy. */
+/** Empty without a proxy. A SOCKS proxy, as of `ssh -D`, is left to kubectl. */
 export function proxyAddress(env: Variables = process.env): string {
-  return (env['HTTPS_PROXY'] || env['https_proxy'] || '').trim();
+  const address = (env['HTTPS_PROXY'] || env['https_proxy'] || '').trim();
+  return /^socks\w*:\/\//i.test(address) ? '' : address;
 }
 
 /** `undefined` for a direct connection. Throws for a proxy that cannot be used; the message lacks its address, which can hold a password. */

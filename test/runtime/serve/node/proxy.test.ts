@@ -35,7 +35,11 @@ it.each([
   expect(proxyFor(host, 443, { https_proxy: 'proxy.test:3128', no_proxy }) !== undefined).toBe(expected);
 });
 
-it.each(['socks5://me:secret@proxy.test', 'http://me:secret@'])('%s is refused without its password', (HTTPS_PROXY) => {
+it.each(['socks5://proxy.test', 'socks5h://proxy.test'])('%s is left to kubectl', (HTTPS_PROXY) => {
+  expect(proxyFor('a.test', 443, { HTTPS_PROXY })).toBeUndefined();
+});
+
+it.each(['ftp://me:secret@proxy.test', 'http://me:secret@'])('%s is refused without its password', (HTTPS_PROXY) => {
   expect(() => proxyFor('a.test', 443, { HTTPS_PROXY })).toThrow(/^HTTPS_PROXY must be(?!.*secret)/);
 });
 
