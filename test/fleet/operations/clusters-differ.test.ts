@@ -79,6 +79,30 @@ describe('when a binding names a namespace that the cluster lacks', () => {
   });
 });
 
+it.each([
+  ['was deleted', (prod) => prod.objects.delete('Namespace logging')],
+  [
+    'is being deleted',
+    (prod) => Object.assign(prod.objects.get('Namespace logging').metadata, { deletionTimestamp: 'now' }),
+  ],
+])("when a param's namespace %s with its Role, the binding finds no param", async (_, remove) => {
+  const fleet = await joined();
+  const manifests = [reading({ ...IN_LOGGING, parameterNotFoundAction: 'Deny' })];
+  fleet.prod.put(namespace('logging'), object('ConfigMap', 'names', 'logging'));
+  await fleet.deliver(manifests);
+  await fleet.deliver(manifests);
+
+  remove(fleet.prod);
+  const { list } = fleet.prod.client;
+  fleet.prod.client.list = (query) =>
+    query.namespace === 'logging' ? Promise.reject(new ClusterError('forbidden', 'forbidden')) : list(query);
+  await fleet.report();
+  expect(await fleet.verdicts()).toEqual(['denied', 'denied']);
+
+  await fleet.sync(manifests);
+  expect(await fleet.textOf('facts.yaml')).not.toContain('namespace: logging');
+});
+
 it('the Roles of earlier files stay while the store has no snapshot', async () => {
   const fleet = await joined();
   fleet.prod.put(namespace('logging'));

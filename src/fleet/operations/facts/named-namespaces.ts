@@ -1,5 +1,6 @@
 /** The namespaces that params and look-ups name. One cluster of a fleet can have them, and another not. */
 import { type ClusterClient, hasCode } from '#authoring/cluster';
+import { type JsonObject, stringAt } from '#engine/values';
 import type { FactsScope } from '#runtime/facts';
 
 /** The API server makes the first four by itself, and postern the last. */
@@ -20,9 +21,31 @@ export async function findNamespaces(
 ): Promise<ReadonlyMap<string, boolean | undefined>> {
   const searches = names.map((name) =>
     client.list({ resource: 'namespaces', name }).then(
-      (found) => [name, found.length > 0] as const,
+      (found) => [name, found.some(isLive)] as const,
       (error: unknown) => (hasCode(error, 'forbidden') ? ([name, undefined] as const) : Promise.reject(error)),
     ),
   );
   return new Map<string, boolean | undefined>(await Promise.all(searches));
+}
+
+/** A namespace that is being deleted loses its Roles, and takes no new ones. */
+function isLive(namespace: JsonObject): boolean {
+  return stringAt(namespace, 'metadata', 'deletionTimestamp') === '';
+}
+
+/**
+ * A client that finds nothing where it may not list because the namespace is gone, and its Role with it. As a failure
+ * that would leave bindings undecided, and admit what `parameterNotFoundAction: Deny` denies.
+ */
+export function withAbsentNamespaces(
+  client: Pick<ClusterClient, 'list'>,
+  named: ReadonlyMap<string, boolean | undefined>,
+): Pick<ClusterClient, 'list'> {
+  return {
+    list: (query) =>
+      client.list(query).catch((error: unknown) => {
+        if (hasCode(error, 'forbidden') && named.get(query.namespace ?? '') === false) return [];
+        throw error;
+      }),
+  };
 }

@@ -15,7 +15,6 @@ import type { CompiledLookup } from '#engine/policy';
 import { isObject, type JsonObject, own, stringAt } from '#engine/values';
 import {
   type FactsScope,
-  isSecret,
   matchesAnySelector,
   NARROWING_KEY,
   OVERSIZED,
@@ -29,6 +28,7 @@ import {
   withOnlyAnnotations,
 } from '#runtime/facts';
 
+import { withAbsentNamespaces } from './named-namespaces.ts';
 import { readLookups } from './read-lookups.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -47,27 +47,24 @@ type Lister = Pick<ClusterClient, 'list'>;
 
 /** `named` says which namespaces of the scope the cluster has, as far as that is known. */
 export async function readFacts(
-  client: Lister,
+  lister: Lister,
   scope: FactsScope,
   provider: Provider,
   named: ReadonlyMap<string, boolean | undefined> = new Map(),
 ): Promise<ReadFacts> {
+  const client = withAbsentNamespaces(lister, named);
   const { narrowing } = scope;
   const failures = new Set<Error>();
   const list = (query: Query): Promise<readonly JsonObject[] | undefined> =>
     client.list(query).catch((error: Error) => void failures.add(error));
 
   const unserved = new Set<string>();
-  const listParams = async (param: ParamScope): Promise<readonly JsonObject[] | undefined> => {
-    // No Role can give the right to read Secrets in a namespace that does not exist.
-    if (isSecret(param) && named.get(param.namespace ?? '') === false) return [];
-
-    return client.list(paramQuery(param)).catch((error: Error) => {
+  const listParams = (param: ParamScope): Promise<readonly JsonObject[] | undefined> =>
+    client.list(paramQuery(param)).catch((error: Error) => {
       if (!hasCode(error, 'not-served')) return void failures.add(error);
       unserved.add(`${param.apiVersion}/${param.kind}`);
       return [];
     });
-  };
 
   // Namespaces first: a param is absent only if it was looked for after its namespace was there.
   const namespaces = listsNamespaces(scope) ? await list({ resource: 'namespaces' }) : undefined;
