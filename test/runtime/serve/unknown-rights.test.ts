@@ -35,7 +35,7 @@ it.each([
   [
     'depends on it, and ignores failures, is skipped',
     mutation('m', `string(${may('use')})`, IGNORE),
-    admitted('not decided'),
+    admitted('not decided: RBAC does not grant'),
   ],
   ['is the same either way applies', mutation('m', `string(${may('use')} || true)`), { patch: expect.any(String) }],
 ])('a patch that %s', async (_, manifests, expected) => {

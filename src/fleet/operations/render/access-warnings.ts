@@ -16,7 +16,7 @@ export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolici
   return [...new Set(inexact.map(({ name }) => name))].map((name) => ({
     severity: 'warning',
     code: 'unknown-right',
-    message: `the webhooks cannot answer each \`authorizer\` check of \`${name}\`, so a request that needs a right from the provider's IAM is denied`,
+    message: `the webhooks cannot answer each \`authorizer\` check of \`${name}\`, so rights from the provider's IAM do not count for it, and a request that needs one can be denied`,
     help: 'grant that right by RBAC, use live facts, or rewrite the check: docs/reference/limits.md#access-checks',
   }));
 }

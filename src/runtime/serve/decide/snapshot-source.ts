@@ -96,11 +96,13 @@ function answerOrNote(snapshot: Snapshot, needs: Needs, reads: SnapshotReads): F
   try {
     return answerFrom(snapshot, needs);
   } catch (error) {
-    if (error instanceof NotInSnapshot) {
-      // A snapshot of store format 1 does not list the namespaces, so there the fact may not exist at all.
-      if (!error.right) reads.lacksNamespace = snapshot.created !== undefined;
-      else if (snapshot.rbac) reads.unknownRight = error.right;
+    if (error instanceof NotInSnapshot && error.right && snapshot.rbac) {
+      reads.unknownRight = error.right;
+      throw new FactError('not-covered', unknownRightText(error.right));
     }
+
+    // A snapshot of store format 1 does not list the namespaces, so there the fact may not exist at all.
+    if (error instanceof NotInSnapshot && !error.right) reads.lacksNamespace = snapshot.created !== undefined;
 
     if (!needs.params.some(isSecret) || snapshot.params.has('v1/Secret')) throw error;
     throw new FactError(
@@ -108,4 +110,10 @@ function answerOrNote(snapshot: Snapshot, needs: Needs, reads: SnapshotReads): F
       'Secrets as params need `--secret-params` for the cluster, and POSTERN_UNSEALING_KEY for the function',
     );
   }
+}
+
+/** It names no URL path: an expression may build that from secret data. */
+export function unknownRightText({ verb, resource }: AccessNeed): string {
+  const right = `${verb} ${resource?.resource ?? 'a URL path'}`;
+  return `RBAC does not grant the right to ${right}, and the function cannot ask the cluster's other authorizers`;
 }

@@ -7,7 +7,7 @@
 import type { AccessNeed, Facts, Skipped, Undecided } from '#engine/policy';
 import { stringifyJson } from '#engine/values';
 import { type Decided, decide, isDenial, type Question } from '#runtime/review';
-import type { SnapshotReads } from './snapshot-source.ts';
+import { type SnapshotReads, unknownRightText } from './snapshot-source.ts';
 
 /** Enough for every combination of four rights. */
 const MAX_DECISIONS = 31;
@@ -29,11 +29,16 @@ export async function decideWithUnknownRights(
   const first = await decideWith(question.access ?? new Map());
   if (!first.right) return first.result;
 
-  const cause = causeOf(first.right);
+  const cause = unknownRightText(first.right);
   const skipped = ('kind' in first.result && first.result.skipped) || [];
-  const mustDeny = skipped.some((binding) => question.phase === 'validate' || isStrict(binding));
-  const inexact: Result = mustDeny
-    ? { ...first.result, kind: 'undecided', message: cause, isDenied: true }
+  const denying = skipped.find((binding) => question.phase === 'validate' || isStrict(binding));
+  const inexact: Result = denying
+    ? {
+        ...first.result,
+        kind: 'undecided',
+        message: `policy '${denying.policy}' cannot be decided: ${cause}`,
+        isDenied: true,
+      }
     : first.result;
 
   // Depth first and "no" first: that is the likely answer, so its message or its warnings are sent.
@@ -60,12 +65,6 @@ function bothAnswers(known: Facts['access'], { key }: AccessNeed): Facts['access
 
 function patchOf(result: Result): string {
   return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
-}
-
-/** It names no URL path: an expression may build that from secret data. */
-function causeOf({ verb, resource }: AccessNeed): string {
-  const right = `${verb} ${resource?.resource ?? 'a URL path'}`;
-  return `RBAC does not grant the right to ${right}, and the function cannot ask the cluster's other authorizers`;
 }
 
 function withCause(denial: Result, cause: string): Result {
