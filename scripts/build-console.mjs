@@ -15,6 +15,7 @@ const LATE = [
   [/^\.\/attestors\/attestors\.ts$/, ['compileAttestors']],
   [/^\.\/exceptions\.ts$/, ['compileExceptions'], /src\/compiler\/compile\/compile-policies/],
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
+  [/^\.\/value-index\.ts$/, ['objectsWhere'], /snapshot-objects/],
   [/^\.\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];
 

@@ -8,7 +8,6 @@ export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED
 export { projection, tooLarge } from './projection.ts';
 export { readRbac } from './rbac.ts';
 export {
-  FACTS_SCOPE,
   type FactsScope,
   holdsScope,
   isEmptyScope,
@@ -20,6 +19,7 @@ export {
   paramScopeOf,
   scopeOf,
 } from './scope.ts';
+export { FACTS_SCOPE } from './scope-schema.ts';
 export { withSenderNote } from './sender-note.ts';
 export {
   answerFrom,

@@ -18,7 +18,8 @@ import { FactError } from './fact-source.ts';
 import { NARROWING_KEY } from './narrowing.ts';
 import { fromNameList, UNSERVED_KINDS, unservedKind } from './presence.ts';
 import { decideByRbac, type Rbac, readRbac } from './rbac.ts';
-import { FACTS_SCOPE, type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scope.ts';
+import { type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scope.ts';
+import { FACTS_SCOPE } from './scope-schema.ts';
 import { SENDER_NOTE, SENDER_NOTE_KEY, type SenderNote } from './sender-note.ts';
 import { objectsIn } from './snapshot-objects.ts';
 

@@ -1,0 +1,35 @@
+/** A scope of facts as it is stored. In a file of its own, because the playground reads none and need not load this. */
+import * as v from 'valibot';
+import type { Read } from '#engine/schema';
+import { NARROWING } from './narrowing.ts';
+
+const PARAM_SCOPE = v.strictObject({
+  apiVersion: v.string(),
+  kind: v.string(),
+  resource: v.string(),
+  namespaced: v.boolean(),
+  /** Absent for a namespaced kind: that of each request, so all. */
+  namespace: v.exactOptional(v.string()),
+  /** Either a name, or a selector as kubectl takes it. The empty selector is for all objects. */
+  name: v.exactOptional(v.string()),
+  selector: v.exactOptional(v.string()),
+});
+export type ParamScope = Read<typeof PARAM_SCOPE>;
+
+/** A `CompiledLookup`. */
+const LOOKUP_SCOPE = v.strictObject({
+  ...v.omit(PARAM_SCOPE, ['selector']).entries,
+  verb: v.picklist(['get', 'list']),
+  fields: v.array(v.array(v.string())),
+});
+
+export const FACTS_SCOPE = v.strictObject({
+  namespaces: v.boolean(),
+  access: v.boolean(),
+  params: v.array(PARAM_SCOPE),
+  /** Since format 3; never empty. */
+  lookups: v.exactOptional(v.array(LOOKUP_SCOPE)),
+  /** Since format 7, and only for snapshots; never empty. */
+  narrowing: v.exactOptional(NARROWING),
+});
+export type FactsScope = Read<typeof FACTS_SCOPE>;
