@@ -98,7 +98,11 @@ it.each([
   ],
   [
     'another project has the same store',
-    ({ init }) => init('staging', 'one'),
+    // `init` itself refuses that store.
+    async ({ init, run }) => {
+      await init('staging', 'two');
+      await run("sed -i 's#s3://two#s3://one#' staging/postern.yaml");
+    },
     'staging/postern.yaml has the same store',
   ],
   [

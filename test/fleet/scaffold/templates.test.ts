@@ -46,7 +46,7 @@ beforeAll(async () => {
   }
   await mkdir(at('shared/.git'), { recursive: true });
   for (const name of ['production', 'staging'])
-    await postern(['init', at(`shared/${name}`), ...FLAGS.gitops], testIo());
+    await postern(['init', at(`shared/${name}`), '--store', `s3://${name}`, '--gitops'], testIo());
 }, 60_000);
 afterAll(() => rm(parent, { recursive: true, force: true }));
 

@@ -11,6 +11,7 @@ const REMEDIES = {
   republish: 'Publish policies that a rollback took back',
   'no-publish': 'Only update the clusters, and keep a canary, shadow or rollback',
   'allow-stale': 'Go on although the branch lacks the commit that was last published',
+  'take-over': 'Replace the webhooks of another project',
   'forget-previous': 'Drop what the webhooks keep for a rollback',
   deployed: 'The new function is deployed, although the job cannot reach it',
 } as const;
@@ -91,7 +92,7 @@ export function actionStep(env: object, out: string | undefined): object {
     run: `postern() { ${COMMAND} "$@" | tee -a "$GITHUB_STEP_SUMMARY"; }
 read -ra words <<< "$TARGET"
 allow=${ifChecked('allow-any-loss')}
-sync() { postern sync -o markdown ${ifChecked('allow-stale', 'forget-previous', 'deployed')} "$@"; }
+sync() { postern sync -o markdown ${ifChecked('allow-stale', 'forget-previous', 'deployed', 'take-over')} "$@"; }
 publish() { sync "\${allow:---allow-deletion}" ${ifChecked('republish')} "$@"; }
 case $ACTION in
 ${cases.join('')}esac
