@@ -7,6 +7,7 @@
  *     const host = await startLambdaHost({ quota: 10, tls });
  *     await host.deploy({ POSTERN_PUBLIC_KEYS });
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startBucket, startFront } from './common.ts';
 import { type PackagedFunction, packagedFunction } from './lambda-archive.ts';
 import { functionUrlEvent } from './lambda-events.ts';
@@ -22,11 +23,21 @@ interface LambdaOptions {
   readonly tls?: { cert: string; key: string };
   /** Concurrent requests. Many new accounts have ten. */
   readonly quota?: number;
+  /**
+   * Instances that start, and answer a first request, before a deployment takes over. On Lambda a start has its own CPU.
+   * Here it shares two cores with other tests, and can take longer than a webhook's timeout.
+   */
+  readonly provisioned?: number;
   /** Makes the event of a request when that arrives. */
   readonly eventOf?: typeof functionUrlEvent;
 }
 
-export async function startLambdaHost({ tls, quota = 1000, eventOf = functionUrlEvent }: LambdaOptions = {}) {
+export async function startLambdaHost({
+  tls,
+  quota = 1000,
+  provisioned = 0,
+  eventOf = functionUrlEvent,
+}: LambdaOptions = {}) {
   const runtime = await lambdaRuntime();
   const instances = new Set();
   /** The code, its variables, and its idle instances. */
@@ -41,8 +52,19 @@ export async function startLambdaHost({ tls, quota = 1000, eventOf = functionUrl
     return instance;
   }
 
+  async function provision(version) {
+    const instance = await addInstance(version);
+    await instance.invoke(JSON.stringify(functionUrlEvent({ method: 'GET', path: '/healthz', headers: {}, body: '' })));
+    version.idle.push(instance);
+  }
+
   async function invoke(event: string) {
+    // Most calls take milliseconds, so an instance is usually free again long before a new one has started.
+    for (let turn = 0; provisioned > 0 && deployment?.idle.length === 0 && turn < 50; turn++) await sleep(20);
+
     const version = deployment;
+    if (!version) return undefined;
+
     version.idle = version.idle.filter(({ isAlive }) => isAlive);
     const instance = version.idle.pop() ?? (await addInstance(version));
 
@@ -88,8 +110,11 @@ export async function startLambdaHost({ tls, quota = 1000, eventOf = functionUrl
     async deploy(variables: Record<string, string>, packaged?: PackagedFunction) {
       const code = packaged ?? (await packagedFunction());
       const defaults = { ...code.Environment?.Variables, ...host.storeVariables, POSTERN_BUCKET: host.bucket.bucket };
+      const next = { runtime, code, variables: { ...defaults, ...variables }, idle: [] };
+      await Promise.all(Array.from({ length: provisioned }, () => provision(next)));
+
       const outdated = deployment?.idle ?? [];
-      deployment = { runtime, code, variables: { ...defaults, ...variables }, idle: [] };
+      deployment = next;
 
       await Promise.all(outdated.map((instance) => instance.kill()));
       host.logs.length = 0;

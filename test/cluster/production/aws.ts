@@ -14,7 +14,10 @@ import { awsCli, emptyAccount } from './aws-cli.ts';
 import { byCommand } from './stand-ins.ts';
 
 export async function startAws(folder, programs, tls) {
-  const [s3, lambda] = await Promise.all([startS3Server(programs), startLambdaHost({ tls, eventOf: eventByCaller })]);
+  const [s3, lambda] = await Promise.all([
+    startS3Server(programs),
+    startLambdaHost({ tls, eventOf: eventByCaller, provisioned: 4 }),
+  ]);
   const gateway = await startGateway(Number(new URL(s3.endpoint).port), s3.credentials.accessKeyId);
   const trusts = new Map();
   const packages = new Map();
@@ -48,7 +51,6 @@ export async function startAws(folder, programs, tls) {
       { ...wanted.Environment.Variables, ...network, ...as('function'), AWS_REGION: s3.region },
       wanted,
     );
-    await lambda.warm();
     return 'Service deployed\n';
   }
 
