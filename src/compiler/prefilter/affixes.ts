@@ -35,19 +35,21 @@ export function templateOf(tests: readonly Test[]): Template {
   });
 
   const names = new Map(slots.map(({ literal, name }) => [literal, name]));
+  const withSlots = new Map<string, Node>();
   for (const [text, tree] of trees) {
     const used = affixesIn(tree).map((affix) => names.get(affix.text));
-    if (used.length > 0)
-      trees.set(
-        text,
-        templates(`${used} ${text}`, () => withVariables(tree, names)),
-      );
+    if (used.length === 0) continue;
+
+    const template = templates(`${used} ${text}`, () => withVariables(tree, names));
+    withSlots.set(text, template);
   }
 
   const literalsByName = new Map(slots.map(({ literal, name }) => [name, literal]));
   return {
-    tests:
-      slots.length === 0 ? tests : tests.map((test) => ({ ...test, objects: trees.get(test.objects.text) as Node })),
+    tests: tests.map((test) => {
+      const objects = withSlots.get(test.objects.text);
+      return objects ? { ...test, objects } : test;
+    }),
     variables: new Map(slots.map(({ name, maxLength }) => [name, { ...STRING, maxLength }])),
     fill: (text) => text.replace(VARIABLE, (name) => literalsByName.get(name) as string),
   };

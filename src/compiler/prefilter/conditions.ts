@@ -32,7 +32,7 @@ export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
 
 export interface Condition {
   readonly text: string;
-  /** Shorter expressions that all compile only if the text does. Clusters with other exceptions share the longest. */
+  /** Shorter expressions that all compile only if the text does. Clusters with other exceptions share them. */
   readonly pieces: readonly string[];
 }
 
@@ -82,7 +82,7 @@ function conditionFor(
   cases: Shard['cases'],
   { also, lookUp, ...sizes }: ConditionOptions,
 ): Condition {
-  const { marks, cost } = lookUp(tests);
+  const { marks, sample, cost } = lookUp(tests);
   const limit = PER_CALL_LIMIT - FRAME_COST - Math.ceil(cost / LOOK_UP_STEP) * LOOK_UP_STEP;
 
   const template = templateOf(tests);
@@ -104,7 +104,7 @@ function conditionFor(
   const framed = (value: Node, inner: Node): string => or(also, binding(EXCEPTED.name, value, inner)).text;
   return {
     text: framed(marks, finished(body, template.fill)),
-    pieces: [framed(constant(''), finished(body, withEmptyAffixes)), framed(marks, HAS_EXCEPTION)],
+    pieces: [framed(constant(''), finished(body, withEmptyAffixes)), framed(sample, HAS_EXCEPTION)],
   };
 }
 

@@ -3,6 +3,7 @@ import { environment, type VariableDeclaration } from '#compiler/compile/compile
 import type { CelType } from '#engine/cel';
 import { CelError, type Value } from '#engine/cel/runtime.ts';
 import { type CompiledExpression, isExtension } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import type { Evaluator } from './constants.ts';
 import type { Subject } from './subject.ts';
 import {
@@ -30,6 +31,9 @@ export interface PolicyTrees {
 
 const REQUEST_NAMES = ['object', 'oldObject', 'request'];
 
+/** By the path of an expression. They are the same for all bindings and params of a policy. */
+const unfolded = memoFor<ReturnType<typeof readTree>>();
+
 /** `param` is `undefined` if the filter does not know it. */
 export function policyTrees(
   { policy, kubernetes, scopes }: Subject,
@@ -56,7 +60,9 @@ export function policyTrees(
       const isFolded = value !== undefined && !(value instanceof CelError) && hasLiteral(value);
       return isFolded ? constant(value) : mapArgs(tree, fold);
     };
-    const found = 'error' in expression ? undefined : readTree(expression.source, env, ['spec', ...path]);
+    const found = unfolded(policy, `${kubernetes} ${path}`, () =>
+      'error' in expression ? undefined : readTree(expression.source, env, ['spec', ...path]),
+    );
     if (!found) return { tree: unknown('an expression does not compile', { path: ['spec', ...path] }) };
     return { tree: fold(found.tree), type: found.type };
   };

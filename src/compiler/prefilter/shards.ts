@@ -5,7 +5,7 @@
  *
  * INVARIANT: a request is sent by at most one shard, and in the API version in which the whole webhook would send it.
  */
-import { groupBy, groupsOf } from '#engine/values';
+import { groupBy, groupsOf, memo } from '#engine/values';
 import { commonRule, mergeRules, type Rule } from '#engine/webhook';
 import { type Case, casesOf, hasWildcard, operationsOf } from './cases.ts';
 import { lengthOfTests, type Test } from './tests.ts';
@@ -82,11 +82,12 @@ interface CaseGroup {
 function groupsWorthAShard(webhook: WholeWebhook, split: Split): readonly CaseGroup[] {
   const distinct = groupsOf(webhook.cases, ({ key }) => key).map(([first]) => first);
   const movable = distinct.filter((candidate) => canMove(candidate, webhook));
+  const testsByCase = groupBy(webhook.tests, ({ of }) => of.key);
   const groups = [...groupBy(movable, (moved) => shardName(moved, split))].map(([name, cases]) => ({
     name,
     cases,
     hasPods: cases.some(({ template }) => template),
-    length: lengthOfTests(testsFor(cases, webhook.tests)),
+    length: lengthOfTests(cases.flatMap(({ key }) => testsByCase.get(key) ?? [])),
   }));
 
   const longest = groups
@@ -111,15 +112,22 @@ function shardName(moved: Case, { nameOfPods }: Split): string {
   return /[a-z\d]{1,40}/.exec((moved.family || moved.group || '').toLowerCase())?.[0] ?? 'core';
 }
 
+/** Exceptions and params do not change these, so most clusters have the same. A routing has about twenty. */
+const shardRules = memo<readonly Rule[]>(400);
+
 /** k8s: the first rule that matches decides the version. So each rule is narrowed by itself, and keeps its place. */
 function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cases: readonly Case[]): Shard {
   const caseRules = cases.map(ruleOf);
+  const ownRules = shardRules(JSON.stringify([rules, caseRules]), () =>
+    rules.flatMap((rule) => mergeRules(caseRules.flatMap((caseRule) => commonRule(rule, caseRule) ?? []))),
+  );
+
   const meetsWildcards = caseRules.some((rule) => overlaps(wildcards, rule));
   const ofWildcards = meetsWildcards ? tests.filter(({ of }) => of.resource === undefined) : [];
 
   return {
     name,
-    rules: rules.flatMap((rule) => mergeRules(caseRules.flatMap((caseRule) => commonRule(rule, caseRule) ?? []))),
+    rules: ownRules,
     tests: [...testsFor(cases, tests), ...ofWildcards],
     // An aggregated API server can serve its resources under other names too, and a rule then matches those.
     ...(cases.every(({ version }) => version !== undefined) && { cases }),
@@ -139,7 +147,9 @@ function remainder({ rules, tests, cases, wildcards }: WholeWebhook, taken: read
     // A wildcard of the entry's other webhook can still decide the version of a case that is left.
     return overlaps(leftRules, single) || (sendsWildcards && overlaps(wildcards, single));
   };
-  const ownRules = rules.flatMap((rule) => mergeRules(singleRules(rule).filter(isLeft)));
+  const ownRules = shardRules(JSON.stringify([rules, wildcards, [...sentKeys], [...takenKeys]]), () =>
+    rules.flatMap((rule) => mergeRules(singleRules(rule).filter(isLeft))),
+  );
 
   return {
     rules: ownRules,

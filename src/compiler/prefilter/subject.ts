@@ -5,7 +5,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ExactVersion } from '#engine/kubernetes';
 import { type CompiledBinding, type CompiledPolicies, expressionsOf, scopePattern } from '#engine/policy';
 import { bundledParams, exposedParam } from '#engine/policy/matching/params.ts';
-import { encodeUtf8, type JsonObject, memo, stringifyJson } from '#engine/values';
+import { encodeUtf8, type Json, type JsonObject, memo, memoFor, stringifyJson } from '#engine/values';
 import { type BoundPolicy, checksOf, type Rule } from '#engine/webhook';
 import { type Node, unknown } from './tree/node.ts';
 
@@ -33,13 +33,26 @@ export interface Subject {
   readonly mayFail: boolean;
 }
 
+/** Each cluster with exceptions or params of its own has its own view, in which most bindings are the same. */
+const subjects = memoFor<Subject>();
+
+/** `selectors` belong to this policy and binding alone: the result is cached for that list. */
 export function subjectOf(
   compiled: CompiledPolicies,
   policy: BoundPolicy,
   binding: CompiledBinding,
   selectors: readonly Selector[],
 ): Subject {
+  const { kubernetes } = compiled;
   const params = paramsOf(compiled, policy, binding);
+  const scopes = scopesOf(compiled, policy);
+
+  const key = stringifyJson([kubernetes, scopes, params.map(paramJson)]);
+  return subjects(selectors, key, () => newSubject({ policy, binding, selectors, kubernetes, params, scopes }));
+}
+
+function newSubject(inputs: Omit<Subject, 'digest' | 'obstacle' | 'mayFail'>): Subject {
+  const { policy, binding, params } = inputs;
   const obstacle =
     params.length === 0
       ? unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] })
@@ -47,11 +60,18 @@ export function subjectOf(
         ? unknown('too many different `namespaceSelector`s are in use', { path: ['spec', 'matchConstraints'] })
         : undefined;
   const mayFail = params.length === 0 || ('auditAnnotations' in policy && policy.auditAnnotations.length > 0);
-  const readsScopes = expressionsOf(policy).some(({ source }) => source.includes('inScope'));
-  const attestors = readsScopes ? ['', ...(compiled.attestors ?? []).map(({ name }) => name)] : [];
-  const scopes = Object.fromEntries(attestors.map((name) => [name, scopePattern(compiled, name || undefined)]));
-  const subject = { scopes, policy, binding, selectors, kubernetes: compiled.kubernetes, params, obstacle, mayFail };
+
+  const subject = { ...inputs, obstacle, mayFail };
   return { ...subject, digest: digestOf(subject) };
+}
+
+const readsScopes = memoFor<boolean>();
+
+function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): Subject['scopes'] {
+  if (!readsScopes(policy, '', () => expressionsOf(policy).some(({ source }) => source.includes('inScope')))) return {};
+
+  const attestors = ['', ...(compiled.attestors ?? []).map(({ name }) => name)];
+  return Object.fromEntries(attestors.map((name) => [name, scopePattern(compiled, name || undefined)]));
 }
 
 function paramsOf(compiled: CompiledPolicies, policy: BoundPolicy, { paramRef }: CompiledBinding): Subject['params'] {
@@ -71,7 +91,11 @@ function paramsOf(compiled: CompiledPolicies, policy: BoundPolicy, { paramRef }:
     : found.map((one) => exposedParam(one, paramKind, 'mutations' in policy ? 'mutate' : 'validate'));
 }
 
-/** Each cluster with exceptions or params of its own has its own view, in which most bindings are the same. */
+function paramJson(param: Subject['params'][number]): Json {
+  return param === undefined ? '' : param;
+}
+
+/** Most bindings are the same in all revisions. */
 const digests = memo<string>(1_000);
 
 function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: Omit<Subject, 'digest'>): string {
@@ -85,7 +109,7 @@ function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: O
       selectors,
       matchConstraints?.resourceRules ?? [],
       obstacle?.name ?? '',
-      params.map((one) => (one === undefined ? '' : one)),
+      params.map(paramJson),
     ],
     variables.map(({ name }) => name),
     ...[matchConditions, variables, validations].map((list) => list.map(({ expression }) => expression.source)),

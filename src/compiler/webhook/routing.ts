@@ -176,9 +176,17 @@ function accepts(kubernetes: string | undefined, expression: string): boolean {
 
 /** A binding that is the same in several sets counts once. */
 function distinct(bound: readonly Bound[]): readonly Bound[] {
-  const keyOf = ({ policy, binding, ...rest }: Bound): string =>
-    `${policy.name} ${binding.name} ${versionsOf(policy)} ${JSON.stringify(rest)} ${asksOf(policy, undefined)}`;
-  return [...new Map(bound.map((one) => [keyOf(one), one]))].sort(([a], [b]) => order(a, b)).map(([, one]) => one);
+  const byKey = new Map(bound.map((member) => [keyOf(member), member]));
+  return [...byKey].sort(([a], [b]) => order(a, b)).map(([, member]) => member);
+}
+
+const keys = memoFor<string>();
+
+function keyOf(bound: Bound): string {
+  return keys(bound, '', () => {
+    const { policy, binding, ...rest } = bound;
+    return `${policy.name} ${binding.name} ${versionsOf(policy)} ${JSON.stringify(rest)} ${asksOf(policy, undefined)}`;
+  });
 }
 
 function planByVersions(bound: readonly Bound[]): readonly EntryPlan[] {

@@ -13,12 +13,13 @@ import {
 } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import { EVERYTHING, policiesOfEntry } from '#engine/webhook';
+import { type BoundPolicy, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectText, ruleText } from './condition-text.ts';
 import { type RoutingEntry, rulesOf } from './routing-entry.ts';
 import { termsOf } from './terms.ts';
 
 const subjects = memoFor<readonly Subject[]>();
+const knownSelectors = memoFor<Subject['selectors']>();
 
 /** The bindings that an entry evaluates, without what it has checked. */
 export function subjectsOf(
@@ -34,21 +35,21 @@ export function subjectsOf(
 function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly Subject[] {
   const { validating, mutating } = compiled;
   return [...validating, ...mutating].flatMap((policy) =>
-    policy.bindings.flatMap((binding) => {
-      const selectors = termsOf({ ...policy, matchConditions: [] }, binding, excluded).map(
-        ({ rule, namespaces, objects, conditions }) => {
-          const open = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
-          const texts = [
-            ruleText(open, false),
-            ...conditions.map(({ expression }) => expression),
-            namespaceText(namespaces),
-          ];
-          return { rule, condition: allOf([...texts, ...objects.map(objectText)]) };
-        },
-      );
+    policy.bindings.flatMap((binding, index) => {
+      const selectors = knownSelectors(policy, `${index} ${excluded}`, () => selectorsOf(policy, binding, excluded));
       return selectors.length === 0 ? [] : [subjectOf(compiled, policy, binding, selectors)];
     }),
   );
+}
+
+function selectorsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): Subject['selectors'] {
+  const terms = termsOf({ ...policy, matchConditions: [] }, binding, excluded);
+
+  return terms.map(({ rule, namespaces, objects, conditions }) => {
+    const open = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
+    const texts = [ruleText(open, false), ...conditions.map(({ expression }) => expression), namespaceText(namespaces)];
+    return { rule, condition: allOf([...texts, ...objects.map(objectText)]) };
+  });
 }
 
 /** The filter of a binding in its entry, where the rules of other policies can change the version in which objects arrive. */

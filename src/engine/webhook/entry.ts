@@ -9,6 +9,7 @@
  */
 import { type LabelSelectorRequirement, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
+import { memoFor } from '#engine/values';
 import { accessCheck, type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
 import { requirementsOf } from './requirements.ts';
 import { systemTraffic } from './system-traffic.ts';
@@ -57,27 +58,38 @@ export function entryName({
  * made by `entryName` stand for all policies.
  */
 export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name = ''): CompiledPolicies {
+  const select = <Policy extends BoundPolicy>(policies: readonly Policy[]): readonly Policy[] =>
+    selections(policies, name, () => selectedBy(name, policies)) as readonly Policy[];
+
+  return phase === 'validate'
+    ? { ...compiled, validating: select(compiled.validating), mutating: [] }
+    : { ...compiled, validating: [], mutating: select(compiled.mutating) };
+}
+
+/** Views that share a list of policies also share its selection for an entry. */
+const selections = memoFor<readonly BoundPolicy[]>();
+
+function selectedBy(name: string, policies: readonly BoundPolicy[]): readonly BoundPolicy[] {
   const words = name.split('.');
   const digests = (word: string): readonly string[] =>
     words.flatMap((text) => (text.startsWith(`${word}-`) ? [text.slice(word.length + 1)] : []));
   const [only, not, checked] = [digests('only'), digests('not'), digests('checked')];
   const lacks = lackingIn(name);
   const takes = (digest: string): boolean => !not.includes(digest) && (only.length === 0 || only.includes(digest));
-  const select = <Policy extends BoundPolicy>(policies: readonly Policy[]): readonly Policy[] =>
-    policies.flatMap((policy): readonly Policy[] => {
-      if (!hasClass(policy, words, lacks) || digests('versions').some((one) => one !== versionsOf(policy))) return [];
-      if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
-      const kept = policy.bindings.filter((binding) => takes(digestOf(checksOf(policy, binding, lacks))));
-      const isChecked = kept.every((binding) =>
-        [...only, ...checked].includes(digestOf(checksOf(policy, binding, lacks))),
-      );
-      if (kept.length === 0) return [];
-      const bindings = lacks === 'conditions' ? kept.map((binding) => withoutSystemTraffic(policy, binding)) : kept;
-      return [isChecked ? withoutChecks({ ...policy, bindings }, lacks) : { ...policy, bindings }];
-    });
-  return phase === 'validate'
-    ? { ...compiled, validating: select(compiled.validating), mutating: [] }
-    : { ...compiled, validating: [], mutating: select(compiled.mutating) };
+
+  return policies.flatMap(<Policy extends BoundPolicy>(policy: Policy): readonly Policy[] => {
+    if (!hasClass(policy, words, lacks)) return [];
+    if (digests('versions').some((digest) => digest !== versionsOf(policy))) return [];
+    if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
+
+    const checksDigest = (binding: CompiledBinding): string => digestOf(checksOf(policy, binding, lacks));
+    const kept = policy.bindings.filter((binding) => takes(checksDigest(binding)));
+    if (kept.length === 0) return [];
+
+    const isChecked = kept.every((binding) => [...only, ...checked].includes(checksDigest(binding)));
+    const bindings = lacks === 'conditions' ? kept.map((binding) => withoutSystemTraffic(policy, binding)) : kept;
+    return [isChecked ? withoutChecks({ ...policy, bindings }, lacks) : { ...policy, bindings }];
+  });
 }
 
 export function lackingIn(name: string): Lacking | undefined {

@@ -5,7 +5,7 @@
  * This module is for the function as well.
  */
 import { type CompiledPolicies, type Decision, scopeOfException } from '#engine/policy';
-import { goJson, type Json } from '#engine/values';
+import { goJson, type Json, memo, memoFor } from '#engine/values';
 import { hashOf } from './entry.ts';
 
 export interface Pair {
@@ -20,20 +20,14 @@ export const API_SERVER = 'system:apiserver';
 
 /** A hash of all that decides which requests the bindings of an entry deny. Messages and the dates of exceptions are not in it. */
 export function fingerprintOf({ validating, params, activeExceptions = [] }: CompiledPolicies): string {
-  const policies = validating.map((policy) => [
-    [policy.name, policy.failurePolicy, policy.matchConstraints ?? {}],
-    [policy.matchConditions, policy.variables, policy.validations].map((all) =>
-      all.map((one) => one.expression.source),
-    ),
-    policy.auditAnnotations.map((one) => one.valueExpression.source),
-    params.filter(({ kind }) => kind === policy.paramKind?.kind),
-    policy.bindings.map((one) => [
-      one.name,
-      one.paramRef ?? {},
-      one.matchResources ?? {},
-      one.validationActions.includes('Deny'),
-    ]),
-  ]);
+  const paramsOfKind = memo<string>(validating.length);
+  const policies = validating.map((policy) => {
+    const { rules, bindings } = policyTexts(policy, '', () => textsOf(policy));
+    const kind = policy.paramKind?.kind;
+    const ownParams = paramsOfKind(kind ?? '', () => goJson(params.filter((param) => param['kind'] === kind)));
+    return `[${rules},${ownParams},${bindings}]`;
+  });
+
   const denying = new Set(
     validating.flatMap(({ name, bindings }) =>
       bindings.some((one) => one.validationActions.includes('Deny')) ? name : [],
@@ -42,7 +36,33 @@ export function fingerprintOf({ validating, params, activeExceptions = [] }: Com
   const exceptions = activeExceptions
     .filter((one) => one.policies.some((name) => denying.has(name)))
     .map((one) => [one.policies, ...scopeOfException(one)]);
-  return hashOf(goJson([policies, exceptions] as Json));
+
+  // Installed webhooks have this hash in their URLs, so the text must stay the JSON of `[policies, exceptions]`.
+  return hashOf(`[[${policies.join()}],${goJson(exceptions as Json)}]`);
+}
+
+/** The JSON before and after a policy's params. It is the same in all clusters. */
+interface PolicyTexts {
+  readonly rules: string;
+  readonly bindings: string;
+}
+
+const policyTexts = memoFor<PolicyTexts>();
+
+function textsOf(policy: CompiledPolicies['validating'][number]): PolicyTexts {
+  const { name, failurePolicy, matchConstraints, matchConditions, variables, validations } = policy;
+  const rules = [
+    [name, failurePolicy, matchConstraints ?? {}],
+    [matchConditions, variables, validations].map((list) => list.map(({ expression }) => expression.source)),
+    policy.auditAnnotations.map(({ valueExpression }) => valueExpression.source),
+  ];
+  const bindings = policy.bindings.map((binding) => [
+    binding.name,
+    binding.paramRef ?? {},
+    binding.matchResources ?? {},
+    binding.validationActions.includes('Deny'),
+  ]);
+  return { rules: (rules as Json[]).map(goJson).join(), bindings: goJson(bindings as Json) };
 }
 
 /** The decisions that this call counts. Those of a binding that denies belong to the closed webhook, if it has that binding. */

@@ -31,6 +31,8 @@ export function commonRule(policy: NamedRule, binding: NamedRule): Rule | undefi
   const resources = (policy.resources ?? []).flatMap((one) =>
     (binding.resources ?? []).flatMap((other) => commonResource(one, other) ?? []),
   );
+  if (resources.length === 0) return undefined;
+
   const common: Rule = {
     operations: commonNames(policy.operations, binding.operations),
     apiGroups: commonGroups(policy.apiGroups, binding.apiGroups, resources),
@@ -38,7 +40,7 @@ export function commonRule(policy: NamedRule, binding: NamedRule): Rule | undefi
     resources,
     scope: scope === '*' ? otherScope : scope,
   };
-  const isEmpty = [common.operations, common.apiGroups, common.apiVersions, resources].some((list) => !list.length);
+  const isEmpty = [common.operations, common.apiGroups, common.apiVersions].some((list) => !list.length);
   return isEmpty ? undefined : tidy(common);
 }
 

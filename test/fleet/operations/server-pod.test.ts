@@ -1,7 +1,7 @@
 /** The local copy, the chart and deploy/server.yaml describe one server. They may differ only in their names and in the server's settings. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { objectsIn } from '#fleet/operations/gitops/folder.ts';
+import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
 import { localCopyManifests } from '#fleet/operations/pods/local-copy.ts';
 import { priorityQuota } from '#fleet/operations/pods/pod-template.ts';
 import { readSettings } from '#runtime/settings';

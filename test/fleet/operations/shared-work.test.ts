@@ -2,14 +2,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { viewOf } from '#engine/policy';
+import { fingerprintOf, policiesOfEntry } from '#engine/webhook';
 import { fleetStatus } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
-import { objectsIn, webhooksIn, webhooksText, yamlOf } from '#fleet/operations/gitops/folder.ts';
+import { makeRouting } from '#fleet/operations/bundles/routings.ts';
+import { yamlOf } from '#fleet/operations/gitops/folder.ts';
 import { ADDRESS_PARTS, sharedByClusters } from '#fleet/operations/gitops/shared-text.ts';
-import { manifestText } from '#fleet/operations/objects/manifest-text.ts';
+import { webhooksIn, webhooksText } from '#fleet/operations/gitops/webhooks-file.ts';
+import { manifestText, objectsIn } from '#fleet/operations/objects/manifest-text.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
-import { build, policy } from './manifests.ts';
+import { build, compile, exception, object, policy, withParam } from './manifests.ts';
 
 const POLICIES = [policy('all'), policy('strict', "object.metadata.name != 'test'", { clusters: 'env=prod' })];
 const USUAL = { prefilter: true, kubernetes: '1.34', labels: { env: 'dev' } };
@@ -44,6 +48,58 @@ it('labels that select the same bindings share one prefilter, and a recipe with 
   expect(make(archive, CLUSTERS.region).routing.entries).toBe(routing.entries);
   expect(make(createArchive(), USUAL, last).routing.entries).toBe(routing.entries);
   expect(make(archive, CLUSTERS.selected, last).id).toBe(make(createArchive(), CLUSTERS.selected).id);
+});
+
+const SITES = ['a', 'b', 'c', 'd'];
+const FOR_PODS = { resources: ['pods'] };
+const READS_SITE = withParam({ name: 'site', namespace: 'default' });
+const isLabelled = (key) => [{ name: 'label', expression: `object.metadata.?labels.?${key}.hasValue()` }];
+const exceptionIn = (site, spec) =>
+  exception(site, { policies: ['tty'], clusters: [site], namespaces: ['shop'], expires: '2099-01-01', ...spec });
+
+const OWN_SETTINGS = [
+  policy('tty', 'object.spec.containers.all(c, !c.?tty.orValue(false))', FOR_PODS),
+  policy('names', 'object.metadata.name != params.data.word', { ...FOR_PODS, ...READS_SITE }),
+  policy('owners', 'params.data.word in namespaceObject.metadata.annotations', READS_SITE),
+  SITES.map((site) =>
+    object('ConfigMap', 'site', 'default', {
+      data: { word: site },
+      annotations: { 'postern/clusters': `site=${site}` },
+    }),
+  ),
+  exceptionIn('a', { containers: ['agent'], images: ['example.com/a:*'] }),
+  exceptionIn('b', { containers: ['agent'], images: ['example.com/b:*'] }),
+  exceptionIn('c', { containers: ['agent'], matchConditions: isLabelled('c') }),
+  exceptionIn('d', { containers: ['agent'], matchConditions: isLabelled('d') }),
+];
+
+it('a cluster with its own params and exceptions gets those of no other in its routing', () => {
+  const compiled = compile(OWN_SETTINGS);
+
+  for (const site of SITES) {
+    const { routing } = makeRouting(compiled, [], {
+      ...USUAL,
+      labels: { site },
+      exceptions: [site],
+      narrowsFacts: true,
+    });
+    const text = JSON.stringify(routing.entries);
+    const sitesWith = (patternOf) => SITES.filter((other) => new RegExp(patternOf(other)).test(text));
+
+    expect(sitesWith((other) => `name == '${other}'`)).toEqual([site]);
+    expect(sitesWith((other) => `com/${other}:|labels\\.\\??${other}\\b`)).toEqual([site]);
+    expect(routing.facts.narrowing.namespaces).toEqual([site]);
+  }
+});
+
+it('views with other params share their policies, and each has the fingerprint that installed webhooks hold', () => {
+  const compiled = compile([...POLICIES, ...OWN_SETTINGS]);
+  const views = ['a', 'b'].map((site) =>
+    policiesOfEntry(viewOf(compiled, { cluster: site, labels: { site }, now: 0 }), 'validate'),
+  );
+
+  expect(views[0].validating).toBe(views[1].validating);
+  expect(views.map(fingerprintOf)).toEqual(['ef42a87a', 'c7900c39']);
 });
 
 const WITH_FACTS = [policy('all'), policy('teams', 'has(namespaceObject.metadata.labels.team)')];
@@ -109,15 +165,32 @@ it('texts that differ only in their address are converted once', () => {
   expect(convert).toHaveBeenCalledOnce();
 });
 
-it.each(["'$$a' == a", "a == '/v1/clusters/x: #y' ||\n b == '$&'", 'LS0tLS1CRUdJ1 "/routing-2\t3"'])(
-  'webhooks with the expression %j are written and read as without the cache',
-  (expression) => {
-    const webhook = { clientConfig: { url: 'https://f/v1/clusters/a/b/c' }, matchConditions: [{ expression }] };
-    const documents = [{ object: { kind: 'ValidatingWebhookConfiguration', webhooks: [webhook] }, comments: [] }];
-    const text = manifestText(documents);
-    expect([webhooksText(documents), webhooksIn(text)]).toEqual([text, objectsIn(text)]);
-  },
-);
+it.each([
+  "'$$a' == a",
+  "a == '/v1/clusters/x: #y' ||\n b == '$&'",
+  'LS0tLS1CRUdJ1 "/routing-2\t3"',
+  'a\n\n',
+  ' a\n\nexpression: b\n',
+  'true',
+  `${'a'.repeat(50)}\u0001\n\n b`,
+])('webhooks with the expression %j are written and read as without the cache', (expression) => {
+  const matchConditions = [{ expression }, { name: 'a', expression: 'b' }, { name: 'c', expression }];
+  const webhook = { clientConfig: { url: 'https://f/v1/clusters/a/b/c' }, matchConditions };
+  const documents = [{ object: { kind: 'ValidatingWebhookConfiguration', webhooks: [webhook] }, comments: [] }];
+  const text = manifestText(documents);
+  expect([webhooksText(documents), webhooksIn(text)]).toEqual([text, objectsIn(text)]);
+});
+
+it.each([
+  ['inside of a string', 'note: |\n    expression: a\n'],
+  ['an alias', 'a: &a b\nc:\n    expression: *a\n'],
+  ['an anchor', 'c:\n    expression: &a b\nd: *a\n'],
+  ['not closed', 'c:\n    expression: "a\n'],
+  ['at the end, without a line break', 'c:\n    expression: |-\n      a\n      b'],
+  ['saved on Windows', 'c:\r\n    expression: |-\r\n      a\r\n\r\n      b\r\n'],
+])('an edited file in which an expression is %s is read as without the cache', (_, text) => {
+  expect(webhooksIn(text)).toEqual(objectsIn(text));
+});
 
 it('status starts no kubectl for a cluster that has a sender and no context', async () => {
   const fleet = await exportedFleet({ direct: {} });

@@ -3,6 +3,7 @@
  * its table of type variables for each overload that it tries (`isAssignable` in checker/types.go), and each call of a
  * generic function adds to that table. So its time grows with the square of the text.
  */
+import { memo } from '#engine/values';
 
 /** For one token: how often the checker copies its table, and how many variables it then adds. */
 type Work = readonly [copies: number, variables: number];
@@ -32,8 +33,15 @@ const TOKENS = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[.[]\?|(&&|\|\||[=!<>]=|[!<>
 const MS_PER_TOKEN = 0.05;
 const MS_PER_COPIED_VARIABLE = 0.000_2;
 
+/** Most conditions are the same in all clusters. A routing has about twenty. */
+const estimates = memo<number>(128);
+
 /** In milliseconds of CPU time. */
 export function compileTime(expression: string): number {
+  return estimates(expression, () => estimate(expression));
+}
+
+function estimate(expression: string): number {
   let tokens = 0;
   let variables = 0;
   let copiedVariables = 0;

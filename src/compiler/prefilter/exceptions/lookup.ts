@@ -35,10 +35,14 @@ export interface Row {
 
 /** In the table: any namespace, kind or name. */
 const ANY = '';
+/** `{}` would have no type. */
+const EMPTY_TABLE = `{'${ANY}':{'${ANY}':{'${ANY}':0}}}`;
 
 export interface LookUp {
   /** The string of marks. It never fails. */
   readonly marks: Node;
+  /** The same with an empty table. It compiles if `marks` does, and clusters with other rows share it. */
+  readonly sample: Node;
   /** The most that it costs. */
   readonly cost: number;
 }
@@ -57,7 +61,7 @@ const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false 
 
 /** `ifOdd` is the result for a request that is too large to look up. */
 export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
-  if (rows.length === 0) return { marks: constant(''), cost: 0 };
+  if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
   const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
   const sets = [''];
   const numberOf = (marks: readonly string[]): number => {
@@ -80,13 +84,11 @@ export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
   const named = source(withRequestNames(exceptions, found.text, 'any'));
   const guarded = choice(exceptions.some(({ objects }) => objects) ? isOdd() : FALSE, constant(ifOdd), named);
   const isIdle = tested.length > 0 || table.has(ANY) ? FALSE : call('_==_', size(OWN), NONE);
+  const body = valueBinding(OWN.name, ownRows(), choice(isIdle, constant(''), guarded));
+
   // The table comes first: cel-go's checker copies all that it has inferred for each entry of a literal.
-  const marks = valueBinding(
-    TABLE.name,
-    literal,
-    valueBinding(OWN.name, ownRows(), choice(isIdle, constant(''), guarded)),
-  );
-  return { marks, cost };
+  const withTable = (value: Node): Node => valueBinding(TABLE.name, value, body);
+  return { marks: withTable(literal), sample: withTable(source(EMPTY_TABLE)), cost };
 }
 
 /** More owners or longer names than real objects have. The look-up searches them with regular expressions, so this bounds its cost. */
@@ -159,7 +161,6 @@ function tableOf(rows: readonly Row[]): Table {
 function tableText(table: Table, numberOf: (marks: readonly string[]) => number): string {
   const text = <T>(map: ReadonlyMap<string, T>, written: (value: T) => string | number): string =>
     `{${[...map.keys()].sort().map((key) => `${constantText(key)}:${written(map.get(key) as T)}`)}}`;
-  // An empty table would have no type.
-  if (table.size === 0) return `{'${ANY}':{'${ANY}':{'${ANY}':0}}}`;
+  if (table.size === 0) return EMPTY_TABLE;
   return text(table, (kinds) => text(kinds, (names) => text(names, numberOf)));
 }

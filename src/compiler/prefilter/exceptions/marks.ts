@@ -102,6 +102,7 @@ export function marksFor(
           hasImagesInMarks: hasImagesInMarks(group[0]),
           values: group[0].containerValues,
           lists: allowedLists(group[0]),
+          hasConditions: group[0].matchConditions !== undefined,
           holds: (root) => holdsFor(policy.name, group[0], of, root),
           isForAll: namesValues(group[0]) && group.some(({ containers }) => !containers),
         }),

@@ -22,6 +22,7 @@ export interface Variant {
   readonly values: CompiledException['containerValues'];
   /** The lists of its `allow`. */
   readonly lists: readonly AllowedList[];
+  readonly hasConditions: boolean;
   /** Its match conditions. */
   holds(root: Root): Node;
   /** It has images or match conditions, and one of the exceptions names no containers. */

@@ -9,6 +9,7 @@
  */
 import { CONTAINER_LISTS } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';
+import { memoFor } from '#engine/values';
 import type { Case } from '../cases.ts';
 import { containerListsIn } from '../passes/share.ts';
 import { simplify } from '../passes/simplify.ts';
@@ -71,7 +72,17 @@ interface Rewriting {
  * `undefined` for a clause that reads containers other than by a loop, such as their number, or outside of a Pod
  * template.
  */
-export function withoutParts(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
+export function withoutParts(clause: Node, variants: readonly Variant[], of: Case): Node | undefined {
+  // Match conditions are translated for each case.
+  if (variants.some(({ hasConditions }) => hasConditions)) return rewritten(clause, variants, of);
+
+  return clauses(clause, JSON.stringify([of.template, variants]), () => rewritten(clause, variants, of));
+}
+
+/** Clusters that except the same containers and values share the result. */
+const clauses = memoFor<Node | undefined>(8);
+
+function rewritten(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
   const rewrite = (...roots: readonly Root[]): Rewriting & { readonly tree: Node } => {
     const state: Rewriting = { variants, roots, origins: new Map(), flags: new Map(), isMonotone: true, isExact: true };
     const tree = withFlags(narrowed(clause, 1, state), state);

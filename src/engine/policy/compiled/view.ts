@@ -27,20 +27,42 @@ export function viewOf(compiled: CompiledPolicies, viewpoint: Viewpoint): Compil
 
 function narrowedTo(compiled: CompiledPolicies, viewpoint: Viewpoint): CompiledPolicies {
   const { labels } = viewpoint;
-  const narrowed = <Policy extends { readonly bindings: readonly CompiledBinding[] }>(policy: Policy): Policy => ({
-    ...policy,
-    bindings: policy.bindings.flatMap(({ clusterSelector, ...binding }) =>
-      selects(clusterSelector, labels) ? [binding] : [],
-    ),
-  });
   const { exceptions, ...rest } = compiled;
   return {
     ...rest,
-    validating: compiled.validating.map(narrowed),
-    mutating: compiled.mutating.map(narrowed),
+    validating: withSelectedBindings(compiled.validating, labels),
+    mutating: withSelectedBindings(compiled.mutating, labels),
     params: compiled.params.filter((param) => selects(clusterSelectorOf(param), labels)).map(withoutSelector),
     ...(exceptions ? { activeExceptions: activeExceptions(compiled, viewpoint) } : {}),
   };
+}
+
+interface WithBindings {
+  readonly bindings: readonly CompiledBinding[];
+}
+
+const selections = memoFor<readonly WithBindings[]>();
+
+/**
+ * Views that differ only in params and exceptions get the same list, and a policy for all clusters stays the same
+ * object. So what follows from a policy alone can be cached for a whole fleet.
+ */
+function withSelectedBindings<Policy extends WithBindings>(
+  policies: readonly Policy[],
+  labels: Labels | undefined,
+): readonly Policy[] {
+  const grouped = new Set(policies.filter(({ bindings }) => bindings.some((binding) => 'clusterSelector' in binding)));
+  if (grouped.size === 0) return policies;
+
+  const isSelected = ({ clusterSelector }: CompiledBinding): boolean => selects(clusterSelector, labels);
+  const narrowed = (policy: Policy): Policy => ({
+    ...policy,
+    bindings: policy.bindings.filter(isSelected).map(({ clusterSelector: _, ...binding }) => binding),
+  });
+
+  const key = [...grouped].flatMap(({ bindings }) => bindings.map(isSelected)).join();
+  const make = (): readonly Policy[] => policies.map((policy) => (grouped.has(policy) ? narrowed(policy) : policy));
+  return selections(policies, key, make) as readonly Policy[];
 }
 
 /** The bundle without its groups, for a reader who names no cluster: every binding applies, and the first param of each name. */
@@ -62,15 +84,19 @@ export function withoutGroups(compiled: CompiledPolicies): CompiledPolicies {
   };
 }
 
+const exceptionsByCluster = memoFor<readonly CompiledException[]>();
+
 /** The exceptions that hold for a cluster at a time. */
 export function activeExceptions(
   { exceptions = [] }: CompiledPolicies,
   { cluster = '', labels, now = Number.POSITIVE_INFINITY }: Viewpoint,
 ): readonly CompiledException[] {
-  return exceptions.filter(
-    ({ clusters, clusterSelector, expires }) =>
-      (!clusters || clusters.includes(cluster)) && now < Date.parse(expires) && selects(clusterSelector, labels),
+  if (exceptions.length === 0) return [];
+
+  const own = exceptionsByCluster(exceptions, cluster, () =>
+    exceptions.filter(({ clusters }) => !clusters || clusters.includes(cluster)),
   );
+  return own.filter(({ clusterSelector, expires }) => now < Date.parse(expires) && selects(clusterSelector, labels));
 }
 
 /** Equal for viewpoints that have the same view. */

@@ -1,7 +1,7 @@
 /** The scope of facts for a snapshot: with only the annotations and the looked-up objects that policies can read. */
 import { factsReadBy } from '#compiler/compile';
-import { type CompiledPolicies, expressionsOf } from '#engine/policy';
-import { groupBy, memo, memoFor, stringAt, stringifyJson } from '#engine/values';
+import type { CompiledPolicies } from '#engine/policy';
+import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
 import { type FactsScope, isEmptyScope, joinScopes, partOfLookup, scopeOf } from '#runtime/facts';
 
 type Policy = Parameters<typeof factsReadBy>[0];
@@ -15,7 +15,13 @@ export function narrowScopeOf(view: CompiledPolicies): FactsScope {
   );
 }
 
+/** Each cluster with params of its own has its own view, in which most policies and their params are the same. */
 function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
+  const params = paramsOf(view, policy);
+  return scopes(policy, stringifyJson(params), () => findScope({ ...view, params }, policy));
+}
+
+function findScope(view: CompiledPolicies, policy: Policy): FactsScope {
   const scope = scopeOf({
     ...view,
     validating: view.validating.filter((other) => other === policy),
@@ -23,7 +29,7 @@ function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
   });
   if (isEmptyScope(scope)) return scope;
 
-  const read = sharedFactsRead(policy, scope.params.length > 0 ? undefined : paramsOf(view, policy));
+  const read = factsReadBy(policy, scope.params.length > 0 ? undefined : view.params);
   if (!read) return scope;
 
   const narrowing: Record<string, readonly string[]> = {
@@ -36,15 +42,6 @@ function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
   }
   return { ...scope, narrowing };
 }
-
-const reads = memo<ReturnType<typeof factsReadBy>>(500);
-
-/** Each cluster with params of its own has its own view, in which most policies are the same. */
-const sharedFactsRead: typeof factsReadBy = (policy, params) => {
-  const sources = expressionsOf({ ...policy, variables: [] }).map(({ source }) => source);
-  const variables = policy.variables.map(({ name, expression }) => [name, expression.source]);
-  return reads(stringifyJson([variables, sources, params ?? null]), () => factsReadBy(policy, params));
-};
 
 /** The params of the bundle that a binding of the policy may name. */
 function paramsOf({ params }: CompiledPolicies, { paramKind, bindings }: Policy): CompiledPolicies['params'] {

@@ -15,11 +15,11 @@ import {
   tokenPlaceholder,
   WAITING,
   WEBHOOKS,
-  webhooksText,
   withHeader,
   yamlOf,
 } from '../gitops/folder.ts';
 import { chartAnnotations } from '../gitops/recover.ts';
+import { webhooksText } from '../gitops/webhooks-file.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
 import { waitingText } from '../render/stages.ts';

@@ -1,15 +1,15 @@
 /** The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret. */
 
 import { join, relative } from 'node:path';
-import { parseAllDocuments } from 'yaml';
-import type { CommentedDocument, WebhookConfiguration } from '#compiler/webhook';
+import type { WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import { isObject, type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
+import { type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { type Project, SECRETS, tokenVariable } from '#fleet/project';
 import type { Disk } from '../fleet.ts';
-import { manifestText } from '../objects/manifest-text.ts';
-import { ADDRESS_PARTS, SENDER_PARTS, sharedByClusters, textDigest } from './shared-text.ts';
+import { manifestText, objectsIn } from '../objects/manifest-text.ts';
+import { SENDER_PARTS, sharedByClusters } from './shared-text.ts';
+import { webhooksIn } from './webhooks-file.ts';
 
 const MARK = '# Made by `postern sync --out`';
 export const FACTS = 'facts.yaml';
@@ -92,34 +92,6 @@ export async function removeExport(disk: Disk, folder: string, isDryRun = false)
     if (!isDryRun) await disk.removeFile(path);
   }
   return wasThere;
-}
-
-const webhooksAsJson = sharedByClusters(ADDRESS_PARTS);
-const webhooksAsYaml = sharedByClusters(ADDRESS_PARTS);
-
-export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
-  // INVARIANT: an earlier export wrote them
-  return JSON.parse(webhooksAsJson(text, (yaml) => JSON.stringify(objectsIn(yaml))));
-}
-
-/** The expressions are nearly all of the text, so the cache gets only their digests. */
-export function webhooksText(configurations: readonly CommentedDocument[]): string {
-  const expressions = new Map<unknown, string>();
-  const json = JSON.stringify(configurations, (key, value) => {
-    if (key !== 'expression') return value;
-    const digest = textDigest(value);
-    expressions.set(digest, value);
-    return digest;
-  });
-  const restored = (key: string, value: unknown): unknown => (key === 'expression' ? expressions.get(value) : value);
-  return webhooksAsYaml(json, (common) => manifestText(JSON.parse(common, restored)));
-}
-
-/** The objects of a file; none if it is missing or damaged. */
-export function objectsIn(text = ''): readonly JsonObject[] {
-  return parseAllDocuments(text)
-    .flatMap((one) => (one.errors.length > 0 ? [] : [one.toJS()]))
-    .filter(isObject);
 }
 
 const parsed = memo<readonly JsonObject[]>(64);

@@ -1,8 +1,8 @@
 /**
- * The webhooks of most clusters are the same 200 kB except for their address, and reading or writing so much YAML takes longer than the rest
- * of a cluster's plan. So the text is converted once, with placeholders for what differs.
+ * The manifests of most clusters are the same except for their address, and reading or writing YAML takes longer than
+ * the rest of a cluster's plan. So the text is converted once, with placeholders for what differs.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { memo } from '#engine/values';
 
 /**
@@ -19,18 +19,11 @@ export const SENDER_PARTS: RegExp =
   /("watch","|"postern\/digest":")(?!-|0[box])(?=[\de-]*[a-df-z])([a-z\d-]{6,})(?=")/g;
 
 /** It is random, so that no policy has it. */
-const PLACEHOLDER = `part${randomBytes(12).toString('hex')}x`;
+export const PLACEHOLDER: string = `part${randomBytes(12).toString('hex')}x`;
 const PLACEHOLDERS = new RegExp(`${PLACEHOLDER}(\\d+)`);
 
 /** Different texts in the cache. A fleet has one for each set of policies, settings and Kubernetes version. */
 const MOST_TEXTS = 64;
-/** A text has a few dozen expressions, and as many pieces between its addresses. */
-const digests = memo<string>(32 * MOST_TEXTS);
-
-/** Stands for a long text in the key of a cache. Looking it up is much faster than copying it into that key. */
-export function textDigest(text: string): string {
-  return digests(text, () => createHash('sha256').update(text, 'utf16le').digest('hex'));
-}
 
 /** Makes YAML of JSON, or JSON of YAML. Equal texts must have equal results. */
 type Convert = (text: string) => string;
@@ -41,8 +34,8 @@ export function sharedByClusters(ownParts: RegExp): (text: string, convert: Conv
   return (text, convert) => {
     // `split` keeps the groups, so each third piece is a part that differs.
     const pieces = text.split(ownParts);
-    const common = pieces.map((piece, index) => (index % 3 === 2 ? `${PLACEHOLDER}${index}` : piece));
-    const template = templates(common.map(textDigest).join(), () => convert(common.join('')).split(PLACEHOLDERS));
+    const common = pieces.map((piece, index) => (index % 3 === 2 ? `${PLACEHOLDER}${index}` : piece)).join('');
+    const template = templates(common, () => convert(common).split(PLACEHOLDERS));
     return template.map((piece, index) => (index % 2 === 1 ? pieces[Number(piece)] : piece)).join('');
   };
 }

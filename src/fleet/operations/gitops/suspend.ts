@@ -6,9 +6,11 @@ import { stringAt } from '#engine/values';
 import type { Disk } from '../fleet.ts';
 import { DISK } from '../fleet.ts';
 import { withEntries } from '../objects/installed.ts';
+import { objectsIn } from '../objects/manifest-text.ts';
 import type { Suspension } from '../objects/suspend.ts';
 import { isSuspended, SUSPENDED } from '../objects/suspend.ts';
-import { NATIVE, objectsIn, TEMPLATE, templateText, WEBHOOKS, webhooksIn, withHeader, yamlOf } from './folder.ts';
+import { NATIVE, TEMPLATE, templateText, WEBHOOKS, withHeader, yamlOf } from './folder.ts';
+import { webhooksIn } from './webhooks-file.ts';
 
 /** `postern suspend --out`. It needs only the files of the last export: no cluster, function, store or key. */
 export async function suspendExports(

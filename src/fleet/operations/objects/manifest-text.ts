@@ -1,4 +1,5 @@
 /** Objects as a file that somebody else applies: kubectl, Flux, Helm or Argo CD. */
+import { parseAllDocuments } from 'yaml';
 import { type Commented, writeYaml } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject, stringAt } from '#engine/values';
 
@@ -11,6 +12,13 @@ export function manifestText(documents: readonly Commented[]): string {
       return { object: asStored(manifest, '', stringAt(manifest, 'kind').endsWith('WebhookConfiguration')), comments };
     }),
   );
+}
+
+/** The objects of a file; none if it is missing or damaged. */
+export function objectsIn(text = ''): readonly JsonObject[] {
+  return parseAllDocuments(text)
+    .flatMap((one) => (one.errors.length > 0 ? [] : [one.toJS()]))
+    .filter(isObject);
 }
 
 const RULE_LISTS = ['rules', 'resourceRules', 'excludeResourceRules'];
