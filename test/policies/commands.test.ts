@@ -129,6 +129,18 @@ describe('postern add --enforce', () => {
     expect((await run('lint', folder)).code).toBe(0);
   });
 
+  it.each(['', '  # Ours.\n'])('a binding with CRLF and the edit %j keeps its line ends', async (edit) => {
+    await add('latest-tag');
+    const before = (await bindingOf('latest-tag')) + edit;
+    await writeFile(join(folder, 'latest-tag/binding.yaml'), before.replaceAll('\n', '\r\n'));
+
+    const { out } = await add('latest-tag', '--enforce');
+
+    expect(out.includes('with your edits')).toBe(edit !== '');
+    expect(await bindingOf('latest-tag')).toContain('Deny');
+    expect(await bindingOf('latest-tag')).not.toMatch(/(?<!\r)\n|\r\r/);
+  });
+
   it.each([
     ['an edit that collides', `  matchResources: {resourceRules: ${RULE}}\n`, 'spec.matchResources.resourceRules'],
     ['broken YAML', '  matchResources: {', 'latest-tag/binding.yaml: '],

@@ -6,7 +6,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, parse, parseAllDocuments } from 'yaml';
-import { writeWhole } from '#authoring/files';
+import { withLineEndsOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, stringAt, valueAt } from '#engine/values';
@@ -49,7 +49,9 @@ async function planSwitch(name: string, folder: string, io: Io): Promise<Switch>
   const own = documents.length === 1 ? documents[0] : documents.find((document) => nameOf(document) === name);
   if (copy.has(OLD_DENY) || (own ? denies(own) : documents.some(denies))) return { folder, outcome: 'denies already' };
   if (!own) throw byHand(path, `it has no binding named \`${name}\``);
-  if (current === library.get(BINDING)) return { folder, text: denying, outcome: 'denies now' };
+
+  const isUnedited = current === withLineEndsOf(current, library.get(BINDING) ?? '');
+  if (isUnedited) return { folder, text: withLineEndsOf(current, denying), outcome: 'denies now' };
 
   const base = parse(library.get(BINDING) ?? '');
   const switched = targets.map((target) => {
@@ -64,7 +66,7 @@ async function planSwitch(name: string, folder: string, io: Io): Promise<Switch>
     .map(documentText)
     .join('---\n');
   const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
-  return { folder, text, outcome: `denies now, with your edits${rest}` };
+  return { folder, text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
 }
 
 interface Merge {

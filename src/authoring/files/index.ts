@@ -6,6 +6,7 @@ export { type FoundFile, findManifests } from './find-files.ts';
 export { partMatcher } from './glob.ts';
 export { findTests, isHidden, type ManifestFile, mentionsObject, readManifests, TESTS_FILE } from './input.ts';
 export { packageFolder } from './installation.ts';
+export { withLineEndsOf } from './line-ends.ts';
 export { isOwnOutput, OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 export { findPackages, type Package, renderArguments, renderCommand, withParents } from './packages.ts';
 export { loadPolicyFiles } from './policy-files.ts';

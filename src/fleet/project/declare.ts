@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { dirname, join, parse, resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, parseDocument } from 'yaml';
-import { decodeText, readBytes, writeWhole } from '#authoring/files';
+import { decodeText, readBytes, withLineEndsOf, writeWhole } from '#authoring/files';
 import { findProject, PROJECT_FILE, type Project } from './project.ts';
 import type { DeclaredCluster } from './schema.ts';
 
@@ -82,7 +82,7 @@ async function openProjectFile(
     const text = /\.json$/i.test(path)
       ? `${JSON.stringify(document, null, 2)}\n`
       : document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
-    await writeWhole(path, before.includes('\r\n') ? text.replace(/\r?\n/g, '\r\n') : text);
+    await writeWhole(path, withLineEndsOf(before, text));
   };
   return { document, save };
 }

@@ -72,6 +72,13 @@ describe('a project of 0.5.0', () => {
     expect(read('serverless.yml')).not.toContain('url: true');
   });
 
+  it('with CRLF in a file keeps its line ends', async () => {
+    edit('serverless.yml', /\n/g, '\r\n');
+
+    expect(await upgrade()).toEqual(ALL_MERGED);
+    expect(read('serverless.yml')).toContain('memorySize: 1024\r\n');
+  });
+
   it('with a conflict keeps that file as it is, and warns until somebody has resolved it', async () => {
     edit('serverless.yml', 'memorySize: 512', 'memorySize: 2048');
     const before = read('serverless.yml');

@@ -3,8 +3,10 @@
  * files.
  */
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
+import { withLineEndsOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from '../ci/systems.ts';
@@ -113,7 +115,8 @@ async function upgradeFile(
       warning: `cannot run \`git merge-file\` for ${path}: install Git, and run this again`,
     };
 
-  await replaceText(merged.hasConflict ? conflictPath : path, merged.text);
+  const text = withLineEndsOf(await readFile(path, 'utf8'), merged.text);
+  await replaceText(merged.hasConflict ? conflictPath : path, text);
   return merged.hasConflict ? { name, template, warning } : { name, template, mergedPath: place };
 }
 
