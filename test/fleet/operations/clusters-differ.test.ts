@@ -144,6 +144,18 @@ it.each([
   },
 );
 
+it('without the definition of a param kind among the policies, `status` names the binding that does nothing', async () => {
+  const fleet = await joined();
+  const spec = { failurePolicy: 'Ignore', paramKind: { apiVersion: `${GROUP}/v1`, kind: 'Limit' } };
+
+  await fleet.deliver([policy('limited', 'false', { ...withParam({ name: 'limit' }), spec })]);
+
+  expect(await fleet.verdicts()).toEqual(['admitted', 'admitted']);
+  expect((await fleet.status()).missingParams).toEqual([
+    expect.stringMatching(/^the binding limited does nothing, because no CustomResourceDefinition .* Limit/),
+  ]);
+});
+
 it.each([
   ['snapshot', { name: 'nmaes', namespace: 'default' }, '`nmaes` in the namespace default'],
   ['snapshot', { name: 'nmaes' }, '`nmaes` in any namespace'],

@@ -18,7 +18,6 @@ export async function missingParams(
 ): Promise<readonly string[]> {
   const inSnapshot = snapshot?.kind === 'stored' ? snapshot.missingParams : [];
   const liveClient = cluster.facts?.source === 'live' ? client : undefined;
-  if (inSnapshot.length === 0 && !liveClient) return [];
 
   const compiled = await unlessLost(archive.policies(wanted.digest));
   if (!compiled) return [];
@@ -28,13 +27,22 @@ export async function missingParams(
 
   return [...view.validating, ...view.mutating].flatMap((policy) =>
     policy.bindings.flatMap((binding) => {
-      const scope = paramScopeOf(view, policy.paramKind, binding.paramRef);
+      const { paramKind, failurePolicy } = policy;
+      const sentence = (isError: boolean, cause: string): string => {
+        const effect = isError && failurePolicy !== 'Ignore' ? 'denies all that it matches' : 'does nothing';
+        return `the binding ${binding.name} ${effect}, because ${cause}`;
+      };
+      if (paramKind && !paramKind.resource)
+        return sentence(
+          true,
+          `no CustomResourceDefinition among the policies has its param kind, ${paramKind.kind} (${paramKind.apiVersion})`,
+        );
+
+      const scope = paramScopeOf(view, paramKind, binding.paramRef);
       const param = scope && missing.find((candidate) => canonicalJson(candidate.scope) === canonicalJson(scope));
       if (!param) return [];
 
-      const isError = param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny';
-      const effect = isError && policy.failurePolicy !== 'Ignore' ? 'denies all that it matches' : 'does nothing';
-      return `the binding ${binding.name} ${effect}, because ${causeOf(param)}`;
+      return sentence(param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny', causeOf(param));
     }),
   );
 }
