@@ -37,11 +37,14 @@ export interface Evidence {
   readonly ofWriter: Finding | undefined;
   /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
   readonly applying: readonly string[];
+  /** The bindings of `Closing.validating` whose rules and selectors match it. */
+  readonly unfiltered: readonly string[];
 }
 
 /** The policies that fail closed, each reduced to a warning for every request that its bindings select. Exceptions do not count. */
 export function warningOfAll(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
-  const closing = new Set(outageOf(routing, compiled, []).refusesViolators);
+  const { refusesViolators, refusesAll } = outageOf(routing, compiled, []);
+  const closing = new Set([...refusesViolators, ...refusesAll]);
   const result = compileExpression('false', 'validation', { params: false, variables: [] });
   if (!result.ok) throw new Error(result.error);
   const validations = [{ expression: { source: 'false', code: result.code, type: result.typeText } }];
@@ -59,7 +62,7 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
 /** `refusal` is that of a webhook, as a policy that is named after its phase. */
 export function causeOf(
   refusal: Finding,
-  { violation, ofWriter, applying }: Evidence,
+  { violation, ofWriter, applying, unfiltered }: Evidence,
   { hasPrefilter, mutating, validating }: Closing & { readonly hasPrefilter: boolean },
 ): Cause {
   if (violation)
@@ -91,8 +94,11 @@ export function causeOf(
       reason: TOO_LARGE,
       fix: `make it smaller, or give the workload an exception without \`checks\` or \`containers\` for these policies: ${applying.join(', ')}`,
     };
+
+  // A binding without room in the filter also gets the requests that its selectors leave out.
+  const suspects = unfiltered.length > 0 ? unfiltered : validating;
   return {
-    reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(validating, 'bindings')}`,
+    reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(suspects, 'bindings')}`,
     fix: '`postern lint` says why; give such a policy `failurePolicy: Ignore`, or unset `failClosed`',
   };
 }

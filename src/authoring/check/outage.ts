@@ -96,11 +96,15 @@ export async function findRefusals(
   const selecting = once(() => quietly(loadEngine(warningOfAll(routing, compiled))));
   const evidenceOf = async (subject: ObjectToJudge | Skipped, usual: Judged): Promise<Evidence> => {
     const selected = await selecting()(subject);
-    const policies = isSkipped(selected) ? [] : selected.findings.map(({ policy }) => policy);
+    const findings = isSkipped(selected) ? [] : selected.findings;
+    const unfiltered = closing.validating.filter((name) => findings.some(({ binding }) => binding === name));
+    const policies = findings.filter(({ binding = '' }) => !unfiltered.includes(binding)).map(({ policy }) => policy);
+
     return {
       violation: violationWithoutPatches(await unpatched(subject), usual),
       ofWriter: usual.findings.find(({ action }) => action === 'DependsOnWriter'),
       applying: [...new Set(policies)].filter(Boolean).sort(),
+      unfiltered,
     };
   };
   const refusals: Refusal[] = [];

@@ -12,6 +12,8 @@ import { fakeKubectl } from './fake-kubectl.ts';
 
 const apiVersion = 'admissionregistration.k8s.io/v1';
 const HAS_TEAM = "'team' in object.metadata.?labels.orValue({})";
+const READS_FACTS = 'has(namespaceObject.metadata)';
+const FOR_SERVICES = { matchConstraints: { resourceRules: [rule('services')] } };
 
 const addsTeam = (needsPatch) => [
   {
@@ -105,7 +107,11 @@ it('--outage of a cluster also tries the webhooks that it has, which lack a new 
 
 it.each([
   [false, policy('team', HAS_TEAM), 'set `prefilter: true`'],
-  [true, policy('facts', 'has(namespaceObject.metadata)'), 'the prefilter cannot judge facts'],
+  [
+    true,
+    [...policy('facts', READS_FACTS), ...policy('elsewhere', READS_FACTS, FOR_SERVICES)],
+    'the prefilter cannot judge facts',
+  ],
   [
     true,
     addsTeam('true').map((one) => ({ ...one, spec: { ...one.spec, variables: undefined } })),
