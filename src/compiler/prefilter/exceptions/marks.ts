@@ -65,12 +65,9 @@ export function marksFor(
   const values = [...new Set(exceptions.filter(namesValues).map(valuesOf))];
   const markOf = (number: number, exception: CompiledException): string =>
     namesValues(exception) ? `${number}?${values.indexOf(valuesOf(exception))}` : String(number);
-  const translated = new Map<string, Node | undefined>();
   const holdsFor = (policy: string, exception: CompiledException, of: Case, root: Root): Node => {
     if (!exception.matchConditions) return TRUE;
-    const key = `${policy} ${of.key} ${root} ${valuesOf(exception)}`;
-    if (!translated.has(key)) translated.set(key, conditionsHold(exception.matchConditions, of, root, evaluator));
-    const holds = translated.get(key);
+    const holds = conditionsHold(exception.matchConditions, of, root, evaluator);
     if (!holds) widened.add(policy);
 
     // As in the function, the old object also loses the containers that the new one may have.

@@ -1,7 +1,7 @@
 /** The match conditions of an exception, as a part of the closed condition. */
 import { environment } from '#compiler/compile/compile-expression.ts';
 import type { CompiledVariable } from '#engine/policy';
-import { OutOfWork } from '#engine/values';
+import { memoFor, OutOfWork } from '#engine/values';
 import type { Case } from '../cases.ts';
 import type { Evaluator } from '../constants.ts';
 import { CLAUSE_PASSES, runPasses } from '../passes/index.ts';
@@ -22,12 +22,19 @@ export function conditionsHold(
   root: Root,
   evaluator: Evaluator,
 ): Node | undefined {
+  const sources = conditions.map(({ expression }) => expression.source);
+  const key = JSON.stringify([sources, root, evaluator.version, evaluator.minor]);
+  return translations(of, key, () => translated(sources, of, root, evaluator));
+}
+
+/** An add-on needs the same values from several policies, and in many clusters. */
+const translations = memoFor<Node | undefined>(500);
+
+function translated(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {
   const env = environment('validation', { params: false, variables: [], kubernetes: '1.37' });
   const translate = translator(of.roots, new Map(), evaluator);
   try {
-    const trees = conditions.map(
-      ({ expression }) => readTree(expression.source, env, [])?.tree ?? unknown('it does not compile'),
-    );
+    const trees = sources.map((source) => readTree(source, env, [])?.tree ?? unknown('it does not compile'));
     const fails = simplify(
       not(and(...trees.map((tree) => asCondition(translate(root === 'old' ? forOldObject(tree) : tree)).isTrue))),
     );
