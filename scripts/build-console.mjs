@@ -17,6 +17,7 @@ const LATE = [
   [/^\.\/apply-exceptions\.ts$/, ['applyExceptions']],
   [/^\.\/impossible-exception-names\.ts$/, ['ofException']],
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
+  [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /snapshot-objects/],
   [/^\.\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];

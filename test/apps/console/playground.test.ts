@@ -89,7 +89,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     expect(await other.getByRole('textbox', { name: 'by' }).inputValue()).toBe('somebody');
   });
 
-  it('loads what only some policies need: merges, patterns, another version', async () => {
+  it('loads what only some policies need: merges, JSON Patch, patterns, another version', async () => {
     const page = await open();
     await page.getByRole('button', { name: 'Examples' }).click();
     await page.getByRole('searchbox').fill('secure-defaults');
