@@ -28,12 +28,14 @@ const programs = await clusterPrograms(console.error);
 if (programs === undefined) process.exit(0);
 const { FLOOR, measureCluster } = await importSource('test/bench/cluster.ts');
 const { shippedForPods } = await importSource('test/bench/shipped.ts');
+const { sized } = await importSource('test/bench/size.ts');
 const { buildPeers } = await importSource('test/bench/run-peers.ts');
 const peers = values.peers ? await buildPeers(programs, console.error) : [];
 
 /** Peers get what validates in the one webhook with `failurePolicy: Fail`. Kyverno does not report violations of `resource-limits`. */
 const NOT_FOR_PEERS = /^kind: Mutating|^ {2}(failurePolicy: Ignore|name: resource-limits)/m;
-const policies = shippedForPods((text) => !(values.peers && NOT_FOR_PEERS.test(text)));
+const forPods = shippedForPods((text) => !(values.peers && NOT_FOR_PEERS.test(text)));
+const policies = sized(forPods, ['image-digests', 'default-resource-requests']);
 const figures = await measureCluster(programs, {
   policies,
   peers,

@@ -22,7 +22,8 @@ export default async function setup() {
   const codeCache = join(folder, 'code-cache.cjs');
   await copyFile(new URL('code-cache.cjs', import.meta.url), codeCache);
   const options = [...SHORT_LIVED, '--min-semi-space-size=8', '--single-threaded-gc', `--require='${codeCache}'`];
-  const script = `#!/bin/sh\nexec '${process.execPath}' ${options.join(' ')} "$@"\n`;
+  // osls caches its compiled schema in the home folder, and each test has a new one.
+  const script = `#!/bin/sh\nexport SLS_SCHEMA_CACHE_BASE_DIR='${folder}'\nexec '${process.execPath}' ${options.join(' ')} "$@"\n`;
   process.env['POSTERN_TEST_NODE'] = join(folder, 'node');
   await writeFile(join(folder, 'node'), script, { mode: 0o755 });
   process.env['PATH'] = [folder, process.env['PATH']].join(delimiter);

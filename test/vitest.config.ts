@@ -57,8 +57,8 @@ const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test
 export default defineConfig({
   root,
   test: {
-    // Some tests wait for a server or a timeout. With one more worker than cores, no core is idle meanwhile.
-    maxWorkers: availableParallelism() + 1,
+    // Some tests wait for a server or a timeout. With two more workers than cores, no core is idle meanwhile.
+    maxWorkers: availableParallelism() + 2,
     globalSetup: ['test/build-once.ts', 'test/short-lived-node.ts'],
     coverage: {
       provider: 'v8',

@@ -17,6 +17,7 @@ import { loadProject } from '#fleet/project';
 import { sendProbe } from '#sender/send-probe.ts';
 import { freePort } from '../cluster/cluster.ts';
 import { fakeCluster } from '../fleet/operations/fake-cluster.ts';
+import { NODE } from '../short-lived-node.ts';
 import { sized } from './size.ts';
 
 const NEED_A_REGISTRY = ['image-pinning', 'image-provenance', 'image-signatures'];
@@ -32,7 +33,7 @@ const tokenOf = (name: string): string => name.padEnd(43, 'x');
 export async function measured(command: string, cwd: string, ...args: readonly string[]) {
   const { stdout, stderr } = await promisify(execFile)(
     'bash',
-    ['-c', '"$@" >&2 && times', 'bash', process.execPath, '--import', PRINT_PEAK, command, ...args],
+    ['-c', '"$@" >&2 && times', 'bash', NODE, '--import', PRINT_PEAK, command, ...args],
     { cwd, env: { ...process.env, KUBECONFIG: '/dev/null' }, maxBuffer: 2 ** 28 },
   );
   const seconds = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
@@ -67,7 +68,7 @@ export async function writeProject(command: string, folder: string, clusters: nu
 
 /** Starts the project's function, and returns how to stop it. */
 export async function serve(command: string, cwd: string): Promise<() => Promise<void>> {
-  const server = spawn(process.execPath, [command, 'serve'], { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
+  const server = spawn(NODE, [command, 'serve'], { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
   await Promise.race([once(server.stdout.resume(), 'data'), once(server.stderr.resume(), 'data')]);
   return async () => void (server.kill() && (await once(server, 'exit')));
 }

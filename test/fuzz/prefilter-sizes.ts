@@ -6,7 +6,7 @@ import { compileIn, environment } from '#compiler/compile/compile-expression.ts'
 import { CelError, planProgram } from '#engine/cel/runtime.ts';
 import { knownVersion, rulesOf } from '#engine/kubernetes';
 import { languageOf, PER_CALL_LIMIT } from '#engine/policy';
-import { memo, unbounded } from '#engine/values';
+import { memo, memoFor, unbounded } from '#engine/values';
 import { compile, judgeOf, policy, rule } from '../compiler/prefilter/judge.ts';
 import { randomExpression } from './prefilter-expressions.ts';
 import { randomTarget, requestFor } from './prefilter-requests.ts';
@@ -85,11 +85,30 @@ function grown(value, [step, ...rest], count) {
   // In the middle, so that a string keeps its prefix and its suffix.
   if (typeof value === 'string')
     return value.slice(0, value.length >> 1) + 'a'.repeat(count) + value.slice(value.length >> 1);
-  if (Array.isArray(value)) return value.length === 0 ? value : Array(count).fill(value[0]).concat(value);
-  if (!isMap(value)) return value;
+  if (Array.isArray(value)) return value.length === 0 ? value : grownList(value, count);
+  return isMap(value) ? grownMaps(value, String(count), () => grownMap(value, count)) : value;
+}
+
+function grownList(value, count) {
+  const list = Array(count).fill(value[0]).concat(value);
+  weights.set(list, bytesOf(value) + count * bytesOf(value[0]));
+  return list;
+}
+
+/** A map with 100,000 keys is slow to make and to weigh, and most growths go through the same sizes. */
+const grownMaps = memoFor(48);
+
+function grownMap(value, count) {
   const [first = ''] = Object.values(value);
   const map = {};
-  for (let index = 0; index < count; index++) map[`k${index}`] = first;
+  let bytes = bytesOf(value) + count * bytesOf(first);
+  for (let index = 0; index < count; index++) {
+    const key = `k${index}`;
+    map[key] = first;
+    bytes += key.length + 3;
+  }
+
+  weights.set(map, bytes);
   return Object.assign(map, value);
 }
 

@@ -4,6 +4,7 @@ import { on, once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { memo } from '#engine/values';
 
 /** In bash, because a script makes dozens of calls, and Node starts slowly. Each field of the request ends with a zero byte. */
 const client = (name, port) => `#!/usr/bin/env bash
@@ -30,6 +31,13 @@ async function readCall(socket) {
   return { name, cwd, input, env, args: rest.slice(0, count) };
 }
 
+/** A script asks the same again and again, and a large process is slow to start another. */
+const jqOutputs = memo(500);
+
+function filtered(jq, filter, input) {
+  return jqOutputs(`${filter}\0${input}`, () => execFileSync(join(jq, 'jq'), ['-r', filter], { input }));
+}
+
 /**
  * Writes a program into `folder` for each handler. That gets `{args, cwd, env, input, flag(name)}`, and returns what to print, or throws
  * for the exit code 1. A JSON value is filtered by the `--jq` of the call, with the real jq.
@@ -40,8 +48,7 @@ export async function startStandIns(folder, jq, handlers) {
     const flag = (name) => (call.args.includes(name) ? call.args[call.args.indexOf(name) + 1] : undefined);
     try {
       const result = (await handlers[call.name]({ ...call, flag })) ?? '';
-      const input = JSON.stringify(result);
-      const output = flag('--jq') ? execFileSync(join(jq, 'jq'), ['-r', flag('--jq')], { input }) : result;
+      const output = flag('--jq') ? filtered(jq, flag('--jq'), JSON.stringify(result)) : result;
       socket.end(`0\n${output}`);
     } catch (error) {
       socket.end(`1\n${call.name} ${call.args.join(' ')}: ${error.message}\n`);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { memo } from '#engine/values';
 import { fleetStatus, joinCluster, readCluster, sendFacts, syncFleet } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { withDefaults } from '#fleet/project';
@@ -17,7 +18,13 @@ import { NO_ACCESS } from './fake-cluster.ts';
 import { build } from './manifests.ts';
 import { createWorld } from './world.ts';
 
-const objectsIn = (text) => parseAllDocuments(text).flatMap((one) => one.toJS() ?? []);
+/** Most documents are applied many times, and YAML is slow to parse. */
+const parsed = memo(200);
+
+function objectsIn(text) {
+  const parse = (part) => parseAllDocuments(part).flatMap((document) => document.toJS() ?? []);
+  return text.split(/^---\n/m).flatMap((part) => structuredClone(parsed(part, () => parse(part))));
+}
 
 export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
   const world = await createWorld(declared);
