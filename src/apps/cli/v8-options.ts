@@ -16,7 +16,7 @@ const SHORT_RUN = [
   '--no-parallel-scavenge',
   '--semi-space-growth-factor=16',
   // By default the heap may grow to four times what is in use, which is much where each cluster has its own filter.
-  '--heap-growing-percent=50',
+  '--heap-growing-percent=100',
   // How much bytecode a function runs before it is optimized: about ten times the default. Later versions of Node lack this option.
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
 ];

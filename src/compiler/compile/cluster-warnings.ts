@@ -10,9 +10,9 @@ import {
   nativeStruct,
   rulesOf,
 } from '#engine/kubernetes';
-import type { CompiledMutatingPolicy, CompiledPolicies } from '#engine/policy';
+import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
-import { memoFor } from '#engine/values';
+import { memoFor, once } from '#engine/values';
 import { mutatedKinds } from './mutated-kinds.ts';
 import { parseExpression } from './parse-expression.ts';
 import { dropsField } from './recorded-versions.ts';
@@ -24,20 +24,27 @@ const warningsByVersion = memoFor<readonly Diagnostic[]>();
  * expressions are found, not those that come from params. And one for `containsCIDR` where the version gets it wrong.
  */
 export function clusterWarnings(compiled: CompiledPolicies, kubernetes: string): readonly Diagnostic[] {
-  return warningsByVersion(compiled, kubernetes, () => findWarnings(compiled, kubernetes));
+  const types = once(() => linkNative(compiled.nativeTypes));
+  const bound = [...compiled.validating, ...compiled.mutating].filter(({ bindings }) => bindings.length > 0);
+
+  return bound.flatMap((policy) =>
+    warningsByVersion(policy, kubernetes, () => [
+      ...('mutations' in policy ? fieldWarnings(policy, types(), kubernetes) : []),
+      ...cidrWarnings(policy, kubernetes),
+    ]),
+  );
 }
 
-function findWarnings(compiled: CompiledPolicies, kubernetes: string): readonly Diagnostic[] {
-  const types = linkNative(compiled.nativeTypes);
-  const bound = [...compiled.validating, ...compiled.mutating].filter(({ bindings }) => bindings.length > 0);
+function cidrWarnings(
+  policy: CompiledMutatingPolicy | CompiledValidatingPolicy,
+  kubernetes: string,
+): readonly Diagnostic[] {
   const { sameStartCidrs } = rulesOf({ kubernetes: knownVersion(kubernetes) });
-  return bound.flatMap((policy): readonly Diagnostic[] => {
-    const fields = 'mutations' in policy ? fieldWarnings(policy, types, kubernetes) : [];
-    if (!sameStartCidrs || !expressionsOf(policy).some(({ source }) => source.includes('containsCIDR'))) return fields;
-    const message = `\`${policy.name}\` uses \`containsCIDR\`, which in Kubernetes ${kubernetes} is false for most ranges inside`;
-    const help = 'write `a.containsIP(b.ip()) && a.prefixLength() <= b.prefixLength()`';
-    return [...fields, { severity: 'warning', code: 'function-in-cluster', message, help }];
-  });
+  if (!sameStartCidrs || !expressionsOf(policy).some(({ source }) => source.includes('containsCIDR'))) return [];
+
+  const message = `\`${policy.name}\` uses \`containsCIDR\`, which in Kubernetes ${kubernetes} is false for most ranges inside`;
+  const help = 'write `a.containsIP(b.ip()) && a.prefixLength() <= b.prefixLength()`';
+  return [{ severity: 'warning', code: 'function-in-cluster', message, help }];
 }
 
 /** The warnings of fields for one policy. */

@@ -48,9 +48,12 @@ export const NO_ROOM = 'the webhook configuration has no room left';
 /** Characters of one condition. k8s: the parser takes 100,000. */
 const MOST_CHARACTERS = 99_000;
 
+/** Most conditions are the same in all clusters. */
+const sizes = memo<number>(128);
+
 /** The bytes of a string in the JSON that Go writes. */
 export function jsonBytes(text: string): number {
-  return JSON.stringify(text).replace(/[&<>]/g, '\\u0000').length;
+  return sizes(text, () => JSON.stringify(text).replace(/[&<>]/g, '\\u0000').length);
 }
 
 /** How much text the conditions may spend on what no verdict depends on. */
