@@ -53,9 +53,10 @@ if (figures.some(({ mode, calls }) => mode === FLOOR && calls > 0)) throw new Er
 const number = (value) => value.toFixed(1);
 /** Added times scatter by about this much between runs, in milliseconds. The many rounds of `--floor` resolve more. */
 const NOISE_MS = values.floor ? 0.1 : 1;
+const BELOW_NOISE = 'below the noise';
 const addedText = (value) => (value < NOISE_MS ? `<${NOISE_MS}` : number(value));
 const ratioText = (ours, theirs) =>
-  Math.min(ours, theirs) < NOISE_MS ? 'below the noise' : (ours / theirs).toFixed(2);
+  Math.min(ours, theirs) < NOISE_MS ? BELOW_NOISE : (ours / theirs).toFixed(2);
 const at = (mode, pod) => figures.find((row) => row.mode === mode && row.pod === pod);
 /** Beyond a cluster without policies. CPU is that of the API server and the webhook together. */
 const added = (mode, pod) => {
@@ -85,7 +86,8 @@ const cells = [
       `**${mode} ÷ ${label}**`,
       ...pods.map((pod) => {
         const [ours, theirs] = [added(mode, pod), added(other, pod)];
-        return ['latency', 'cpu'].map((key) => ratioText(ours[key], theirs[key])).join(' / ');
+        const ratios = ['latency', 'cpu'].map((key) => ratioText(ours[key], theirs[key]));
+        return ratios.every((text) => text === BELOW_NOISE) ? BELOW_NOISE : ratios.join(' / ');
       }),
       '',
     ]),

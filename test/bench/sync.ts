@@ -15,29 +15,29 @@ const CLUSTERS = sized(100, 1);
 /** It checks Pods, so it changes the largest condition of the prefilter. */
 const NEW_POLICY = 'latest-tag';
 
-async function measure(command: string, fleet: 'equal' | 'different') {
+/** Yields `[step, figures]`, and first `[]` once the fleet is connected. So several fleets can take turns. */
+async function* steps(command: string, fleet: 'equal' | 'different') {
   console.error(`${CLUSTERS} ${fleet} clusters with ${command}`);
   const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
   const postern = (...args: readonly string[]) => measured(command, folder, ...args);
   await writeProject(command, folder, CLUSTERS, NEW_POLICY);
   if (fleet === 'different') writeOwnSettings(folder);
+
   const stop = await serve(command, folder);
   try {
     // The first sync writes the senders. The webhooks wait for their facts, and come with the second.
-    for (let round = 0; round < 2; round++) {
-      await postern('sync');
-      await runSenders(folder);
-    }
-    const status = await postern('status');
-    const unchanged = await postern('sync');
+    await postern('sync');
+    await runSenders(folder);
+    await postern('sync');
+    yield [];
+
+    await runSenders(folder);
+    yield ['status', await postern('status')];
+    yield ['an unchanged sync', await postern('sync')];
+
     await postern('add', '--deny', NEW_POLICY);
-    const plan = await postern('sync', '--dry-run');
-    return {
-      'the plan for one new policy': plan,
-      'its sync': await postern('sync'),
-      'an unchanged sync': unchanged,
-      status,
-    };
+    yield ['the plan for one new policy', await postern('sync', '--dry-run')];
+    yield ['its sync', await postern('sync')];
   } finally {
     await stop();
     rmSync(folder, { recursive: true, force: true });
@@ -45,17 +45,29 @@ async function measure(command: string, fleet: 'equal' | 'different') {
 }
 
 const [own, other] = ['dist/postern.mjs', ...process.argv.slice(2)].map((path) => resolve(path));
-const equal = await measure(own, 'equal');
 const columns = {
-  'equal clusters': equal,
-  'own exceptions and params': await measure(own, 'different'),
-  ...(other && { 'the same with the other build': await measure(other, 'different') }),
+  'equal clusters': steps(own, 'equal'),
+  'own exceptions and params': steps(own, 'different'),
+  ...(other && { 'the same with the other build': steps(other, 'different') }),
 };
+const [equal, ...others] = Object.values(columns);
+
+const rows = [];
+try {
+  for await (const [step, first] of equal) {
+    const figures = [first];
+    for (const fleet of others) figures.push((await fleet.next()).value[1]);
+    if (step) rows.push({ step, figures });
+  }
+} finally {
+  for (const fleet of others) await fleet.return();
+}
+
 console.log(`CPU seconds (multiple of the first column), and peak memory; load average ${loadavg()[1]?.toFixed(1)}\n`);
 console.log(`| | ${Object.keys(columns).join(' | ')} |\n|---|${'---|'.repeat(Object.keys(columns).length)}`);
-for (const [what, first] of Object.entries(equal)) {
-  const cells = Object.values(columns).map(({ [what]: { seconds, mebibytes } }) => {
-    return `${seconds.toFixed(1)} s (${(seconds / first.seconds).toFixed(1)}), ${mebibytes.toFixed(0)} MiB`;
+for (const { step, figures } of rows) {
+  const cells = figures.map(({ seconds, mebibytes }) => {
+    return `${seconds.toFixed(1)} s (${(seconds / figures[0].seconds).toFixed(1)}), ${mebibytes.toFixed(0)} MiB`;
   });
-  console.log(`| ${what} | ${cells.join(' | ')} |`);
+  console.log(`| ${step} | ${cells.join(' | ')} |`);
 }
