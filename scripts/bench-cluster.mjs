@@ -55,8 +55,7 @@ const number = (value) => value.toFixed(1);
 const NOISE_MS = values.floor ? 0.1 : 1;
 const BELOW_NOISE = 'below the noise';
 const addedText = (value) => (value < NOISE_MS ? `<${NOISE_MS}` : number(value));
-const ratioText = (ours, theirs) =>
-  Math.min(ours, theirs) < NOISE_MS ? BELOW_NOISE : (ours / theirs).toFixed(2);
+const ratioText = (ours, theirs) => (Math.min(ours, theirs) < NOISE_MS ? BELOW_NOISE : (ours / theirs).toFixed(2));
 const at = (mode, pod) => figures.find((row) => row.mode === mode && row.pod === pod);
 /** Beyond a cluster without policies. CPU is that of the API server and the webhook together. */
 const added = (mode, pod) => {
