@@ -2,12 +2,15 @@
 
 import { RE2JS } from 're2js';
 import { compareQuantities, parseQuantity } from '#engine/kubernetes';
-import { goJson, stringifyJson } from '#engine/values';
+import { goJson, memo, stringifyJson } from '#engine/values';
 import { refuse } from '../input.ts';
 import { arg, call, constant, exprOf, FALSE, literal, method, NULL, type Operand, same, TRUE } from './expr.ts';
 import { and, choose, compare, concat, holdsFor, isIn, or, termsOf } from './logic.ts';
 import { BOOL, DYN, type Expr, NUMBER, PLAIN, STRING } from './types.ts';
 import { perBranch } from './value.ts';
+
+/** An import matches the same few globs against each known kind, and compiling one costs more than a match. */
+const compiledGlobs = memo<RE2JS>(256);
 
 export function hasWildcard(text: string): boolean {
   return /[*?]/.test(text);
@@ -19,7 +22,7 @@ function globSource(glob: string): string {
 }
 
 export function globMatches(glob: string, text: string): boolean {
-  return RE2JS.matches(`(?s)${globSource(glob)}`, text);
+  return compiledGlobs(glob, () => RE2JS.compile(`(?s)${globSource(glob)}`)).matches(text);
 }
 
 export function stringOf(expr: Expr): Expr {
