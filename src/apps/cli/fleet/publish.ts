@@ -18,7 +18,7 @@ export const publish: Verb = defineVerb({
   summary: 'compile, test and upload policies, and move a channel to them',
   usage: '[flags] [<file|folder>...]',
   description: [
-    'The first half of `postern sync`: it changes no cluster.',
+    'The first half of `postern sync`: it changes no cluster. Unlike a sync, it also publishes what a rollback took back.',
     'Compiles the policies of the project, runs their tests, and shows what changes in the channel. Then it uploads the',
     'bundle, reads it back, and moves the channel. Clusters follow within seconds if their webhooks cover the new policies.',
     'For the others it is pending until they get new webhooks; the command names them. With --cluster,',
