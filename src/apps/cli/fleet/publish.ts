@@ -18,12 +18,13 @@ export const publish: Verb = defineVerb({
   summary: 'compile, test and upload policies, and move a channel to them',
   usage: '[flags] [<file|folder>...]',
   description: [
-    'The first half of `postern sync`: it changes no cluster. Unlike a sync, it also publishes what a rollback took back.',
+    'The first half of `postern sync`: it changes no cluster.',
     'Compiles the policies of the project, runs their tests, and shows what changes in the channel. Then it uploads the',
     'bundle, reads it back, and moves the channel. Clusters follow within seconds if their webhooks cover the new policies.',
     'For the others it is pending until they get new webhooks; the command names them. With --cluster,',
     '--percent or --shadow the bundle becomes the candidate of the channel, a canary or a shadow: `postern promote <channel>` accepts it, and',
     '`postern rollback <channel>` drops it.',
+    'After a rollback, revert the change in your files first: unlike `postern sync`, this command publishes it again.',
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,
