@@ -18,7 +18,7 @@ const SLOW = ['test/{chaos,compat,dist,e2e,hosts,stress}/**/*.test.ts', 'test/ru
 const LONG = [
   // Random policies and objects, most of them compared with another program.
   'test/compiler/prefilter/{outage,prefilter,sizes}.test.ts',
-  'test/authoring/migrate/{kyverno,rego}.test.ts',
+  'test/importer/{kyverno,rego}.test.ts',
   'test/compiler/{manifest/kubectl,webhook/reach}.test.ts',
   'test/engine/{cel/work,policy/narrow-exceptions}.test.ts',
   'test/{fuzz,fleet/simulation}/*.test.ts',
@@ -26,7 +26,7 @@ const LONG = [
   // Many starts of the command or of a script.
   'test/{ci,manual,release}.test.ts',
   // Thousands of recorded cases.
-  'test/{conformance/*,engine/policy/admission-vectors,authoring/migrate/gatekeeper-*}.test.ts',
+  'test/{conformance/*,engine/policy/admission-vectors,importer/gatekeeper-*}.test.ts',
   // A whole fleet for each fault, or for each order of its steps.
   'test/{fleet/mishaps,fleet/operations/bad-days,fleet/operations/local-copy,apps/cli/slips}.test.ts',
   // All shipped policies.

@@ -7,9 +7,9 @@ import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest'
 import { postern } from '#apps/cli/postern.ts';
 import type { JsonObject } from '#engine/values';
 import { testIo } from '../apps/cli/fake-io.ts';
-import { clusterPolicy, deployment, document, NEEDS_TEAM } from '../authoring/migrate/documents.ts';
-import { regoDocuments } from '../authoring/migrate/rego-documents.ts';
 import { object, policy, withParam } from '../fleet/operations/manifests.ts';
+import { clusterPolicy, deployment, document, NEEDS_TEAM } from '../importer/documents.ts';
+import { regoDocuments } from '../importer/rego-documents.ts';
 import { borrowCluster } from './borrow.ts';
 import type { ClusterAccess } from './cluster.ts';
 import { listOf } from './project.ts';

@@ -1,7 +1,7 @@
 /** Random set-ups of Gatekeeper: a set of mutators that may meet, or a constraint, each with requests. */
 
 import type { Json, JsonObject } from '#engine/values';
-import { yaml } from '../authoring/migrate/documents.ts';
+import { yaml } from '../importer/documents.ts';
 import type { Random } from './random.ts';
 
 export interface Request {

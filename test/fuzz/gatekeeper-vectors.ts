@@ -1,13 +1,13 @@
 /** What Gatekeeper did with the requests of a set-up, and what `postern check` says of its import. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { documentsIn } from '#authoring/migrate/native.ts';
-import { translate } from '#authoring/migrate/translate.ts';
 import { combined, promiseCheck, simulate } from '#authoring/simulate';
 import { admissionOf, readTestCase, readTestFile, runTest, violationsOf } from '#authoring/testing';
 import { manifestOf } from '#compiler/manifest';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectAt, stringifyJson } from '#engine/values';
+import { documentsIn } from '#importer/native.ts';
+import { translate } from '#importer/translate.ts';
 import { loadEngine } from '#runtime/review';
 import { compile } from '../compiler/prefilter/judge.ts';
 import { NAMESPACES, type Request } from './gatekeeper-setups.ts';

@@ -1,7 +1,7 @@
 /** Random objects for random Rego: Pods, whose types the import knows, and Widgets, whose fields can hold anything. */
 
 import type { Json, JsonObject } from '#engine/values';
-import { normalised } from '../authoring/migrate/imported-engine.ts';
+import { normalised } from '../importer/imported-engine.ts';
 import type { Random } from './random.ts';
 
 export const WORDS = ['a', 'b', 'web', 'a/b', 'web:1', '', 'B', '10', '2k', ' a ', 'é', 'Éa'];

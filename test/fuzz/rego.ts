@@ -1,8 +1,8 @@
 /** Random templates and objects: OPA against the policies that `postern import` makes of them. */
 
 import type { JsonObject } from '#engine/values';
-import { engineFor } from '../authoring/migrate/imported-engine.ts';
-import { imported, messagesOf, regoDocuments } from '../authoring/migrate/rego-documents.ts';
+import { engineFor } from '../importer/imported-engine.ts';
+import { imported, messagesOf, regoDocuments } from '../importer/rego-documents.ts';
 import { type Finding, letters } from './finding.ts';
 import { WIDGETS } from './kyverno-objects.ts';
 import { type Answer, askOpa } from './opa.ts';

@@ -1,9 +1,10 @@
 /** Policies for Pods that are not written like the shipped ones: each tests several things in one check. */
-import { documentsIn } from '#authoring/migrate/native.ts';
-import { translate } from '#authoring/migrate/translate.ts';
+
 import { manifestOf } from '#compiler/manifest';
-import { clusterPolicy, constraint, document } from '../authoring/migrate/documents.ts';
+import { documentsIn } from '#importer/native.ts';
+import { translate } from '#importer/translate.ts';
 import { policy, rule } from '../compiler/prefilter/judge.ts';
+import { clusterPolicy, constraint, document } from '../importer/documents.ts';
 
 function imported(...documents) {
   const entries = translate(documents.flatMap((source) => manifestOf(source).documents));

@@ -1,5 +1,5 @@
 /** Policies of Kyverno, each for the namespaces that end in its name. Every one has an effect on the steps of lifecycle.ts. */
-import { document, yaml } from '../../authoring/migrate/documents.ts';
+import { document, yaml } from '../../importer/documents.ts';
 
 const condition = (key, operator, value) => JSON.stringify({ all: [{ key: `{{ ${key} }}`, operator, value }] });
 const when = (...parts) => `preconditions: ${condition(...parts)}`;

@@ -1,10 +1,10 @@
 /** Sets of policies with requests to try them on, for `compareFiltered`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { translate } from '#authoring/migrate/translate.ts';
 import { buildRequest, kindsOf } from '#authoring/simulate';
 import { manifestOf } from '#compiler/manifest';
 import { parseJson, stringifyJson } from '#engine/values';
+import { translate } from '#importer/translate.ts';
 import { shippedDocuments } from '../../bench/shipped.ts';
 import { GROWING } from '../../compiler/prefilter/growing.ts';
 import { compile, judgeOf, policy, rule } from '../../compiler/prefilter/judge.ts';

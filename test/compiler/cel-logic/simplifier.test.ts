@@ -1,13 +1,13 @@
 /** The shared rules, on the nodes of both the prefilter and the importer. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { identifier, literal } from '#authoring/migrate/ir/expr.ts';
-import * as importer from '#authoring/migrate/ir/logic.ts';
-import { printCel } from '#authoring/migrate/ir/print.ts';
-import { assuming } from '#authoring/migrate/ir/simplify.ts';
 import { simplify, simplifyInOrder } from '#compiler/prefilter/passes/simplify.ts';
 import { BUILDER, NODES } from '#compiler/prefilter/tree/logic.ts';
 import { call, constant, ident } from '#compiler/prefilter/tree/node.ts';
+import { identifier, literal } from '#importer/ir/expr.ts';
+import * as importer from '#importer/ir/logic.ts';
+import { printCel } from '#importer/ir/print.ts';
+import { assuming } from '#importer/ir/simplify.ts';
 
 const PREFILTER = {
   builder: BUILDER,

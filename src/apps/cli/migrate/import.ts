@@ -1,7 +1,8 @@
 /** `postern import`: native policies out of those of Kyverno and Gatekeeper. */
-import { runImport } from '#authoring/migrate';
+
 import type { ExitCode } from '#authoring/output';
 import { declareTimeout } from '#fleet/project';
+import { runImport } from '#importer';
 import { defineVerb, type Verb } from '../verb.ts';
 
 const TIMEOUT_COMMENT = 'As long as Kyverno waited for registries. `postern import` has set this.';

@@ -1,7 +1,7 @@
 /** Where a native policy would do something else than Gatekeeper. The expected results are model-labelled. */
 import { describe, expect, it } from 'vitest';
-import { translate } from '#authoring/migrate/translate.ts';
 import { manifestOf } from '#compiler/manifest';
+import { translate } from '#importer/translate.ts';
 import { constraint, document, mutator, pod, TEMPLATE, yaml } from './documents.ts';
 import { engineFor, normalised } from './imported-engine.ts';
 import { imported, regoDocuments } from './rego-documents.ts';

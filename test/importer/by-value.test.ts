@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { withLookUpsByValue } from '#authoring/migrate/ir/by-value.ts';
-import { call, identifier, literal, method, node, select, TRUE } from '#authoring/migrate/ir/expr.ts';
-import { and, compare } from '#authoring/migrate/ir/logic.ts';
-import { some } from '#authoring/migrate/ir/loops.ts';
-import { printCel } from '#authoring/migrate/ir/print.ts';
-import { BOOL, DYN, type Expr, listType, STRING } from '#authoring/migrate/ir/types.ts';
+import { withLookUpsByValue } from '#importer/ir/by-value.ts';
+import { call, identifier, literal, method, node, select, TRUE } from '#importer/ir/expr.ts';
+import { and, compare } from '#importer/ir/logic.ts';
+import { some } from '#importer/ir/loops.ts';
+import { printCel } from '#importer/ir/print.ts';
+import { BOOL, DYN, type Expr, listType, STRING } from '#importer/ir/types.ts';
 
 const OBJECT = identifier('object');
 const ITEMS = select(call('resource.List', DYN, 'v1', 'pods', ''), 'items', listType(DYN));

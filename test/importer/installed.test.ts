@@ -1,7 +1,7 @@
 /** What an installed Kyverno does and its CLI does not show. */
 import { expect, it } from 'vitest';
-import { translate } from '#authoring/migrate/translate.ts';
 import { manifestOf } from '#compiler/manifest';
+import { translate } from '#importer/translate.ts';
 import { clusterPolicy, deployment, document, NEEDS_TEAM, pod, settings } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 

@@ -5,8 +5,8 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
-import { writeFiles } from '#authoring/migrate/write.ts';
-import { testIo } from '../../apps/cli/fake-io.ts';
+import { writeFiles } from '#importer/write.ts';
+import { testIo } from '../apps/cli/fake-io.ts';
 import { clusterPolicy, constraint, mutator, NEEDS_TEAM, pod, TEMPLATE, yaml } from './documents.ts';
 
 async function run(...args: readonly string[]) {

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { attempt, Input } from '#authoring/migrate/input.ts';
-import { MAX_STATEMENTS, parseModule } from '#authoring/migrate/rego/syntax/parse.ts';
-import { MAX_DEPTH, MAX_LENGTH } from '#authoring/migrate/rego/syntax/tokens.ts';
 import { manifestOf } from '#compiler/manifest';
-import { random } from '../../fuzz/random.ts';
-import { randomProgram } from '../../fuzz/rego-programs.ts';
-import { PARAMETERS } from '../../fuzz/rego-terms.ts';
+import { attempt, Input } from '#importer/input.ts';
+import { MAX_STATEMENTS, parseModule } from '#importer/rego/syntax/parse.ts';
+import { MAX_DEPTH, MAX_LENGTH } from '#importer/rego/syntax/tokens.ts';
+import { random } from '../fuzz/random.ts';
+import { randomProgram } from '../fuzz/rego-programs.ts';
+import { PARAMETERS } from '../fuzz/rego-terms.ts';
 import { TEMPLATE } from './documents.ts';
 import { imported, regoDocuments } from './rego-documents.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { translate } from '#authoring/migrate/translate.ts';
 import { manifestOf } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
-import { apply, fuzzKyverno, kyvernoCommand } from '../../fuzz/kyverno.ts';
+import { translate } from '#importer/translate.ts';
+import { apply, fuzzKyverno, kyvernoCommand } from '../fuzz/kyverno.ts';
 import {
   clusterPolicy,
   constraint,

@@ -1,9 +1,9 @@
 /** What the import adds to mutating policies: the promise for the prefilter, and a filter for patches without effect. */
 import { expect, it } from 'vitest';
-import { translate } from '#authoring/migrate/translate.ts';
 import { buildRequest, kindsOf } from '#authoring/simulate';
 import { manifestOf } from '#compiler/manifest';
-import { compile, judgeOf } from '../../compiler/prefilter/judge.ts';
+import { translate } from '#importer/translate.ts';
+import { compile, judgeOf } from '../compiler/prefilter/judge.ts';
 import { clusterPolicy, deployment, document, mutator, pod } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 

@@ -1,9 +1,9 @@
 /** Templates in Rego with their constraints, and what the import makes of them. */
 
-import { translate } from '#authoring/migrate/translate.ts';
 import { manifestOf } from '#compiler/manifest';
 import type { Outcome } from '#engine/policy';
 import { type JsonObject, objectAt } from '#engine/values';
+import { translate } from '#importer/translate.ts';
 import { document } from './documents.ts';
 
 export interface Constraint {

@@ -1,12 +1,12 @@
 /** Runs what an import makes of some documents. */
 
-import { translate } from '#authoring/migrate/translate.ts';
 import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import { linkNative, type Operation, parseApiVersion, roundTrip, withApiDefaults } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { admit, loadPolicies, NO_FACTS, type Outcome, type Phase } from '#engine/policy';
 import { type JsonObject, stringAt, Work } from '#engine/values';
+import { translate } from '#importer/translate.ts';
 import { answerFrom, mergeFacts, readSnapshot } from '#runtime/facts';
 
 export interface Situation {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { NEAREST } from '#authoring/migrate/gatekeeper/nearest.ts';
 import type { JsonObject } from '#engine/values';
+import { NEAREST } from '#importer/gatekeeper/nearest.ts';
 import { constraint, document, mutator, pod, TEMPLATE, yaml } from './documents.ts';
 import { engineFor, normalised } from './imported-engine.ts';
 

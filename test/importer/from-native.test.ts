@@ -1,9 +1,9 @@
 /** Native policies come over as they are. test/cluster/import.cluster.ts takes them from a real cluster. */
 import { expect, it } from 'vitest';
-import { translate } from '#authoring/migrate/translate.ts';
-import { filesOf } from '#authoring/migrate/write.ts';
 import { manifestOf } from '#compiler/manifest';
-import { NOT_BAD, object, policy, withParam } from '../../fleet/operations/manifests.ts';
+import { translate } from '#importer/translate.ts';
+import { filesOf } from '#importer/write.ts';
+import { NOT_BAD, object, policy, withParam } from '../fleet/operations/manifests.ts';
 
 const entriesOf = (...objects) =>
   translate(objects.flat().flatMap((one) => manifestOf(JSON.parse(JSON.stringify(one))).documents));

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { importOf, replay, VECTORS } from '../../fuzz/gatekeeper-vectors.ts';
+import { importOf, replay, VECTORS } from '../fuzz/gatekeeper-vectors.ts';
 
 const vectors = gunzipSync(readFileSync(VECTORS))
   .toString()

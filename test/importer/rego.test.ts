@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { type JsonObject, objectsAt, stringifyJson } from '#engine/values';
-import { WIDGETS } from '../../fuzz/kyverno-objects.ts';
-import { askOpa, opaCommand } from '../../fuzz/opa.ts';
-import { fuzzRego } from '../../fuzz/rego.ts';
+import { WIDGETS } from '../fuzz/kyverno-objects.ts';
+import { askOpa, opaCommand } from '../fuzz/opa.ts';
+import { fuzzRego } from '../fuzz/rego.ts';
 import { deployment, pod, yaml } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 import { imported, messagesOf, regoDocuments } from './rego-documents.ts';
