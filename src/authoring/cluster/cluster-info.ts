@@ -1,6 +1,5 @@
 /** What `connect` and `doctor` must know about a cluster. */
 
-import type { Io } from '#authoring/output';
 import { AKS_LABEL, type Provider } from '#compiler/webhook';
 import {
   isList,
@@ -13,6 +12,7 @@ import {
   stringAt,
   valueAt,
 } from '#engine/values';
+import type { ClientIo } from './io.ts';
 import { kubectl } from './kubectl.ts';
 
 export interface ClusterInfo {
@@ -26,7 +26,7 @@ export interface ClusterInfo {
 }
 
 /** Asks the cluster of a context. Throws `InputError`. */
-export async function clusterInfo(io: Io, context: string): Promise<ClusterInfo> {
+export async function clusterInfo(io: ClientIo, context: string): Promise<ClusterInfo> {
   // A Pod has no kubeconfig.
   const config =
     context === '' ? null : parseJson(await kubectl(io, context, ['config', 'view', '--minify', '--output=json']));

@@ -1,9 +1,9 @@
 /** The address of a cluster's API and the token of a service account, for a function that asks the cluster for facts. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, objectAt, own, parseJson, stringAt, valueAt } from '#engine/values';
 import type { Credentials } from './client.ts';
+import type { ClientIo } from './io.ts';
 import { kubectl } from './kubectl.ts';
 
 /** Clusters with a limit give a shorter one. */
@@ -11,12 +11,17 @@ const TOKEN_DURATION = '8760h';
 const WAIT_MS = 10_000;
 
 /** Throws `InputError`. */
-export async function credentialsOf(io: Io, context: string, namespace: string, account: string): Promise<Credentials> {
+export async function credentialsOf(
+  io: ClientIo,
+  context: string,
+  namespace: string,
+  account: string,
+): Promise<Credentials> {
   return { ...(await endpointOf(io, context)), token: await tokenOfAccount(io, context, namespace, account) };
 }
 
 /** Reads only the kubeconfig. Throws `InputError`. */
-export async function endpointOf(io: Io, context: string): Promise<Omit<Credentials, 'token'>> {
+export async function endpointOf(io: ClientIo, context: string): Promise<Omit<Credentials, 'token'>> {
   const config = parseJson(
     await kubectl(io, context, ['config', 'view', '--minify', '--flatten', '--raw', '--output=json']),
   );
@@ -34,7 +39,7 @@ export async function endpointOf(io: Io, context: string): Promise<Omit<Credenti
 }
 
 /** The token of the Secret has no end. Where the cluster does not fill it in, one with an end must do. */
-async function tokenOfAccount(io: Io, context: string, namespace: string, account: string): Promise<string> {
+async function tokenOfAccount(io: ClientIo, context: string, namespace: string, account: string): Promise<string> {
   const started = performance.now();
   while (performance.now() - started < WAIT_MS) {
     io.progress('waiting for the token of the service account');

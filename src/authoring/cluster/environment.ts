@@ -1,5 +1,5 @@
 /** The environment of kubectl and helm. Their login plugins inherit it, and `aws eks get-token` prefers its access key to every profile. */
-import type { Io } from '#authoring/output';
+import type { ClientIo } from './io.ts';
 
 const OWN_SECRETS = /^POSTERN_(?:STORE_\w+|SIGNING_KEY|UNSEALING_KEY|STATUS_TOKEN|REGISTRY_AUTH|NOTIFY_URL)$/;
 const AWS_KEY = /^AWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$/;
@@ -9,7 +9,7 @@ const R2_KEY_ID = /^[0-9a-f]{32}$/;
 const AWS_KEY_ID = /^A[KS]IA/;
 
 /** Without postern's secrets, and without an R2 token in the variables of AWS: one that looks like it, or that opens `store`. */
-export function toolEnvironment(env: Io['env'], store = ''): Io['env'] {
+export function toolEnvironment(env: ClientIo['env'], store = ''): ClientIo['env'] {
   const keyId = env['AWS_ACCESS_KEY_ID']?.trim() ?? '';
   const opensR2 = store.startsWith('r2://') && keyId === (env['POSTERN_STORE_ACCESS_KEY_ID'] || keyId);
   const hides = R2_KEY_ID.test(keyId) || (opensR2 && !AWS_KEY_ID.test(keyId));

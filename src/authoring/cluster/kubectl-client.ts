@@ -1,6 +1,5 @@
 /** A cluster of the user's kubeconfig. */
 import { spawn } from 'node:child_process';
-import type { Io } from '#authoring/output';
 import { isObject, type JsonObject, objectAt, objectsAt, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { collectionPath } from '#runtime/facts';
 import { type ClusterClient, type ObjectReference, type Query, referenceOf, referenceText } from './client.ts';
@@ -9,6 +8,7 @@ import { clusterInfo } from './cluster-info.ts';
 import { credentialsOf, endpointOf } from './credentials.ts';
 import { toolEnvironment } from './environment.ts';
 import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownership.ts';
+import type { ClientIo } from './io.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
 import { discover, keptObjects, nameSelector, rawReader, readPage } from './listing.ts';
 
@@ -19,7 +19,7 @@ import { discover, keptObjects, nameSelector, rawReader, readPage } from './list
 const APPLY = ['apply', '--server-side', '--validate=false', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`];
 
 /** An empty `context` is the present one, or the service account of the Pod that this runs in. */
-export function kubectlClient(io: Io, context: string): ClusterClient {
+export function kubectlClient(io: ClientIo, context: string): ClusterClient {
   const run = async (args: readonly string[], items: readonly JsonObject[]): Promise<string> =>
     items.length === 0
       ? ''
@@ -91,7 +91,7 @@ export function kubectlClient(io: Io, context: string): ClusterClient {
 }
 
 /** `kubectl get` holds all objects in memory, so a look-up is read in pages. Only `kubectl get` can say why a path is unknown. */
-async function list(io: Io, context: string, query: Query): Promise<readonly JsonObject[]> {
+async function list(io: ClientIo, context: string, query: Query): Promise<readonly JsonObject[]> {
   const whole = (): Promise<readonly JsonObject[]> =>
     getObjects(io, context, ...queryArguments(query), '--show-managed-fields');
   if (!query.lookup || query.name !== undefined) return whole();

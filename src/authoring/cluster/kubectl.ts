@@ -1,9 +1,9 @@
 /** Reads clusters with kubectl: it has the user's kubeconfig, and the login plugins of all providers (docs/adr/0006-kubectl.md). */
 import { execFile } from 'node:child_process';
-import type { Io } from '#authoring/output';
 import { isList, isObject, type Json, type JsonObject, objectsAt, own, parseJson, stringAt } from '#engine/values';
 import { ClusterError, errorOfKubectl, withoutTokens } from './cluster-error.ts';
 import { toolEnvironment } from './environment.ts';
+import type { ClientIo } from './io.ts';
 
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 60_000;
  * printed counts.
  */
 export async function kubectl(
-  io: Io,
+  io: ClientIo,
   context: string,
   args: readonly string[],
   input = '',
@@ -32,7 +32,12 @@ export interface KubectlResult {
 }
 
 /** The same with all that it prints. Errors of webhooks quote their URLs, so tokens are taken out of `stderr`. Never rejects. */
-export function runKubectl(io: Io, context: string, args: readonly string[], input: string): Promise<KubectlResult> {
+export function runKubectl(
+  io: ClientIo,
+  context: string,
+  args: readonly string[],
+  input: string,
+): Promise<KubectlResult> {
   return new Promise((resolve) => {
     const options = { env: toolEnvironment(io.env), maxBuffer: MAX_OUTPUT_BYTES, timeout: TIMEOUT_MS };
     const child = execFile('kubectl', inContext(context, args), options, (error, stdout, printed) => {
@@ -57,14 +62,18 @@ export function inContext(context: string, args: readonly string[]): string[] {
 }
 
 /** The objects that `kubectl get … -o json` finds. */
-export async function getObjects(io: Io, context: string, ...args: readonly string[]): Promise<readonly JsonObject[]> {
+export async function getObjects(
+  io: ClientIo,
+  context: string,
+  ...args: readonly string[]
+): Promise<readonly JsonObject[]> {
   const found: Json = parseJson(await kubectl(io, context, ['get', ...args, '--output=json']));
   const items = isObject(found) ? own(found, 'items') : undefined;
   return isList(items) ? items.filter(isObject) : [];
 }
 
 /** The names of the contexts in the kubeconfig. `undefined` when kubectl does not tell. */
-export async function contextNames(io: Io): Promise<ReadonlySet<string> | undefined> {
+export async function contextNames(io: ClientIo): Promise<ReadonlySet<string> | undefined> {
   const config = await kubectl(io, '', ['config', 'view', '--output=json'])
     .then((text): Json => parseJson(text))
     .catch(() => undefined);

@@ -1,5 +1,5 @@
 /** Lists all objects of a resource in pages, so that memory does not grow with the cluster. */
-import type { Io } from '#authoring/output';
+
 import { apiVersionOf } from '#engine/kubernetes';
 import {
   isList,
@@ -15,13 +15,14 @@ import {
 import { collectionPath, matchesAnySelector, projection } from '#runtime/facts';
 import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
 import { ClusterError, unavailableApisIn } from './cluster-error.ts';
+import type { ClientIo } from './io.ts';
 import { getObjects, kubectl } from './kubectl.ts';
 
 /** A row of `kubectl api-resources`: name, short names if any, API version, whether it is namespaced, kind. */
 const ROW = /^(\S+) +(?:\S+ +)?(\S+) +(true|false) +\S+$/;
 
 /** The resources that can be listed. Throws `ClusterError`. */
-export async function discover(io: Io, context: string): Promise<Discovery> {
+export async function discover(io: ClientIo, context: string): Promise<Discovery> {
   let unavailable: readonly string[] = [];
   const isEnough = (stderr: string): boolean => {
     unavailable = unavailableApisIn(stderr);
@@ -85,7 +86,7 @@ export function resourceText({ resource, group }: Pick<ServedResource, 'resource
  * One request to the API server ("Retrieving large results sets in chunks" in the Kubernetes API concepts). `kubectl get` pages too,
  * but keeps all pages in memory. A resource without a version has no known path, so it comes whole. Throws `ClusterError`.
  */
-export async function readPage(io: Io, context: string, request: PageRequest): Promise<Page> {
+export async function readPage(io: ClientIo, context: string, request: PageRequest): Promise<Page> {
   const { served, namespace } = request;
   if (served.version !== undefined) return pageAt(rawReader(io, context), pagePath(request));
   const place = namespace ? `--namespace=${namespace}` : '--all-namespaces';
@@ -95,7 +96,7 @@ export async function readPage(io: Io, context: string, request: PageRequest): P
 /** The body of a GET to the API server. Throws `ClusterError`. */
 export type ReadText = (path: string) => Promise<string>;
 
-export function rawReader(io: Io, context: string): ReadText {
+export function rawReader(io: ClientIo, context: string): ReadText {
   return (path) => kubectl(io, context, ['get', '--raw', path]);
 }
 

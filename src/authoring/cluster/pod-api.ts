@@ -5,11 +5,11 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import type { Io } from '#authoring/output';
 import { JsonError, type JsonObject, objectAt, parseJson, stringAt } from '#engine/values';
 import { isBrokenConnection, parseRetryAfter, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import { closeIdleConnections } from '#runtime/retry/node/idle-connections.ts';
 import { ClusterError } from './cluster-error.ts';
+import type { ClientIo } from './io.ts';
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** The API server's own limit for a request that is no watch. */
@@ -40,7 +40,7 @@ export class StatusError extends ClusterError {
 }
 
 /** `undefined` outside a Pod, and where `KUBECONFIG` names another way to a cluster. */
-export function podApi(env: Io['env']): PodApi | undefined {
+export function podApi(env: ClientIo['env']): PodApi | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG: kubeconfig } = env;
   if (!host || !port || kubeconfig) return undefined;
   const server = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
