@@ -1,7 +1,7 @@
 /** Reads everything of both engines, and the native policies, from a cluster. Their kinds come from its definitions, so that a new kind is not missed. */
 
-import { getObjects, hasCode } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
+import { getObjects, hasCode } from '#cluster-client';
 import { type Manifest, manifestOf } from '#compiler/manifest';
 import { parseApiVersion } from '#engine/kubernetes';
 import { groupsOf, type JsonObject, objectAt, stringAt } from '#engine/values';

@@ -2,7 +2,7 @@
  * A backup of a cluster has the sender's key. So a sender in a copy of the cluster could replace the facts of the original, whose requests
  * would then be judged by the objects of the copy. Before it stores anything, a sender makes sure that it runs in the right cluster.
  */
-import { type ClusterClient, hasCode } from '#authoring/cluster';
+import { type ClusterClient, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { iso } from '#fleet/operations/documents/channels.ts';
 import { connectionOf } from '#fleet/operations/documents/connection.ts';

@@ -1,6 +1,6 @@
 /** A watch that is opened again whenever it ends. The API server ends each one after some minutes. */
 
-import type { ClusterClient, Query } from '#authoring/cluster';
+import type { ClusterClient, Query } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { backoffMs, retryAfterOf } from '#runtime/retry';

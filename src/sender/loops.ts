@@ -1,6 +1,6 @@
 /** The sender's loops. Each watches some objects of its cluster, and sends after a change: the snapshot, the result of a probe, or an audit. */
 
-import type { Query } from '#authoring/cluster';
+import type { Query } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import type { Audit } from '#fleet/operations/audit/document.ts';
 import { queriesOf } from '#fleet/operations/facts/read.ts';

@@ -19,7 +19,7 @@ import {
   SNAPSHOT_LIMITS,
   StatusError,
   WatchEnded,
-} from '#authoring/cluster';
+} from '#cluster-client';
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { cutterFor } from '#fleet/operations/facts/read.ts';
 import { FactError, matchesAnySelector, tooLarge } from '#runtime/facts';

@@ -3,7 +3,7 @@
  * annotations, and reads the value of hardly any.
  */
 import { judgeFor, LEFT_OUT, leftOutEngine, type ObjectToJudge, refuseRead, withoutFreeText } from '#authoring/check';
-import type { Query } from '#authoring/cluster';
+import type { Query } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';

@@ -2,8 +2,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
-import { type Query, resourceText, type ServedResource } from '#authoring/cluster';
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
+import { type Query, resourceText, type ServedResource } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { NamedRule } from '#engine/kubernetes';

@@ -1,6 +1,6 @@
 /** The sender's side: probes its own cluster, and stores what it saw. */
 
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
 import { iso } from '#fleet/operations/documents/channels.ts';
 import { existingCluster } from '#fleet/operations/documents/clusters.ts';

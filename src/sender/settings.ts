@@ -1,7 +1,7 @@
 /** What a sender works with: its project, its key and its way to the store and the cluster. All of them can change while it runs. */
 
-import { type ClusterClient, type PodApi, podApi, podClient } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
+import { type ClusterClient, type PodApi, podApi, podClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { type Fleet, openFleet, urlOf } from '#fleet/operations/fleet.ts';

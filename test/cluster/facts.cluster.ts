@@ -2,7 +2,7 @@
 
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
-import { kubectlClient } from '#authoring/cluster';
+import { kubectlClient } from '#cluster-client';
 import type { AccessNeed } from '#engine/policy';
 import { readFacts } from '#fleet/operations/facts/read.ts';
 import { answerFrom, readSnapshot } from '#runtime/facts';

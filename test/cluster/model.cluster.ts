@@ -3,7 +3,7 @@ import { createServer } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
-import { kubectlClient } from '#authoring/cluster';
+import { kubectlClient } from '#cluster-client';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { connect } from '../compiler/webhook/api-client.ts';

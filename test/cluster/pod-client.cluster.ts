@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } from '#authoring/cluster';
+import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } from '#cluster-client';
 import { readFacts } from '#fleet/operations';
 import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
-import { kubectlClient } from '#authoring/cluster';
+import { kubectlClient } from '#cluster-client';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { exception, NATIVE, NOT_BAD, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
 import { borrowCluster } from './borrow.ts';

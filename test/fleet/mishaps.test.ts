@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import fastJsonPatch from 'fast-json-patch';
 import { describe, expect, it } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { diagnose, fleetStatus, readCluster, reminders, sendFacts } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { auditKey, factsKey, gzip, inventoryKey, MAX_BUNDLE_BYTES, probeKey, toBytes } from '#runtime/bundle';

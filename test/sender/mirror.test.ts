@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { podApi, podClient } from '#authoring/cluster';
+import { podApi, podClient } from '#cluster-client';
 import { readFacts } from '#fleet/operations';
 import { mirroredClient } from '#sender/mirrored-client.ts';
 import { object } from '../fleet/operations/manifests.ts';

@@ -1,7 +1,7 @@
 /** The flag `--kubernetes`: the version whose API server the policies are compiled for, and decide like. */
 
-import { clusterInfo } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
+import { clusterInfo } from '#cluster-client';
 import { SUPPORTED_VERSIONS } from '#engine/kubernetes';
 import type { Arguments, Flag } from './arguments.ts';
 

@@ -1,6 +1,7 @@
 /** The one source of stored objects: `check`, `diff`, `upgrade-check`, the impact and the sender's audit all list them here. */
-import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedResource } from '#authoring/cluster';
+
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
+import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule } from '#engine/kubernetes';
 import { editAt, type JsonObject, valueAt } from '#engine/values';

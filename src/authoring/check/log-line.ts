@@ -1,9 +1,9 @@
 /** A line of the decision log: what a policy said about an object, without the object. */
 
-import { getObjects } from '#authoring/cluster';
 import { readDocument, readText } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { podOf } from '#authoring/simulate';
+import { getObjects } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { builtinResource, parseApiVersion } from '#engine/kubernetes';
 import { isList, isObject, type JsonObject, own, stringAt } from '#engine/values';

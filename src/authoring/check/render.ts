@@ -1,8 +1,8 @@
 /** Renders kustomizations and charts with the user's own kubectl and helm. */
 import { execFile } from 'node:child_process';
-import { toolEnvironment } from '#authoring/cluster';
 import { MAX_INPUT_BYTES, type Package, renderArguments, renderCommand, textChunks } from '#authoring/files';
 import type { Io } from '#authoring/output';
+import { toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 
 const TIMEOUT_MS = 120_000;

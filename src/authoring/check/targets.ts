@@ -1,8 +1,8 @@
 /** What `check` and `diff` judge: objects of files or of a cluster, and the cluster around them. */
 
-import { type ClusterClient, type ClusterLister, resourceText } from '#authoring/cluster';
 import { type Io, oneLine } from '#authoring/output';
 import { boundRules, CONTEXT_KINDS, typeOf } from '#authoring/simulate';
+import { type ClusterClient, type ClusterLister, resourceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label } from '#engine/kubernetes';
 import { type CompiledPolicies, loadPolicies, pluralsOf, type Requirements, requirements } from '#engine/policy';

@@ -4,9 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#authoring/cluster';
 import { reasonOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
+import { type ClusterClient, contextNames, kubectlClient, toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { once } from '#engine/values';
 import {

@@ -2,7 +2,7 @@
 
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { readAudits, readCluster, verifyStore } from '#fleet/operations';
 import { auditRights } from '#fleet/operations/audit/rights.ts';
 import { derivedFactsKey } from '#fleet/operations/tokens.ts';

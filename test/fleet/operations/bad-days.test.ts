@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { diagnose, fleetStatus, suspendExports, verifyStore } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
 import { channelFormatOf, readChannel, readSigningKey, signedStore } from '#runtime/bundle';

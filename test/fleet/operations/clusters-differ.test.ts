@@ -2,7 +2,7 @@
  * A cluster lacks a param, its namespace or its kind. It still gets all policies, and `status` says what is missing.
  */
 import { describe, expect, it } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { diagnose, fleetStatus } from '#fleet/operations';
 import { reminders } from '#fleet/operations/health/reminders.ts';
 import { createLiveCache, liveSource } from '#runtime/facts';

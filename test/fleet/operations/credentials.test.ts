@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { fleetStatus, readCluster, sendFacts, syncFleet, syncRoles } from '#fleet/operations';
 import { unseal } from '#runtime/bundle';

@@ -2,8 +2,8 @@
 
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
-import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
+import { ClusterError } from '#cluster-client';
+import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
 import { sendFacts } from '#fleet/operations';
 import { lookupChecks } from '#fleet/operations/health/lookup-checks.ts';
 import { factsKey } from '#runtime/bundle';

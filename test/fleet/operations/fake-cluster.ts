@@ -1,6 +1,6 @@
 /** A cluster in memory: it stores objects, enforces RBAC for the function, and calls its webhooks as an API server does. */
 import fastJsonPatch from 'fast-json-patch';
-import { ClusterError, referenceOf, referenceText } from '#authoring/cluster';
+import { ClusterError, referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { labelsOf, parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { admit, loadPolicies, NO_FACTS } from '#engine/policy';

@@ -1,6 +1,6 @@
 /** postern changes only what it made, and only in the cluster that is meant. */
 import { beforeEach, expect, it } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { changeCluster, diagnose, disconnectCluster, readCluster, uninstallCluster } from '#fleet/operations';
 import { mutation, NATIVE, NOT_BAD, policy } from './manifests.ts';
 import { createWorld } from './world.ts';

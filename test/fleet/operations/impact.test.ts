@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { impactMarkdown, impactOf, impactText } from '#apps/cli/fleet/impact-report.ts';
 import { syncReport } from '#apps/cli/fleet/sync-report.ts';
 import { storedRules } from '#authoring/check';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { fleetImpact, syncFleet } from '#fleet/operations';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { beforeEach, expect, it } from 'vitest';
 import { impactOf, impactText } from '#apps/cli/fleet/impact-report.ts';
 import { withoutFreeText, withoutPrivateValues } from '#authoring/check';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { fleetImpact, syncFleet } from '#fleet/operations';

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ClusterError } from '#authoring/cluster';
 import { sourceOf } from '#authoring/files';
+import { ClusterError } from '#cluster-client';
 import { backstopOf, nativeFiles } from '#compiler/native';
 import { readFacts } from '#fleet/operations/facts/read.ts';
 import { liveRights } from '#fleet/operations/facts/rights.ts';

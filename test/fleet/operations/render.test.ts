@@ -1,6 +1,6 @@
 /** `render` and `diff` are pure: each row gives an input, and what comes out. */
 import { describe, expect, it } from 'vitest';
-import { referenceOf, referenceText } from '#authoring/cluster';
+import { referenceOf, referenceText } from '#cluster-client';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { changeLines, diff, wantedWebhooks } from '#fleet/operations/diff/diff.ts';
 import { renderTarget } from '#fleet/operations/diff/sides.ts';

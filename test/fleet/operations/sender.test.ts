@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
+import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
 import { changeCluster, diagnose, putFacts, readCluster, sendFacts } from '#fleet/operations';
 import { factsKey, moveChannel, readChannel, signedStore, toBytes } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';

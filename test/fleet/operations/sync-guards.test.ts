@@ -1,6 +1,6 @@
 /** What `postern sync` warns of, where it stops, and in which order it changes a cluster. */
 import { beforeEach, expect, it } from 'vitest';
-import { ClusterError } from '#authoring/cluster';
+import { ClusterError } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { fleetStatus, nativePolicies, policyMatrix, readCluster, suspendCluster } from '#fleet/operations';
 import { mutation, NATIVE, NOT_BAD, object, policy, withParam } from './manifests.ts';

@@ -1,7 +1,7 @@
 /** What `check --outage` needs of a running cluster: an outage today meets the webhooks of the last sync, not those of the files. */
 import type { OutageOptions } from '#authoring/check';
-import { kubectlClient } from '#authoring/cluster';
 import { type Io, oneLine } from '#authoring/output';
+import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { posternWebhooks } from '#fleet/operations';
 

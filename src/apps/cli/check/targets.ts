@@ -1,9 +1,9 @@
 /** The flags that say what `check`, `diff` and `upgrade-check` judge. */
 
 import type { LiveCluster, TargetOptions } from '#authoring/check';
-import { clusterInfo, kubectlClient, providerByMarks } from '#authoring/cluster';
 import { sourceOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
+import { clusterInfo, kubectlClient, providerByMarks } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { readFacts } from '#fleet/operations';
 import type { FactSource, FactsScope } from '#runtime/facts';

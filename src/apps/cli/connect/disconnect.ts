@@ -1,7 +1,7 @@
 /** `postern disconnect`: ends the use of the function by a cluster. */
 
-import { referenceText } from '#authoring/cluster';
 import { type ExitCode, shellCommand } from '#authoring/output';
+import { referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { declaredIn, disconnectCluster, openFleet, uninstallCluster } from '#fleet/operations';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';

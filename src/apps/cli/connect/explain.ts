@@ -1,9 +1,9 @@
 /** `postern webhooks explain`: says which webhooks the API server calls for a request, and why not the others. */
 
-import { getObjects, kubectlClient } from '#authoring/cluster';
 import { readDocument, readManifests, readText } from '#authoring/files';
 import { type ExitCode, type Io, paint, printDiagnostics } from '#authoring/output';
 import { buildRequest, kindsOf } from '#authoring/simulate';
+import { getObjects, kubectlClient } from '#cluster-client';
 import { loadManifests } from '#compiler/manifest';
 import { type EntryExplanation, explainWebhooks, type WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';

@@ -1,9 +1,9 @@
 /** `postern join`: a cluster makes its own credentials, and Git gets their public halves. */
 
 import { relative } from 'node:path';
-import { kubectlClient, referenceOf, referenceText } from '#authoring/cluster';
 import type { ExitCode } from '#authoring/output';
 import { shellCommand } from '#authoring/output';
+import { kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import type { Joined } from '#fleet/operations';
 import { declaredIn, joinCluster, manifestText } from '#fleet/operations';
 import type { Project } from '#fleet/project';

@@ -1,5 +1,5 @@
-import { kubectlClient } from '#authoring/cluster';
 import { type ExitCode, oneLine } from '#authoring/output';
+import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import {

@@ -1,6 +1,6 @@
 /** Reads an inventory as if it were the cluster. What the inventory lacks is an error, and never an empty list. */
 import { refuseLeftOut } from '#authoring/check';
-import { type Query, resourceText } from '#authoring/cluster';
+import { type Query, resourceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';

@@ -1,5 +1,5 @@
 /** How an audit reads a cluster: one request at a time, at a limited rate, without Secrets, and with no method that writes. */
-import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } from '#authoring/cluster';
+import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { timeSince } from '#engine/values';
 import type { Fleet } from '../fleet.ts';

@@ -1,7 +1,7 @@
 /** What a scan reads before the objects: the facts, the defaults of admission plugins, and the owners of namespaces. */
 import { pluginObjects } from '#authoring/check';
-import { resourceText } from '#authoring/cluster';
 import { sourceOf } from '#authoring/files';
+import { resourceText } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';

@@ -4,8 +4,8 @@
  * real webhooks, what is no longer needed.
  */
 
-import type { ObjectReference } from '#authoring/cluster';
-import { referenceOf } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
+import { referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';

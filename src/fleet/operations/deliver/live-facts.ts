@@ -1,6 +1,6 @@
 /** The address, the certificate and the token with which the function asks a cluster, and their repair. */
 
-import { referenceOf } from '#authoring/cluster';
+import { referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type Cluster, type LiveFacts, seal } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';

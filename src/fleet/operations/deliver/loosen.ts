@@ -3,7 +3,7 @@
  * function.
  */
 
-import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope } from '#runtime/facts';

@@ -2,7 +2,7 @@
  * A native binding denies everything while the API server does not see its param. So the watch of params comes well
  * before it, and the params of an older postern go well after it.
  */
-import { type ClusterClient, type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ClusterClient, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
 import type { JsonObject } from '#engine/values';
 import type { Fleet } from '../fleet.ts';

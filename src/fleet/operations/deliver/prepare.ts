@@ -3,7 +3,7 @@
  * for the webhooks.
  */
 
-import { referenceOf } from '#authoring/cluster';
+import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
 import { rightsChanges } from '../diff/diff.ts';

@@ -1,7 +1,7 @@
 /** Delivers a plan as the files that Flux or Argo CD applies. It needs no access to the cluster. */
 
 import { dirname, join, relative } from 'node:path';
-import { referenceOf, referenceText } from '#authoring/cluster';
+import { referenceOf, referenceText } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { tokenVariable } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';

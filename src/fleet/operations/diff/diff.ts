@@ -4,8 +4,8 @@
  */
 
 import { join, relative } from 'node:path';
-import type { ObjectReference } from '#authoring/cluster';
-import { referenceOf } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
+import { referenceOf } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';

@@ -1,6 +1,6 @@
 /** The two sides of a diff. */
 
-import type { ObjectReference } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Exported } from '../gitops/folder.ts';

@@ -1,5 +1,5 @@
 /** The namespaces that params and look-ups name. One cluster of a fleet can have them, and another not. */
-import { type ClusterClient, hasCode } from '#authoring/cluster';
+import { type ClusterClient, hasCode } from '#cluster-client';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { FactsScope } from '#runtime/facts';
 

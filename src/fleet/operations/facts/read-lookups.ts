@@ -1,5 +1,5 @@
 /** Collects the looked-up objects of a snapshot, within its size limit. */
-import { SNAPSHOT_LIMITS } from '#authoring/cluster';
+import { SNAPSHOT_LIMITS } from '#cluster-client';
 import type { CompiledLookup } from '#engine/policy';
 import { groupBy, type JsonObject, stringifyJson } from '#engine/values';
 import { FactError, projection, tooLarge } from '#runtime/facts';

@@ -8,7 +8,7 @@ import {
   referenceText,
   SNAPSHOT_LIMITS,
   withoutManagedFields,
-} from '#authoring/cluster';
+} from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup } from '#engine/policy';

@@ -1,7 +1,7 @@
 /** Sends the snapshot of a cluster's facts to the store. */
 
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type ClusterClient, hasCode } from '#authoring/cluster';
+import { type ClusterClient, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type Json, type JsonObject, objectAt, objectsAt, parseJson, stringifyJson } from '#engine/values';
 import {

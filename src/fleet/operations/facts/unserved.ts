@@ -1,5 +1,5 @@
 /** Names the custom resources that policies look up and a cluster does not have. That is no failure: their look-ups find nothing. */
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import { hasGoTypes } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';
 import { isServed } from './read.ts';

@@ -1,8 +1,8 @@
 /** Checks the whole path from clusters to their policies. A cluster whose webhooks have a probe passes only if that shows that it enforces its channel. */
 
 import pMap from 'p-map';
-import type { ClusterReader } from '#authoring/cluster';
 import { plural } from '#authoring/output/plural.ts';
+import type { ClusterReader } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';

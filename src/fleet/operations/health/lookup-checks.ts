@@ -1,5 +1,5 @@
 /** What `doctor` says about look-ups. */
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';

@@ -1,7 +1,7 @@
 /**
  * Names the params that bindings cannot find. With `parameterNotFoundAction: Allow`, a typo there admits everything.
  */
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';

@@ -1,5 +1,5 @@
 /** What `doctor` checks for a cluster's attestors: their registries and their trusted roots. */
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import { RENEW_ROOT, rootStateOf } from '#compiler/compile/attestors';
 import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';

@@ -1,7 +1,7 @@
 /** Whether the sender of a cluster does all its jobs. A sync sends a snapshot too, and that hides a broken sender for five minutes. */
 
-import { type ClusterClient, hasCode } from '#authoring/cluster';
 import { age, oneLine } from '#authoring/output';
+import { type ClusterClient, hasCode } from '#cluster-client';
 import { type JsonObject, valueAt } from '#engine/values';
 import { isAddress } from '#fleet/project';
 import { connectionOf } from '../documents/connection.ts';

@@ -1,7 +1,7 @@
 /** The objects that make Flux apply a cluster's folder. Fields: the specifications of GitRepository and Kustomization, both `v1`. */
 
-import type { ClusterReader, ObjectReference } from '#authoring/cluster';
-import { hasCode } from '#authoring/cluster';
+import type { ClusterReader, ObjectReference } from '#cluster-client';
+import { hasCode } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { objectAt, objectsAt, stringAt } from '#engine/values';
 import type { ManifestSource } from '#fleet/project';

@@ -3,8 +3,8 @@
  * cluster, and neither the store nor the signing key.
  */
 
-import type { ClusterClient, ObjectReference } from '#authoring/cluster';
-import { referenceOf, referenceText } from '#authoring/cluster';
+import type { ClusterClient, ObjectReference } from '#cluster-client';
+import { referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { objectAt } from '#engine/values';

@@ -1,6 +1,6 @@
 /** The webhook configurations that a cluster has, and what their URLs say. */
 
-import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
 import {
   lateName,

@@ -2,8 +2,9 @@
  * A team that moves from native policies can leave the originals in the cluster. The API server runs those whatever postern decides, so
  * they overrule its exceptions and rollbacks.
  */
-import { type ClusterReader, hasCode } from '#authoring/cluster';
+
 import { shellCommand, someOf } from '#authoring/output';
+import { type ClusterReader, hasCode } from '#cluster-client';
 import { replacementBy } from '#compiler/webhook';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';

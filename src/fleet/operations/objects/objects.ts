@@ -1,6 +1,6 @@
 /** Compares the objects that a cluster should have with those that it has. */
 import { createHash } from 'node:crypto';
-import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#authoring/cluster';
+import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
 import { NO_AKS_EXEMPTIONS, type Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import {

@@ -1,5 +1,5 @@
 /** Store format 1 neither marked nor recorded the objects that it made in a cluster for facts. */
-import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';
 import { connectionOf } from '../documents/connection.ts';

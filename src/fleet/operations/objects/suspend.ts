@@ -2,8 +2,8 @@
 
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
-import { type ClusterClient, hasCode, kubectlClient, referenceOf, referenceText } from '#authoring/cluster';
 import type { Io } from '#authoring/output';
+import { type ClusterClient, hasCode, kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import type { Routing, Webhook, WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';

@@ -1,5 +1,5 @@
 /** The Secret with a cluster's webhook token. */
-import type { ObjectReference } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { stringAt } from '#engine/values';
 import { OWN_NAMESPACE } from '../documents/connection.ts';

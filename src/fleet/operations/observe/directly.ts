@@ -1,12 +1,6 @@
 /** Looks at the cluster behind a context, and makes sure that it is the one that is meant. */
 
-import {
-  type ClusterClient,
-  type ClusterInfo,
-  type ClusterReader,
-  providerByMarks,
-  type Query,
-} from '#authoring/cluster';
+import { type ClusterClient, type ClusterInfo, type ClusterReader, providerByMarks, type Query } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';

@@ -3,7 +3,7 @@
  * machine.
  */
 
-import { type ClusterClient, causeInKubectl } from '#authoring/cluster';
+import { type ClusterClient, causeInKubectl } from '#cluster-client';
 import { NOT_PROBE } from '#compiler/native';
 import { PROBE_WEBHOOK, type ProbeKind, probeObject } from '#compiler/webhook';
 import { isList, parseJson, stringAt, valueAt } from '#engine/values';

@@ -1,6 +1,6 @@
 /** What a plan knows of a cluster: through kubectl, or for an export from what its sender has stored. */
 
-import type { ClusterClient } from '#authoring/cluster';
+import type { ClusterClient } from '#cluster-client';
 import { minorOf } from '#engine/kubernetes';
 import type { Cluster, LiveFacts } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';

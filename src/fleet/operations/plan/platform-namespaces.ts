@@ -3,8 +3,8 @@
  * default: on another platform, a user could create a namespace of that name.
  */
 
-import { type ClusterClient, referenceOf } from '#authoring/cluster';
 import { someOf } from '#authoring/output';
+import { type ClusterClient, referenceOf } from '#cluster-client';
 import { AKS_LABEL, excludedNamespacesOf } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isExcluded } from '#engine/webhook';

@@ -1,5 +1,5 @@
 /** Finds a cluster's local copy by its ConfigMap. */
-import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#authoring/cluster';
+import { type ClusterReader, type ObjectReference, referenceOf, referenceText } from '#cluster-client';
 import { type ClusterRecord, OWN_NAMESPACE } from '../documents/connection.ts';
 import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
 import { type CopyReserve, reserveIn } from '../pods/copy-reserve.ts';

@@ -1,7 +1,7 @@
 /** Reads the objects that `diff` compares. */
 
-import type { ClusterReader, ObjectReference } from '#authoring/cluster';
-import { hasCode, referenceOf } from '#authoring/cluster';
+import type { ClusterReader, ObjectReference } from '#cluster-client';
+import { hasCode, referenceOf } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { stringAt } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';

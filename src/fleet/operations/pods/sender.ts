@@ -1,6 +1,6 @@
 /** The manifests of the sender: a Deployment that runs `postern facts watch` for its own cluster, with its account and roles. */
 import { createHash } from 'node:crypto';
-import type { ObjectReference } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';

@@ -3,7 +3,7 @@
  * local copy.
  */
 
-import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';

@@ -3,7 +3,7 @@
  * So until a namespace is known to exist, the rules of its Role go into the ClusterRole of the same name. A param that
  * appears there later counts at once, and the next sync narrows the right.
  */
-import { referenceOf } from '#authoring/cluster';
+import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
 import { mayBeAbsent } from '../facts/named-namespaces.ts';

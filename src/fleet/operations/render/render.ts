@@ -3,7 +3,7 @@
  * does no I/O, and has every guard that needs none. So a plan fails exactly when the sync would.
  */
 
-import { referenceOf, referenceText } from '#authoring/cluster';
+import { referenceOf, referenceText } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';

@@ -3,7 +3,7 @@
  * `bind`, which have no limit. So the role for syncing holds what it gives to the account for facts.
  */
 
-import { referenceOf } from '#authoring/cluster';
+import { referenceOf } from '#cluster-client';
 import { backstopOf } from '#compiler/native';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';

@@ -1,5 +1,5 @@
 /** What each job may do in a cluster. The cluster tests run with exactly these rules. */
-import type { ObjectReference } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { AUDIT_ROLE } from '../audit/rights.ts';

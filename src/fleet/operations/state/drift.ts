@@ -2,7 +2,7 @@
  * How a cluster differs from its declaration, for the routing and the token that it has. So a newer release that would compile other
  * webhooks for the same policies and settings finds no difference, and no prefilter is compiled. It does no I/O, and needs no secret.
  */
-import { type ObjectReference, referenceOf } from '#authoring/cluster';
+import { type ObjectReference, referenceOf } from '#cluster-client';
 import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';

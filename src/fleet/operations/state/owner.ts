@@ -2,7 +2,7 @@
  * Whether the webhooks in a cluster belong to this project. They say so in two ways: by their token, which outlasts a
  * new URL and a lost key, and by the function that they call, which outlasts a lost bucket. Every release wrote both.
  */
-import { type ClusterReader, hasCode } from '#authoring/cluster';
+import { type ClusterReader, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import { PROJECT_FILE, type Project, trustOf } from '#fleet/project';

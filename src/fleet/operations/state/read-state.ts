@@ -1,6 +1,6 @@
 /** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
 
-import { type ClusterClient, hasCode, referenceOf } from '#authoring/cluster';
+import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn } from '../documents/connection.ts';

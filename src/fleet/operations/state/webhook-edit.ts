@@ -1,5 +1,5 @@
 /** What somebody has changed in a webhook configuration. */
-import type { ObjectReference } from '#authoring/cluster';
+import type { ObjectReference } from '#cluster-client';
 import type { Provider, WebhookConfiguration } from '#compiler/webhook';
 import { type JsonObject, objectsAt } from '#engine/values';
 import { asObject, type Installed, isLate, LATE } from '../objects/installed.ts';

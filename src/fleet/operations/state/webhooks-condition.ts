@@ -1,6 +1,7 @@
 /** Whether a cluster's webhooks and native policies are those of its revision and its settings. */
-import { referenceText } from '#authoring/cluster';
+
 import { oneLine, shellCommand } from '#authoring/output';
+import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
 import { pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';

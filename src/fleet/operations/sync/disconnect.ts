@@ -1,7 +1,7 @@
 /** Ends the use of the function by a cluster. */
 
 import { join } from 'node:path';
-import { ClusterError, type ObjectReference, referenceOf } from '#authoring/cluster';
+import { ClusterError, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
 import { record } from '../deliver/record.ts';

@@ -1,7 +1,7 @@
 /** The two steps of a sync for each cluster: the plan, and its delivery. */
 
 import pMap from 'p-map';
-import { hasCode } from '#authoring/cluster';
+import { hasCode } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import type { Channel } from '#runtime/bundle';

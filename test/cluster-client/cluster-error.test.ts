@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { errorOfKubectl } from '#authoring/cluster/cluster-error.ts';
+import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
 
 it.each([
   [
