@@ -2,4 +2,4 @@
 import { importSource } from './bundle-module.mjs';
 
 const { printTimes } = await importSource('scripts/times-table.ts');
-printTimes((await importSource('test/times.ts')).TIMES_FILE, process.argv.slice(2));
+printTimes((await importSource('test/support/times.ts')).TIMES_FILE, process.argv.slice(2));

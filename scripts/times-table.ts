@@ -12,7 +12,7 @@ interface Row {
 /** Rows with less CPU time and less waiting than this are summed up in one line, unless `--all` is given. */
 const SMALL_SECONDS = 10;
 
-/** `text` has the lines that test/times.ts describes. */
+/** `text` has the lines that test/support/times.ts describes. */
 export function timesTable(text: string, smallSeconds: number): string {
   const latest = new Map<string, Row>();
   for (const line of text.split('\n').filter(Boolean)) {

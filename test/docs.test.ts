@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { DECLARED_CLUSTER, PROJECT_SCHEMA } from '#fleet/project/schema.ts';
-import { commandBlocks } from './documentation.ts';
+import { commandBlocks } from './support/documentation.ts';
 
 const VERBS = await loadVerbs();
 

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type ExampleShell, patternOf, runExamples } from './documentation.ts';
+import { type ExampleShell, patternOf, runExamples } from './support/documentation.ts';
 
 async function newProject(): Promise<ExampleShell> {
   const home = await mkdtemp(join(tmpdir(), 'postern-manual-'));

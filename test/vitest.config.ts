@@ -2,10 +2,10 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { cloudflareTest } from '@cloudflare/vitest-pool-workers';
 import { defineConfig } from 'vitest/config';
-import { bundledSources } from './bundled-sources.ts';
-import { GO_SETTINGS } from './go-settings.ts';
-import { NO_METADATA_SERVICE } from './no-metadata-service.ts';
-import { SHORT_LIVED } from './short-lived-node.ts';
+import { bundledSources } from './support/bundled-sources.ts';
+import { GO_SETTINGS } from './support/go-settings.ts';
+import { NO_METADATA_SERVICE } from './support/no-metadata-service.ts';
+import { SHORT_LIVED } from './support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const plugins = await bundledSources(root);
@@ -44,14 +44,14 @@ const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
   testTimeout: 300_000,
   hookTimeout: 300_000,
-  setupFiles: ['test/time-each-file.ts'],
+  setupFiles: ['test/support/time-each-file.ts'],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
   // Fewer garbage collections, and none that waits for a core of another worker.
   execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
 };
 /** Importing the sources takes longer than most files' tests, so they share a process. */
-const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test/restore.ts'] };
+const SHARED = { ...NODE, isolate: false, setupFiles: [...NODE.setupFiles, 'test/support/restore.ts'] };
 
 /** Everything runs in Node; what uses Web standards only runs in workerd too. */
 export default defineConfig({
@@ -59,7 +59,7 @@ export default defineConfig({
   test: {
     // Some tests wait for a server or a timeout. With two more workers than cores, no core is idle meanwhile.
     maxWorkers: availableParallelism() + 2,
-    globalSetup: ['test/build-once.ts', 'test/short-lived-node.ts'],
+    globalSetup: ['test/support/build-once.ts', 'test/support/short-lived-node.ts'],
     coverage: {
       provider: 'v8',
       include: ['src/**/*.ts'],
@@ -89,7 +89,7 @@ export default defineConfig({
           testTimeout: 120_000,
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,
-          setupFiles: ['test/restore.ts'],
+          setupFiles: ['test/support/restore.ts'],
           include: ['test/runtime/bundle/*.test.ts', 'test/runtime/facts/*.test.ts', 'test/runtime/serve/*.test.ts'],
         },
       },

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { writeYaml } from '#compiler/manifest';
 import type { JsonObject } from '#engine/values';
-import { condaPrograms } from '../conda.ts';
 import { NATIVE_POLICIES } from '../policies/native.ts';
+import { condaPrograms } from '../support/conda.ts';
 
 const { values } = parseArgs({
   options: { baseline: { type: 'string' }, count: { type: 'string', default: '10000' }, only: { type: 'string' } },

@@ -17,7 +17,7 @@ import { loadProject } from '#fleet/project';
 import { sendProbe } from '#sender/send-probe.ts';
 import { freePort } from '../cluster/cluster.ts';
 import { fakeCluster } from '../fleet/operations/fake-cluster.ts';
-import { NODE } from '../short-lived-node.ts';
+import { NODE } from '../support/short-lived-node.ts';
 import { sized } from './size.ts';
 
 const NEED_A_REGISTRY = ['image-pinning', 'image-provenance', 'image-signatures'];

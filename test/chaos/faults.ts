@@ -13,7 +13,7 @@ import { memoryStore } from '#runtime/store/memory.ts';
 import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
 import { s3Store } from '#runtime/store/s3.ts';
 import { bundleOf, outcome, putCluster, putDocument, review, TOKEN, VALIDATE } from '../runtime/serve/fixtures.ts';
-import { type Fault as S3Fault, startS3Double } from '../s3-double.ts';
+import { type Fault as S3Fault, startS3Double } from '../support/s3-double.ts';
 
 /** What a fault does to a store that works, and how it ends. */
 interface Harm {

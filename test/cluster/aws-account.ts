@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { vi } from 'vitest';
 import { ACCOUNT, allows } from '../fleet/scaffold/iam.ts';
-import { pythonPrograms } from '../python.ts';
+import { pythonPrograms } from '../support/python.ts';
 import { freePort } from './cluster.ts';
 
 export const REGION = 'eu-west-1';

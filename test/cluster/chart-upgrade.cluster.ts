@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { condaPrograms } from '../conda.ts';
-import { missing } from '../missing.ts';
+import { condaPrograms } from '../support/conda.ts';
+import { missing } from '../support/missing.ts';
 import { borrowCluster } from './borrow.ts';
 import { openShell } from './project.ts';
 

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { commandBlocks, runExamples } from '../documentation.ts';
+import { commandBlocks, runExamples } from '../support/documentation.ts';
 import { borrowCluster } from './borrow.ts';
 import { freePort } from './cluster.ts';
 import { openProject, openShell } from './project.ts';

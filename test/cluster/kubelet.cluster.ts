@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { inEnv, namespace, object, policy } from '../fleet/operations/manifests.ts';
-import { startS3Double } from '../s3-double.ts';
+import { startS3Double } from '../support/s3-double.ts';
 import { POSTERN_IMAGE } from './node/images.ts';
 import { API_ADDRESS, NODE_ADDRESS, OUTSIDE_HOST, TEST_PORT } from './node/network.ts';
 import { createNode, nodePrograms, soon } from './node/node.ts';

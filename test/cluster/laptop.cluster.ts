@@ -1,7 +1,7 @@
 /** A function on the user's machine, and a real API server that has to reach it. */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { commandBlocks } from '../documentation.ts';
+import { commandBlocks } from '../support/documentation.ts';
 import { borrowCluster } from './borrow.ts';
 import { type ClusterAccess, freePort } from './cluster.ts';
 import { openShell } from './project.ts';

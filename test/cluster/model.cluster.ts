@@ -11,7 +11,7 @@ import { object, resourceOf } from '../fleet/operations/manifests.ts';
 import { checkRollouts } from '../fleet/operations/model.ts';
 import { STORED } from '../fleet/operations/model-steps.ts';
 import { createWorld } from '../fleet/operations/world.ts';
-import { GO_SETTINGS } from '../go-settings.ts';
+import { GO_SETTINGS } from '../support/go-settings.ts';
 import { startCluster } from './cluster.ts';
 import { listOf } from './project.ts';
 

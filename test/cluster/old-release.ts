@@ -6,8 +6,8 @@ import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { missing } from '../missing.ts';
-import { timedBuild } from '../times.ts';
+import { missing } from '../support/missing.ts';
+import { timedBuild } from '../support/times.ts';
 
 const run = promisify(execFile);
 

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { GO_SETTINGS } from '../go-settings.ts';
+import { GO_SETTINGS } from '../support/go-settings.ts';
 import { startCluster } from './cluster.ts';
 import { resetTo, storedIn } from './reset.ts';
 

@@ -7,7 +7,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { condaPrograms } from '../conda.ts';
+import { condaPrograms } from '../support/conda.ts';
 import { callApi } from './production/api.ts';
 import { mustBash } from './production/shell.ts';
 import { COMPLIANT, createTeam, DENIAL, manual, VIOLATOR } from './production/team.ts';

@@ -8,7 +8,7 @@ import { loadProject } from '#fleet/project';
 import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
 import { readPresent } from '#fleet/scaffold/upgrade/present.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
-import { patternOf } from '../documentation.ts';
+import { patternOf } from '../support/documentation.ts';
 import { bash, mustBash } from './production/shell.ts';
 import { createTeam, DENIAL, manual, VIOLATOR } from './production/team.ts';
 import { startWorld, tools } from './production/world.ts';

@@ -9,8 +9,8 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { missing } from '../missing.ts';
-import { startTimer } from '../times.ts';
+import { missing } from '../support/missing.ts';
+import { startTimer } from '../support/times.ts';
 
 const run = promisify(execFile);
 /** Tests and scripts run in the root of the project. */

@@ -1,6 +1,6 @@
 /** Real API servers of other versions than the one of go.mod. */
 import { DEFAULT_VERSION } from '#engine/kubernetes';
-import { condaPrograms } from '../conda.ts';
+import { condaPrograms } from '../support/conda.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from './programs.ts';
 

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { JsonObject } from '#engine/values';
 import { connect } from '../compiler/webhook/api-client.ts';
-import { widgetDefinition } from '../widget-definition.ts';
+import { widgetDefinition } from '../support/widget-definition.ts';
 import { borrowCluster } from './borrow.ts';
 import type { ClusterAccess } from './cluster.ts';
 import { compareCalls } from './compare-native.ts';

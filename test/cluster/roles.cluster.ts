@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { NATIVE, object, policy, withParam } from '../fleet/operations/manifests.ts';
-import { startS3Double } from '../s3-double.ts';
+import { startS3Double } from '../support/s3-double.ts';
 import { borrowCluster } from './borrow.ts';
 import { openProject } from './project.ts';
 import { soon } from './soon.ts';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import type { BundleStore } from '#runtime/bundle';
 import { s3Store } from '#runtime/store/s3.ts';
-import { storeContract } from '../stores.ts';
+import { storeContract } from '../support/stores.ts';
 import { type S3Server, startS3Server } from './s3-server.ts';
 
 let server: S3Server;

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '../compiler/webhook/api-client.ts';
-import { condaPrograms } from '../conda.ts';
 import {
   exception,
   inEnv,
@@ -15,6 +14,7 @@ import {
   resourceOf,
   withParam,
 } from '../fleet/operations/manifests.ts';
+import { condaPrograms } from '../support/conda.ts';
 import { listOf, openProject } from './project.ts';
 import { programsOf, startVersion } from './releases.ts';
 import { soon } from './soon.ts';

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { testIo } from '../apps/cli/fake-io.ts';
-import { condaPrograms } from '../conda.ts';
 import { ACCOUNT, allows, resolved, roleIn } from '../fleet/scaffold/iam.ts';
 import { packageLambda, runIn } from '../fleet/scaffold/packaged.ts';
-import { GO_SETTINGS } from '../go-settings.ts';
-import { NODE } from '../short-lived-node.ts';
+import { condaPrograms } from '../support/conda.ts';
+import { GO_SETTINGS } from '../support/go-settings.ts';
+import { NODE } from '../support/short-lived-node.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 
 const [conda, python] = await Promise.all([

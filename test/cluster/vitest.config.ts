@@ -2,10 +2,10 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
-import { bundledSources } from '../bundled-sources.ts';
-import { GO_SETTINGS } from '../go-settings.ts';
-import { NO_METADATA_SERVICE } from '../no-metadata-service.ts';
-import { SHORT_LIVED } from '../short-lived-node.ts';
+import { bundledSources } from '../support/bundled-sources.ts';
+import { GO_SETTINGS } from '../support/go-settings.ts';
+import { NO_METADATA_SERVICE } from '../support/no-metadata-service.ts';
+import { SHORT_LIVED } from '../support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -49,8 +49,13 @@ export default defineConfig({
     // Only for a test that hangs. On two slow cores, the longest file takes 16 minutes.
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
-    globalSetup: ['test/build-once.ts', 'test/cluster/setup.ts', 'test/cluster/pool.ts', 'test/short-lived-node.ts'],
-    setupFiles: 'test/time-each-file.ts',
+    globalSetup: [
+      'test/support/build-once.ts',
+      'test/cluster/setup.ts',
+      'test/cluster/pool.ts',
+      'test/support/short-lived-node.ts',
+    ],
+    setupFiles: 'test/support/time-each-file.ts',
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc', ...SHORT_LIVED],
     env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
     // Each file waits for its API servers about half of the time. It also needs its own process: some change the environment.

@@ -11,7 +11,7 @@ import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { NODE } from '../short-lived-node.ts';
+import { NODE } from '../support/short-lived-node.ts';
 
 /**
  * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;

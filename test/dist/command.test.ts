@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ONLY_NATIVE } from '../policies/native.ts';
-import { NODE } from '../short-lived-node.ts';
+import { NODE } from '../support/short-lived-node.ts';
 
 const command = fileURLToPath(new URL('../../dist/postern.mjs', import.meta.url));
 const run = promisify(execFile);

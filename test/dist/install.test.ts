@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Miniflare } from 'miniflare';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { commandBlocks } from '../documentation.ts';
 import { runIn } from '../fleet/scaffold/packaged.ts';
+import { commandBlocks } from '../support/documentation.ts';
 
 const LINES = commandBlocks('docs/start/install.md').flatMap(({ lines }) => lines);
 const [tarball, clone, gitUrl] = LINES.filter((line) => line.includes('npm install'));

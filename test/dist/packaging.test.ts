@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { prefixesFor } from '#runtime/bundle';
-import { NODE } from '../short-lived-node.ts';
+import { NODE } from '../support/short-lived-node.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = promisify(execFile);

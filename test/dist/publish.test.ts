@@ -10,8 +10,8 @@ import { loadProject } from '#fleet/project';
 import { freePort } from '../cluster/cluster.ts';
 import { bash, mustBash } from '../cluster/production/shell.ts';
 import { byCommand, startStandIns } from '../cluster/production/stand-ins.ts';
-import { condaPrograms } from '../conda.ts';
-import { commandBlocks } from '../documentation.ts';
+import { condaPrograms } from '../support/conda.ts';
+import { commandBlocks } from '../support/documentation.ts';
 
 const [crane, helm, jq, linters] = [
   await condaPrograms('crane=0.21.6'),

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import type { DemoRow } from '#apps/cli/demo.ts';
-import { NODE } from '../short-lived-node.ts';
+import { NODE } from '../support/short-lived-node.ts';
 
 const run = promisify(execFile);
 

@@ -6,7 +6,7 @@ import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
 import { attestorOf, compiledOf, reviewOf, rootOf, shipped } from '../runtime/images/documents.ts';
 import { startRegistry } from '../runtime/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../runtime/images/signing.ts';
-import { startSecretsDouble } from '../secrets-double.ts';
+import { startSecretsDouble } from '../support/secrets-double.ts';
 import { startLambda, startNode, startWorker } from './platforms.ts';
 
 const TOKEN = 'a-token-of-at-least-128-bits-0123';

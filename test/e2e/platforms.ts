@@ -11,7 +11,7 @@ import { fileStore } from '#runtime/store/fs.ts';
 import { startLambdaHost } from '../hosts/lambda.ts';
 import { type Answer, type Sent, send } from '../hosts/send.ts';
 import { startWorkerHost } from '../hosts/worker.ts';
-import type { S3Double } from '../s3-double.ts';
+import type { S3Double } from '../support/s3-double.ts';
 
 export interface Platform {
   readonly store: BundleStore;

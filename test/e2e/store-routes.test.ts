@@ -12,7 +12,7 @@ import { functionUrlEvent } from '../hosts/lambda-events.ts';
 import { ifLambdaRuns } from '../hosts/lambda-runtime.ts';
 import { putCluster, review, TOKEN, VALIDATE } from '../runtime/serve/fixtures.ts';
 import { documentFor, forAnyKey, newSigner, signedBy } from '../runtime/serve/joined.ts';
-import { storeContract } from '../stores.ts';
+import { storeContract } from '../support/stores.ts';
 import { type Platform, signed, startLambda, startNode, startWorker, TRUST } from './platforms.ts';
 
 async function startSignedNode(settings = {}) {

@@ -1,7 +1,7 @@
 /** Random definitions of custom resources, and objects that most often keep to their schema. */
 
 import type { JsonObject } from '#engine/values';
-import { widgetDefinition } from '../widget-definition.ts';
+import { widgetDefinition } from '../support/widget-definition.ts';
 import type { Target } from './mutations.ts';
 import type { Random } from './random.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type JsonObject, stringifyJson } from '#engine/values';
-import { condaPrograms } from '../conda.ts';
+import { condaPrograms } from '../support/conda.ts';
 
 /** `undefined` without micromamba. */
 export async function opaCommand(): Promise<string | undefined> {

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { s3Store } from '#runtime/store/s3.ts';
-import { startS3Double } from '../s3-double.ts';
+import { startS3Double } from '../support/s3-double.ts';
 
 /**
  * Listens on loopback. `respond` gets `{ method, path, headers, body }`, and resolves to `{ status, headers, body }`.

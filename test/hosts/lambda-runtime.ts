@@ -5,9 +5,9 @@
 import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { condaPrograms } from '../conda.ts';
-import { onPath } from '../missing.ts';
-import { timedBuild } from '../times.ts';
+import { condaPrograms } from '../support/conda.ts';
+import { onPath } from '../support/missing.ts';
+import { timedBuild } from '../support/times.ts';
 import { cachedFolder } from './cached-folder.ts';
 
 const CLIENT = 'aws-lambda-ric@4.0.2';

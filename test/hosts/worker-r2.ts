@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import type { S3Double } from '../s3-double.ts';
+import type { S3Double } from '../support/s3-double.ts';
 
 /** From R2's list of error codes. */
 const INTERNAL_ERROR = { status: 500, v4code: 10001, message: 'We encountered an internal error. Please try again.' };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { keepWatching } from '#sender/keep-watching.ts';
-import { withoutJitter } from '../without-jitter.ts';
+import { withoutJitter } from '../support/without-jitter.ts';
 
 it('one failed watch is not reported; after two in a row it polls slowly, until a watch ends well', async () => {
   withoutJitter();

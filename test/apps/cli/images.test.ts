@@ -11,7 +11,7 @@ import { startTlsServer } from '../../runtime/faults.ts';
 import { attestorOf, podOf } from '../../runtime/images/documents.ts';
 import { startRegistry } from '../../runtime/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../../runtime/images/signing.ts';
-import { NODE } from '../../short-lived-node.ts';
+import { NODE } from '../../support/short-lived-node.ts';
 import { testIo } from './fake-io.ts';
 
 const [registry, sigstore, home] = [

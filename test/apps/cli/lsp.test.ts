@@ -17,7 +17,7 @@ import {
   StreamMessageReader,
   StreamMessageWriter,
 } from 'vscode-languageserver/node';
-import { NODE } from '../../short-lived-node.ts';
+import { NODE } from '../../support/short-lived-node.ts';
 
 const TEXT = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

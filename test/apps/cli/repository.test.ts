@@ -7,7 +7,7 @@ import { postern } from '#apps/cli/postern.ts';
 import { createPlayer } from '#apps/console/play.ts';
 import { REPORTS } from '#authoring/check';
 import { findTests } from '#authoring/files';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { testIo } from './fake-io.ts';
 
 const tools = [await condaPrograms('kubernetes-client=1.34.3'), await condaPrograms('kubernetes-helm=4.2.0')];

@@ -17,8 +17,8 @@ import { createAuditor } from '#sender';
 import { deployment, noLatest } from '../../authoring/check/stored.ts';
 import { namespace, object, policy } from '../../fleet/operations/manifests.ts';
 import { createWorld } from '../../fleet/operations/world.ts';
-import { onPath } from '../../missing.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
+import { onPath } from '../../support/missing.ts';
 import { testIo } from './fake-io.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { cliPage } from '../../../scripts/cli-page.ts';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { testIo } from './fake-io.ts';
 
 const shells = await condaPrograms('zsh=5.9', 'fish=4');

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { type Browser, chromium } from 'playwright-core';
-import { missing } from '../../missing.ts';
+import { missing } from '../../support/missing.ts';
 
 const PLACES = [
   process.env['CHROMIUM'] ?? '',

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import { cachedFolder } from '../../hosts/cached-folder.ts';
-import { timedBuild } from '../../times.ts';
+import { timedBuild } from '../../support/times.ts';
 import { freePort } from '../cluster.ts';
 import { clusterPrograms } from '../programs.ts';
 import { soon } from '../soon.ts';

@@ -1,7 +1,7 @@
 /** Flux in one cluster: each Kustomization there is reconciled by the program in flux/ when it, its source or its variables change. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { GO_SETTINGS } from '../../go-settings.ts';
+import { GO_SETTINGS } from '../../support/go-settings.ts';
 import { listOf } from '../project.ts';
 import { callApi, startLoop } from './api.ts';
 import { mustBash } from './shell.ts';

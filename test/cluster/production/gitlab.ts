@@ -8,8 +8,8 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { condaPrograms } from '../../conda.ts';
 import { cachedFolder } from '../../hosts/cached-folder.ts';
+import { condaPrograms } from '../../support/conda.ts';
 
 const RUNNER = 'gitlab-ci-local@4.75.1';
 export const TOKEN = 'of-the-maintainer';

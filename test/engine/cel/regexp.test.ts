@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { cachingRegexpCompiler, compileRegexp, type Regexp } from '#engine/cel/library/regexp.ts';
-import { someWork } from '../../rows.ts';
+import { someWork } from '../../support/rows.ts';
 
 function compiled(pattern: string): Regexp {
   const regexp = compileRegexp(pattern, someWork());

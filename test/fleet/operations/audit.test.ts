@@ -12,7 +12,7 @@ import { createAuditor, watchAudits } from '#sender';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
 import { shippedDenying } from '../../compiler/prefilter/workloads.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
-import { withoutJitter } from '../../without-jitter.ts';
+import { withoutJitter } from '../../support/without-jitter.ts';
 import { compile, exception, namespace, object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { suspendExports } from '#fleet/operations';
 import { secretField } from '#fleet/operations/objects/token-secret.ts';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { policy } from './manifests.ts';
 

@@ -11,7 +11,7 @@ import { watchFacts } from '#sender';
 import { sendStatus } from '#sender/send-probe.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { newSigner } from '../../runtime/serve/joined.ts';
-import { withoutJitter } from '../../without-jitter.ts';
+import { withoutJitter } from '../../support/without-jitter.ts';
 import { object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
 

@@ -5,7 +5,7 @@ import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
 import { localCopyManifests } from '#fleet/operations/pods/local-copy.ts';
 import { priorityQuota } from '#fleet/operations/pods/pod-template.ts';
 import { readSettings } from '#runtime/settings';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { runIn } from '../scaffold/packaged.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');

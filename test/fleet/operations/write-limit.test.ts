@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { rotateToken, sendFacts } from '#fleet/operations';
 import { s3Store } from '#runtime/store/s3.ts';
-import { startS3Double } from '../../s3-double.ts';
+import { startS3Double } from '../../support/s3-double.ts';
 import { NOT_BAD, policy } from './manifests.ts';
 import { createWorld } from './world.ts';
 

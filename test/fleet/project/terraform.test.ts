@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { tokenDigest } from '#fleet/operations';
 import { loadProject } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { runIn } from '../scaffold/packaged.ts';
 
 const tofu = await condaPrograms('opentofu=1.11.5', 'terraform-provider-tls=4.3.0', 'terraform-provider-random=3.9.0');

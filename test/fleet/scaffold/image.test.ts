@@ -9,7 +9,7 @@ import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createProject, upgradeProject } from '#fleet/scaffold';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { fakeKubectl } from '../../apps/cli/fake-kubectl.ts';
-import { imageOf, releasedPackage } from '../../released-package.ts';
+import { imageOf, releasedPackage } from '../../support/released-package.ts';
 
 const parent = await mkdtemp(join(tmpdir(), 'postern-image-'));
 afterAll(() => rm(parent, { recursive: true }));

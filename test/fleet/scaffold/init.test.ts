@@ -8,7 +8,7 @@ import { postern } from '#apps/cli/postern.ts';
 import { isAddable, loadProject } from '#fleet/project';
 import { seal, unseal } from '#runtime/bundle';
 import { testIo } from '../../apps/cli/fake-io.ts';
-import { NODE } from '../../short-lived-node.ts';
+import { NODE } from '../../support/short-lived-node.ts';
 
 let folder = '';
 beforeEach(async () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
-import { onPath } from '../../missing.ts';
+import { onPath } from '../../support/missing.ts';
 import { runIn } from './packaged.ts';
 
 const OURS = 'name="validation.policy.admission.k8s.io"';

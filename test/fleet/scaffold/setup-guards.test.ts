@@ -12,7 +12,7 @@ import { awsCli, emptyAccount } from '../../cluster/production/aws-cli.ts';
 import { createGitHub } from '../../cluster/production/github.ts';
 import { bash, mustBash } from '../../cluster/production/shell.ts';
 import { startStandIns } from '../../cluster/production/stand-ins.ts';
-import { condaPrograms } from '../../conda.ts';
+import { condaPrograms } from '../../support/conda.ts';
 
 const jq = await condaPrograms('jq=1.8.2');
 const it = test.skipIf(!jq);

@@ -10,8 +10,8 @@ import { testIo } from '../../apps/cli/fake-io.ts';
 import { createGitHub } from '../../cluster/production/github.ts';
 import { bash } from '../../cluster/production/shell.ts';
 import { byCommand, startStandIns } from '../../cluster/production/stand-ins.ts';
-import { condaPrograms } from '../../conda.ts';
-import { imageOf } from '../../released-package.ts';
+import { condaPrograms } from '../../support/conda.ts';
+import { imageOf } from '../../support/released-package.ts';
 
 const jq = await condaPrograms('jq=1.8.2');
 const it = test.skipIf(!jq);

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createSealingKey } from '#runtime/bundle';
 import { withUnsealingKey } from '#runtime/settings/secrets-manager.ts';
-import { startSecretsDouble } from '../../secrets-double.ts';
+import { startSecretsDouble } from '../../support/secrets-double.ts';
 
 const key = (await createSealingKey()).privateKey.trim();
 

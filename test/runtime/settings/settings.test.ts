@@ -3,7 +3,7 @@ import { readSettings } from '#runtime/settings';
 import { openStore } from '#runtime/settings/open-store.ts';
 import { readServerSettings } from '#runtime/settings/server.ts';
 import { fileStore } from '#runtime/store/fs.ts';
-import { startS3Double } from '../../s3-double.ts';
+import { startS3Double } from '../../support/s3-double.ts';
 
 const digest = `sha256-${'a'.repeat(64)}`;
 

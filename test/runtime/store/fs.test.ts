@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fileStore } from '#runtime/store/fs.ts';
-import { storeContract } from '../../stores.ts';
+import { storeContract } from '../../support/stores.ts';
 
 let folder = '';
 let count = 0;

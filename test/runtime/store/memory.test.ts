@@ -1,4 +1,4 @@
 import { memoryStore } from '#runtime/store/memory.ts';
-import { storeContract } from '../../stores.ts';
+import { storeContract } from '../../support/stores.ts';
 
 storeContract('memory', memoryStore);

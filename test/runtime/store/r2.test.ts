@@ -1,7 +1,7 @@
 import { Miniflare } from 'miniflare';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
-import { storeContract } from '../../stores.ts';
+import { storeContract } from '../../support/stores.ts';
 
 const names = Array.from({ length: 40 }, (_, index) => `B${index}`);
 const miniflare = new Miniflare({

@@ -2,8 +2,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { BundleStore } from '#runtime/bundle';
 import { requireConditionalWrites } from '#runtime/store/conditional-writes.ts';
 import { s3Store } from '#runtime/store/s3.ts';
-import { type Fault, type S3Double, startS3Double } from '../../s3-double.ts';
-import { storeContract } from '../../stores.ts';
+import { type Fault, type S3Double, startS3Double } from '../../support/s3-double.ts';
+import { storeContract } from '../../support/stores.ts';
 
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
 let double: S3Double;

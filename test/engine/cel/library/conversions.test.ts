@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { conversions } from '#engine/cel/library/conversions.ts';
 import { Duration, Timestamp, Uint } from '#engine/cel/runtime.ts';
 import { Double } from '#engine/values';
-import { error, rows } from '../../../rows.ts';
+import { error, rows } from '../../../support/rows.ts';
 
 const run = rows(conversions);
 const double = (value: number) => (Number.isInteger(value) ? new Double(value) : value);

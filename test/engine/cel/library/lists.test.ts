@@ -4,7 +4,7 @@ import { lists } from '#engine/cel/library/lists.ts';
 import { sets } from '#engine/cel/library/sets.ts';
 import { CelError, Uint, type Value } from '#engine/cel/runtime.ts';
 import { Double } from '#engine/values';
-import { error, rows, someWork } from '../../../rows.ts';
+import { error, rows, someWork } from '../../../support/rows.ts';
 
 const run = rows(lists);
 const runSets = rows(sets);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { formatParts, formatString } from '#engine/cel/library/string-format.ts';
 import { CelMap, Duration, Optional, Timestamp, TypeValue, Uint, type Value } from '#engine/cel/runtime.ts';
 import { Double } from '#engine/values';
-import { error, outcome, someWork } from '../../../rows.ts';
+import { error, outcome, someWork } from '../../../support/rows.ts';
 
 const PRECISION = 'could not parse formatting clause: error while parsing precision:';
 const format = (text: string, ...args: readonly Value[]) => outcome(formatString.call(someWork(), text, args));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { strings } from '#engine/cel/library/strings.ts';
 import { Duration, Optional, Timestamp, Uint } from '#engine/cel/runtime.ts';
-import { error, rows } from '../../../rows.ts';
+import { error, rows } from '../../../support/rows.ts';
 
 const run = rows(strings);
 const outOfRange = (index: number) => error(`index out of range: ${index}`);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { finder, findLast } from '#engine/cel/library/text-search.ts';
-import { someWork } from '../../../rows.ts';
+import { someWork } from '../../../support/rows.ts';
 
 /** Texts of two letters, in which long needles nearly match at many places. */
 const TEXTS = [

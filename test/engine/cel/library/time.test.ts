@@ -10,7 +10,7 @@ import {
   subtractFromTimestamp,
   subtractTimestamps,
 } from '#engine/cel/values/time.ts';
-import { error, outcome, rows, specialized } from '../../../rows.ts';
+import { error, outcome, rows, specialized } from '../../../support/rows.ts';
 
 const run = rows(time);
 const unreadable = (type: string) => error(`type conversion error from 'string' to 'google.protobuf.${type}'`);

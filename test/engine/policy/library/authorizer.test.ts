@@ -8,7 +8,7 @@ import {
   authorizationSelectors,
   ResourceCheckValue,
 } from '#engine/policy/library/authorizer.ts';
-import { error, isEqual, rows } from '../../../rows.ts';
+import { error, isEqual, rows } from '../../../support/rows.ts';
 
 const run = rows(authorization);
 const select = rows(authorizationSelectors);

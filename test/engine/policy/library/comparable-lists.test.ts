@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Duration, Uint } from '#engine/cel/runtime.ts';
 import { lists } from '#engine/policy/library/comparable-lists.ts';
 import { Double } from '#engine/values';
-import { error, rows } from '../../../rows.ts';
+import { error, rows } from '../../../support/rows.ts';
 
 const run = rows(lists);
 const none = error('no such overload');

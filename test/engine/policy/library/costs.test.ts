@@ -6,7 +6,7 @@ import { kubernetesCosts } from '#engine/policy/library/costs.ts';
 import { FormatValue } from '#engine/policy/library/formats.ts';
 import { IpValue } from '#engine/policy/library/ip.ts';
 import { NAMED_FORMATS } from '#engine/policy/library/named-formats.ts';
-import { someWork } from '../../../rows.ts';
+import { someWork } from '../../../support/rows.ts';
 
 const cost = (name: string, args: readonly Value[], result: Value | CelError = true, overload?: string) =>
   kubernetesCosts[name]?.(args, result, overload, someWork());

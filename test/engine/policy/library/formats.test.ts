@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Optional } from '#engine/cel/runtime.ts';
 import { type FormatValue, formats } from '#engine/policy/library/formats.ts';
-import { isEqual, rows } from '../../../rows.ts';
+import { isEqual, rows } from '../../../support/rows.ts';
 
 const run = rows(formats);
 const format = (name: string) => run(`format-${name}`) as FormatValue;

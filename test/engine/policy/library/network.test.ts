@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { CelError } from '#engine/cel/runtime.ts';
 import { type CidrValue, cidrs } from '#engine/policy/library/cidr.ts';
 import { type IpValue, ips } from '#engine/policy/library/ip.ts';
-import { error, isEqual, rows } from '../../../rows.ts';
+import { error, isEqual, rows } from '../../../support/rows.ts';
 
 const run = rows(ips);
 const runCidr = rows(cidrs);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Value } from '#engine/cel/runtime.ts';
 import { type QuantityValue, quantities } from '#engine/policy/library/quantity-functions.ts';
-import { error, isEqual, outcome, rows, specialized } from '../../../rows.ts';
+import { error, isEqual, outcome, rows, specialized } from '../../../support/rows.ts';
 
 const run = rows(quantities);
 const quantity = (text: string) => run('string_to_quantity', text) as QuantityValue;

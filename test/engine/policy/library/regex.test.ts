@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { CelError } from '#engine/cel/runtime.ts';
 import { jsonPatch } from '#engine/policy/library/json-patch.ts';
 import { regex } from '#engine/policy/library/regex.ts';
-import { error, outcome, rows, specialized } from '../../../rows.ts';
+import { error, outcome, rows, specialized } from '../../../support/rows.ts';
 
 const run = rows(regex);
 const row = (id: string) => regex.overloads.find((overload) => overload.id === id);

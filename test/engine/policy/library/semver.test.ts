@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type SemverValue, semvers } from '#engine/policy/library/semver.ts';
-import { error, isEqual, rows } from '../../../rows.ts';
+import { error, isEqual, rows } from '../../../support/rows.ts';
 
 const run = rows(semvers);
 const semver = (text: string) => run('string_to_semver', text) as SemverValue;

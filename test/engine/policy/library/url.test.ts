@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CelMap } from '#engine/cel/runtime.ts';
 import { type UrlValue, urls } from '#engine/policy/library/url.ts';
-import { entries, error, isEqual, rows } from '../../../rows.ts';
+import { entries, error, isEqual, rows } from '../../../support/rows.ts';
 
 const run = rows(urls);
 const url = (text: string) => run('string_to_url', text);

@@ -11,7 +11,7 @@ export interface CommandBlock {
 
 /** The shell commands of a page, block by block. */
 export function commandBlocks(page: string): readonly CommandBlock[] {
-  const text = readFileSync(new URL(`../${page}`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
   return [...text.matchAll(/^```sh( cloud)?\n([\s\S]*?)^```$/gm)].map(([, cloud, body = '']) => ({
     isCloud: cloud !== undefined,
     lines: body
@@ -47,7 +47,7 @@ const BLOCKS = /^```(yaml|sh)\n(.*?)^```\n(?:\n```text\n(.*?)\n```)?/gms;
  * - A `text` block right after a `sh` block must be in its output.
  */
 export async function runExamples(page: string, { run, write }: ExampleShell): Promise<number> {
-  const text = readFileSync(new URL(`../${page}`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
   let scripts = 0;
   for (const [, language, body = '', shown] of text.matchAll(BLOCKS)) {
     if (language === 'sh' && !body.startsWith('#!')) {

@@ -1,9 +1,9 @@
 /** Builds `dist/` when it is missing or stale. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { isFresh } from '../scripts/freshness.ts';
+import { isFresh } from '../../scripts/freshness.ts';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 
 export default function setup(): void {
   if (isFresh(root)) return;
