@@ -1,5 +1,6 @@
 /**
- * `npm test`: every check there is, one after the other, all of them even when one fails; the counts come last. Arguments go to vitest.
+ * `npm test`, `npm run test:long` and `npm run test:all`. The first argument is `fast`, `long` or `all`, and the others go to vitest.
+ * Each step runs, also after one has failed. The counts come last.
  */
 import { spawnSync } from 'node:child_process';
 import { readFile, rm } from 'node:fs/promises';
@@ -9,26 +10,34 @@ import { root } from './bundle-module.mjs';
 const report = join(root, 'node_modules', '.postern-test-report.json');
 const bin = (name) => join(root, 'node_modules', '.bin', name);
 
-const steps = [
+const [part, ...vitestArgs] = process.argv.slice(2);
+
+const vitest = (...projects) => [
+  'tests',
+  bin('vitest'),
+  [
+    'run',
+    '--config',
+    'test/vitest.config.ts',
+    ...projects.map((project) => `--project=${project}`),
+    '--reporter=default',
+    '--reporter=json',
+    `--outputFile.json=${report}`,
+    ...vitestArgs,
+  ],
+];
+const checks = [
   ['format, lint and import rules', bin('biome'), ['check', '.']],
   ['types: core', bin('tsc'), ['-p', 'src/tsconfig.core.json']],
   ['types: edge', bin('tsc'), ['-p', 'src/tsconfig.edge.json']],
   ['types: all', bin('tsc'), []],
-  [
-    'tests',
-    bin('vitest'),
-    [
-      'run',
-      '--config',
-      'test/vitest.config.ts',
-      '--reporter=default',
-      '--reporter=json',
-      `--outputFile.json=${report}`,
-      ...process.argv.slice(2),
-    ],
-  ],
   ['dead code', bin('knip'), []],
 ];
+const steps = {
+  fast: [...checks, vitest('fast*')],
+  long: [vitest('long*')],
+  all: [...checks, vitest('fast*', 'long*')],
+}[part];
 
 await rm(report, { force: true });
 const broken = [];

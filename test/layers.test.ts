@@ -1,4 +1,4 @@
-/** What may import what. test/dist/artefacts.test.ts checks what ends up in the functions. */
+/** What may import what. test/dist/artefacts.long.test.ts checks what ends up in the functions. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix, sep } from 'node:path';
 import { expect, test } from 'vitest';

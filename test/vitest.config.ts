@@ -10,36 +10,11 @@ import { SHORT_LIVED } from './support/short-lived-node.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const plugins = await bundledSources(root);
 
-/** These start servers, or load built functions with their module state. Each file gets its own process. */
-const ISOLATED = ['test/runtime/{store,images}/**/*.test.ts'];
-/** The same, and they take long. `npm run test:fast` leaves them out. */
-const SLOW = ['test/{chaos,compat,dist,e2e,hosts,stress}/**/*.test.ts', 'test/runtime/images/{faults,verify}.test.ts'];
-/** `npm run test:fast` leaves these out too. Unlike the slow ones, they can share a process. */
-const LONG = [
-  // Random policies and objects, most of them compared with another program.
-  'test/compiler/prefilter/{outage,prefilter,sizes}.test.ts',
-  'test/importer/{kyverno,rego}.test.ts',
-  'test/compiler/{manifest/kubectl,webhook/reach}.test.ts',
-  'test/engine/{cel/work,policy/narrow-exceptions}.test.ts',
-  'test/{fuzz,fleet/simulation}/*.test.ts',
-  'test/fleet/{operations/model,sender-documents}.test.ts',
-  // Many starts of the command or of a script.
-  'test/{ci,manual,release}.test.ts',
-  // Thousands of recorded cases.
-  'test/{conformance/*,engine/policy/admission-vectors,importer/gatekeeper-*}.test.ts',
-  // A whole fleet for each fault, or for each order of its steps.
-  'test/{fleet/mishaps,fleet/operations/bad-days,fleet/operations/local-copy,apps/cli/slips}.test.ts',
-  // All shipped policies.
-  'test/policies/*.test.ts',
-  // A browser, or the linters and scripts of a new project.
-  'test/apps/console/{console,fleet,playground}.test.ts',
-  'test/fleet/scaffold/*.test.ts',
-  // Real waits, Git, or hundreds of syncs.
-  'test/fleet/operations/{certificates,sender-pod,team,write-limit}.test.ts',
-  'test/sender/mirror.test.ts',
-  'test/fleet/project/checkout.test.ts',
-  'test/apps/cli/{ci,fleet,images}.test.ts',
-];
+/** The tests in these folders start servers, or load built functions with their module state. Each file gets its own process. */
+const ISOLATED = 'test/{chaos,compat,dist,e2e,hosts,stress,runtime/store,runtime/images}';
+/** A file with this ending takes more than a few seconds, or needs a program other than Node and Git. `npm test` leaves it out. */
+const LONG = '**/*.long.test.ts';
+
 const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
   testTimeout: 300_000,
@@ -63,7 +38,7 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: ['src/**/*.ts'],
-      // The entry of a worker thread cannot be measured. test/e2e/threads.test.ts runs it.
+      // The entry of a worker thread cannot be measured. test/e2e/threads.long.test.ts runs it.
       exclude: ['**/*.d.ts', 'src/runtime/serve/node/thread.ts'],
       reporter: ['text', 'html'],
       reportOnFailure: true,
@@ -72,11 +47,15 @@ export default defineConfig({
       {
         root,
         plugins,
-        test: { ...SHARED, name: 'node', include: ['test/**/*.test.ts'], exclude: [...ISOLATED, ...SLOW, ...LONG] },
+        test: { ...SHARED, name: 'fast', include: ['test/**/*.test.ts'], exclude: [`${ISOLATED}/**`, LONG] },
       },
-      { root, plugins, test: { ...SHARED, name: 'node-long', include: LONG } },
-      { root, plugins, test: { ...NODE, name: 'node-isolated', include: ISOLATED, exclude: SLOW } },
-      { root, plugins, test: { ...NODE, name: 'node-slow', include: SLOW } },
+      {
+        root,
+        plugins,
+        test: { ...NODE, name: 'fast-isolated', include: [`${ISOLATED}/**/*.test.ts`], exclude: [LONG] },
+      },
+      { root, plugins, test: { ...SHARED, name: 'long', include: [`test/${LONG}`], exclude: [`${ISOLATED}/**`] } },
+      { root, plugins, test: { ...NODE, name: 'long-isolated', include: [`${ISOLATED}/${LONG}`] } },
       {
         root,
         plugins: [
@@ -85,7 +64,7 @@ export default defineConfig({
           }),
         ],
         test: {
-          name: 'workerd',
+          name: 'long-workerd',
           testTimeout: 120_000,
           // Starting workerd and loading the sources takes longer than most files' tests.
           isolate: false,

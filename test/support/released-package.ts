@@ -1,4 +1,4 @@
-/** A package as a release has it, without a registry. `test/dist/publish.test.ts` makes a real one. */
+/** A package as a release has it, without a registry. `test/dist/publish.long.test.ts` makes a real one. */
 import { createHash } from 'node:crypto';
 import { appendFile, cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The library API. test/dist/install.test.ts runs the examples of docs/reference/interfaces.md. */
+/** The library API. test/dist/install.long.test.ts runs the examples of docs/reference/interfaces.md. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What the generated configurations look like. `reach.test.ts` shows that they send the right requests. */
+/** What the generated configurations look like. `reach.long.test.ts` shows that they send the right requests. */
 import { describe, expect, test } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests, writeYaml } from '#compiler/manifest';

@@ -1,4 +1,4 @@
-/** A cluster can touch only what is its own. test/e2e/store-routes.test.ts runs the routes on each platform. */
+/** A cluster can touch only what is its own. test/e2e/store-routes.long.test.ts runs the routes on each platform. */
 import { gunzipSync, strFromU8 } from 'fflate';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {

@@ -47,7 +47,7 @@ interface Candidate {
 export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
 
 // No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a change, run
-// test/compiler/prefilter/sizes.test.ts, which demands that the large compliant objects of docs/reference/limits.md pass in an outage.
+// test/compiler/prefilter/sizes.long.test.ts, which demands that the large compliant objects of docs/reference/limits.md pass in an outage.
 
 /** The share of a large object's whole cost that a guard must be able to save. */
 const GAIN_SHARES = {

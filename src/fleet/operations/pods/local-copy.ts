@@ -1,6 +1,6 @@
 /**
  * The Node server for a cluster whose API server cannot call out. Its store is the function, so it needs no bucket. The chart and
- * deploy/server.yaml describe the same server; test/fleet/operations/server-pod.test.ts compares the three.
+ * deploy/server.yaml describe the same server; test/fleet/operations/server-pod.long.test.ts compares the three.
  */
 
 import { minorOf } from '#engine/kubernetes';

@@ -22,12 +22,13 @@ function endOf(command, args, env) {
 }
 
 it.each([
-  ['', '10 passed, 0 failed, 4 skipped', 0],
+  ['', '15 passed, 0 failed, 6 skipped', 0],
   ['ci) exit 1;;', '0 passed, 1 failed, 0 skipped', 1],
-  ['*demo) exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
-  ['*cluster) echo crashed; exit 1;;', '5 passed, 1 failed, 2 skipped', 1],
-  ['"test --") echo 1 passed, 3 failed, 0 skipped; exit 1;;', '6 passed, 3 failed, 2 skipped', 1],
-  ['*cluster*) exit 1;;', '5 passed, 0 failed, 2 skipped', 0, 'checks'],
+  ['*demo) exit 1;;', '15 passed, 1 failed, 6 skipped', 1],
+  ['*long*) echo crashed; exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
+  ['*cluster) echo crashed; exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
+  ['"test --") echo 1 passed, 3 failed, 0 skipped; exit 1;;', '11 passed, 3 failed, 4 skipped', 1],
+  ['*cluster*) exit 1;;', '10 passed, 0 failed, 4 skipped', 0, 'checks'],
   ['*--shard=1/3) echo 7 passed, 0 failed, 0 skipped;;', '7 passed, 0 failed, 0 skipped', 0, '1/3'],
   ['', '0 passed, 0 failed, 0 skipped', 1, 'mistyped'],
   ['*) ;;', '0 passed, 0 failed, 0 skipped', 1],
