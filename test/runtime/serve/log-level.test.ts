@@ -5,6 +5,8 @@ const RECORDS = {
   plain: { result: 'allowed' },
   warned: { result: 'allowed', warnings: 1 },
   audited: { result: 'allowed', decisions: [{ action: 'Audit' }] },
+  waiting: { result: 'allowed', waited: { store: 0.499 } },
+  slow: { result: 'allowed', waited: { store: 0.25, registry: 0.25 } },
   denied: { result: 'denied' },
   undecided: { result: 'unavailable' },
   check: { event: 'check' },
@@ -18,8 +20,8 @@ function logged(variables) {
 }
 
 it.each([
-  ['', 'plain warned audited denied undecided check'],
-  ['warn', 'warned audited denied undecided check'],
+  ['', 'plain warned audited waiting slow denied undecided check'],
+  ['warn', 'warned audited slow denied undecided check'],
   ['ERROR', 'undecided check'],
 ])('the level %j logs: %s', (level, names) => {
   expect(logged({ POSTERN_LOG_LEVEL: level })).toBe(names);

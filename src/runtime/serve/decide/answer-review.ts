@@ -26,6 +26,7 @@ import {
   sortedWarnings,
 } from '#runtime/review';
 import { cutText, type ReviewSubject } from '../telemetry/log.ts';
+import type { Waited } from '../telemetry/waits.ts';
 import type { SnapshotDecision, SnapshotUse } from './snapshot-decision.ts';
 
 export interface ReviewQuestion {
@@ -65,7 +66,9 @@ export interface ReviewAnswer {
   readonly matched?: readonly string[];
   /** Set when a newer snapshot could change the answer. */
   readonly snapshotUse?: SnapshotUse;
-  /** The `rejection` asks the caller to come again. That is not an answer, so it is neither logged nor counted. */
+  /** How long this decision has waited for look-ups and registries. */
+  readonly waited?: Waited;
+  /** The `rejection` asks the caller to come again. That is not an answer, so it does not count as a review. */
   readonly isPostponed?: true;
   /** Set when the `maxSteps` of the task were too few. Then only a denial by a policy holds. */
   readonly isCutShort?: true;

@@ -20,6 +20,7 @@ import { createObjectCache } from './object-cache.ts';
 import { answerProbe, type ProbeTask } from './probe.ts';
 import { decideBySnapshot } from './snapshot-decision.ts';
 import { snapshotSource, withdrawnSource } from './snapshot-source.ts';
+import { withTimedSources } from './timed-sources.ts';
 
 /** One review of a cluster, and what the cluster runs. */
 export interface ReviewTask extends EngineChoice {
@@ -192,7 +193,9 @@ export function createDecider({
         ...(liveSource && { source: liveSource }),
       };
 
-      const answer = await (task.fetched ? answerOrDefer(question, task.fetched) : answerReview(question));
+      const answer = await withTimedSources(question, now, (timed) =>
+        task.fetched ? answerOrDefer(timed, task.fetched) : answerReview(timed),
+      );
       return task.maxSteps !== undefined && work.isExhausted ? { ...answer, isCutShort: true } : answer;
     },
   };

@@ -9,6 +9,7 @@ import { type Fact, type ImageAnswer, type Needs, NO_FACTS, type ObjectNeed } fr
 import { type JsonObject, parseJson } from '#engine/values';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import { headOf, reject } from '#runtime/review';
+import { Waits } from '../telemetry/waits.ts';
 import { answerReview, type ReviewAnswer, type ReviewQuestion, tooMuch } from './answer-review.ts';
 
 /** What the main thread has fetched for a review, by the keys of the needs. */
@@ -42,21 +43,25 @@ export async function withDeferredFacts(
 ): Promise<ReviewAnswer> {
   const images = new Map<string, ImageAnswer>();
   const objects = fetchers.objects && new Map<string, Fact<string>>();
+  const waits = new Waits(Date.now);
 
   for (let imageRounds = 0; imageRounds < MAX_IMAGE_ROUNDS; ) {
     const answered = await decide({ images, objects });
-    if (!answered.deferred) return answered;
+    waits.add(answered.waited);
+    if (!answered.deferred) return waits.addedTo(answered);
 
     const { images: imageNeeds = [], objects: objectNeeds = [] } = answered.deferred;
     if (imageNeeds.length > 0) imageRounds++;
+    const lookUp = (need: ObjectNeed) => fetchers.objects?.(need).then((fact) => objects?.set(need.key, fact));
     const [answers] = await Promise.all([
-      imageNeeds.length > 0 ? fetchers.images(imageNeeds) : [],
-      ...objectNeeds.map((need) => fetchers.objects?.(need).then((fact) => objects?.set(need.key, fact))),
+      imageNeeds.length > 0 ? waits.during('registry', () => fetchers.images(imageNeeds)) : [],
+      waits.during('lookup', () => Promise.all(objectNeeds.map(lookUp))),
     ]);
     for (const [index, answer] of answers.entries()) images.set(imageNeeds[index]?.key ?? '', answer);
   }
 
-  return tooMuch(headOf(text), reject(413, `the policies still ask about images after ${MAX_IMAGE_ROUNDS} rounds`));
+  const rejection = reject(413, `the policies still ask about images after ${MAX_IMAGE_ROUNDS} rounds`);
+  return waits.addedTo(tooMuch(headOf(text), rejection));
 }
 
 /** Ends a decision that needs something from the main thread. */

@@ -6,7 +6,8 @@ import { after, deadlineOf, withDeadline } from '../deadline.ts';
 import type { Instance } from '../instance.ts';
 import { type InBackground, isProbe, type ReviewRequest, type ReviewResult } from '../review/review-request.ts';
 import { reviewSteps } from '../review/review-steps.ts';
-import { recordReview } from '../telemetry/record-review.ts';
+import { recordPostponed, recordReview } from '../telemetry/record-review.ts';
+import { Waits } from '../telemetry/waits.ts';
 
 /** Where nothing runs after a response, it waits for violations to be written, but no longer than this. */
 const LONGEST_WRITE_MS = 1_000;
@@ -24,7 +25,10 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     // On Workers a request ends when its client goes away, and would not give back its share of the memory.
     waitUntil?.(answering, context);
     const result = await answering;
-    if (result.isPostponed) return responseOf(instance, result);
+    if (result.isPostponed) {
+      recordPostponed(instance, review, result);
+      return responseOf(instance, result);
+    }
 
     if (waitUntil && clusters.isDueSoon(review.cluster)) inBackground(clusters.check(review.cluster));
     if (!isProbe(review)) recordReview(instance, review, result);
@@ -49,6 +53,7 @@ function readReviewRequest({ platform, now }: Instance, context: Context): Revie
     source: platform.sourceAddress?.(context) ?? '',
     arrivedAt,
     deadline: deadlineOf(timeout, arrivedAt, now()),
+    waits: new Waits(now),
   };
 }
 

@@ -31,15 +31,15 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
   };
 
   return async (review) => {
-    const { cluster, token, deadline } = review;
+    const { cluster, token, deadline, waits } = review;
     if (!isName(cluster)) return NOT_FOUND;
 
-    let state = await clusters.current(cluster, deadline - now());
+    let state = await waits.during('store', () => clusters.current(cluster, deadline - now()));
     let isKnown = await hasToken(state, token);
 
     // The token can be newer than the state: somebody has just rotated it. And a probe asks about the present.
     if ((!isKnown && state.document) || isProbe(review)) {
-      state = await clusters.current(cluster, deadline - now(), RECHECK_SECONDS);
+      state = await waits.during('store', () => clusters.current(cluster, deadline - now(), RECHECK_SECONDS));
       isKnown = await hasToken(state, token);
     }
     if (!isKnown) return refuseToken(cluster, state);

@@ -32,15 +32,16 @@ export async function decideWithFreshFacts(
   task: ReviewTask,
 ): Promise<ReviewAnswer> {
   const first = { task, answer: await instance.decider.decide(task) };
+  review.waits.add(first.answer.waited);
   if (!first.answer.snapshotUse) return first.answer;
 
-  const current = await recheck(instance, review, first);
+  const current = await review.waits.during('store', () => recheck(instance, review, first));
   if (!awaitsSnapshot(review, current)) return current.answer;
 
   const wait = await waitAtCaller(instance, review, current, waitOf(review, current));
   if (!('until' in wait)) return wait;
 
-  return (await pollUntil(instance, review, current, wait.until)).answer;
+  return (await review.waits.during('snapshot', () => pollUntil(instance, review, current, wait.until))).answer;
 }
 
 /** Rule 1. After a third of the time that is left, the snapshot in memory decides. */
@@ -87,7 +88,7 @@ async function pollUntil(instance: Instance, review: ReviewRequest, first: Attem
 /** Reads the snapshot unless that was done within `maxAgeMs`, and decides again if it is another one. */
 async function decideAgain(
   { clusters, decider, now }: Instance,
-  { cluster, deadline }: ReviewRequest,
+  { cluster, deadline, waits }: ReviewRequest,
   last: Attempt,
   limits: { readonly maxAgeMs: number; readonly budgetMs: number },
 ): Promise<Attempt> {
@@ -98,6 +99,7 @@ async function decideAgain(
 
   const task = { ...last.task, facts, budgetMs: deadline - now() };
   const answer = await decider.decide(task);
+  waits.add(answer.waited);
 
   // A denial is not given up for a run that had too little time, or that an overloaded server has shed.
   const isUnfinished = !isVerdict(answer) && (now() >= deadline || !answer.snapshotUse);

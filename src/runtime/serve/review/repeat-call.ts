@@ -46,7 +46,7 @@ export async function waitAtCaller(
   const digest = await digestOf(toBytes(`${review.cluster} ${review.entry} ${task.text}`));
   const signal = after(STORE_MS);
   const marking = mark(store.unverified, digest, review.arrivedAt, signal);
-  const marker = await abortable(marking, signal).catch(() => undefined);
+  const marker = await review.waits.during('store', () => abortable(marking, signal)).catch(() => undefined);
 
   // If the store fails, this may be a repetition with little time left. The answer of now is the safe one.
   if (!marker) return answer;
@@ -58,7 +58,8 @@ export async function waitAtCaller(
   const seconds = Math.min(wantedSeconds, Math.floor((review.arrivedAt + longestMs - now()) / 1000));
   if (seconds < 1) return waitHere;
 
-  return { rejection: reject(429, "this review waits for the cluster's next snapshot", seconds), isPostponed: true };
+  const rejection = reject(429, "this review waits for the cluster's next snapshot", seconds);
+  return { rejection, isPostponed: true, ...(answer.subject && { subject: answer.subject }) };
 }
 
 interface Marker {

@@ -4,6 +4,7 @@ import { type Caller, PROBE } from '#engine/webhook';
 import type { Served } from '#runtime/bundle';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewHttpRequest } from '../http/body.ts';
+import type { Waits } from '../telemetry/waits.ts';
 
 /** One request to review, as its URL and headers describe it. */
 export interface ReviewRequest extends Caller {
@@ -17,6 +18,8 @@ export interface ReviewRequest extends Caller {
   readonly arrivedAt: number;
   /** When the response must be ready, in milliseconds since the epoch. */
   readonly deadline: number;
+  /** Each step adds what it waits for, for the log. */
+  readonly waits: Waits;
 }
 
 /** An answer, with the revision that gave it. */

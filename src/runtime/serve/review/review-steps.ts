@@ -30,14 +30,14 @@ export function reviewSteps(instance: Instance): AnswerReview {
   const memory = createMemoryBudget(sharesOf(decider.memoryBytes).bodies, now);
 
   const answer: AnswerReview = async (review, inBackground) => {
-    const { cluster, routing, deadline } = review;
+    const { cluster, routing, deadline, waits } = review;
 
     // Who calls?
     const refusal = await authenticate(review);
     if (refusal) return { rejection: refusal };
 
     // Which revision answers the webhooks that made this call?
-    const state = await clusters.through(cluster, routing, deadline - now());
+    const state = await waits.during('store', () => clusters.through(cluster, routing, deadline - now()));
     const serving = state.serving?.get(routing);
     if (!serving) return { rejection: notServed(state) };
 

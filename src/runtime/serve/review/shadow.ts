@@ -1,7 +1,7 @@
 /** Compares the bundle in use with a shadow: another bundle that decides the same reviews without answering them. */
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
-import type { LogRecord, ReviewSubject } from '../telemetry/log.ts';
+import { type LogRecord, type ReviewSubject, requestIn } from '../telemetry/log.ts';
 
 /**
  * The record of a review that the shadow decides otherwise; `undefined` when both responses are the same, and in an
@@ -19,16 +19,11 @@ export async function compareShadow(
   if (other.subject?.overloaded) return undefined;
   if (other.body === active.body && other.rejection?.message === active.rejection?.message) return undefined;
 
-  const { uid = '', operation = '', resource = '', namespace, name } = active.subject ?? {};
   return {
     event: 'shadow',
     cluster: task.cluster,
     phase: task.phase,
-    uid,
-    operation,
-    resource,
-    ...(namespace === undefined ? {} : { namespace }),
-    ...(name === undefined ? {} : { name }),
+    ...requestIn(active.subject),
     active: resultText(active),
     shadow: resultText(other),
   };

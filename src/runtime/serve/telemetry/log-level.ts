@@ -2,8 +2,8 @@
 import type { LogRecord } from './log.ts';
 
 /**
- * `info`: everything. `warn`: no reviews that were admitted without objection. `error`: of the reviews, only undecided
- * and invalid ones.
+ * `info`: everything. `warn`: no reviews that were admitted without objection or a long wait. `error`: of the reviews,
+ * only undecided and invalid ones.
  */
 export const LOG_LEVELS = ['info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
@@ -19,7 +19,12 @@ export function filterLog(write: Log, level: LogLevel, sample: number): Log {
   };
 }
 
-function levelOf({ result, warnings, decisions }: Extract<LogRecord, { event: 'review' }>): LogLevel {
+/** Well above the read of the store that a new instance begins with. */
+const LONG_WAIT_SECONDS = 0.5;
+
+function levelOf({ result, warnings, decisions, waited }: Extract<LogRecord, { event: 'review' }>): LogLevel {
   if (result !== 'allowed') return result === 'denied' ? 'warn' : 'error';
-  return warnings || decisions ? 'warn' : 'info';
+
+  const isSlow = waited && Object.values(waited).reduce((sum, seconds) => sum + seconds, 0) >= LONG_WAIT_SECONDS;
+  return warnings || decisions || isSlow ? 'warn' : 'info';
 }

@@ -1,8 +1,10 @@
 /** The log: records, one line of JSON each. They hold no objects of a cluster and no secrets. */
 import type { Decision } from '#engine/policy';
+import type { Waited } from './waits.ts';
 
 export type LogRecord =
   | ReviewRecord
+  | PostponedRecord
   | CheckRecord
   | ShadowRecord
   | { readonly event: 'rejected-token'; readonly cluster: string; readonly count: number }
@@ -56,12 +58,26 @@ interface ReviewRecord extends Partial<ReviewSubject> {
   readonly code?: number;
   readonly message?: string;
   readonly seconds: number;
+  /** The parts of `seconds` in which it waited. Absent if it did not. */
+  readonly waited?: Waited;
   /** Of a review below the log level: the share of such reviews that is logged. */
   readonly sampled?: number;
 }
 
+/** What tells a request from others, without its result. */
+type LoggedRequest = Pick<ReviewSubject, 'uid' | 'operation' | 'resource' | 'namespace' | 'name'>;
+
+/** A call that the API server must repeat. The repetition gets a record `review` with the same `uid`. */
+interface PostponedRecord extends LoggedRequest {
+  readonly event: 'postponed';
+  readonly cluster: string;
+  readonly phase: string;
+  /** Its `snapshot` is the time after which the API server calls again. */
+  readonly waited?: Waited;
+}
+
 /** A review that the shadow of a channel decides otherwise. */
-interface ShadowRecord extends Pick<ReviewSubject, 'uid' | 'operation' | 'resource' | 'namespace' | 'name'> {
+interface ShadowRecord extends LoggedRequest {
   readonly event: 'shadow';
   readonly cluster: string;
   readonly phase: string;
@@ -75,6 +91,17 @@ interface CheckRecord {
   readonly cluster: string;
   readonly result: string;
   readonly message?: string;
+}
+
+export function requestIn(subject: ReviewSubject | undefined): LoggedRequest {
+  const { uid = '', operation = '', resource = '', namespace, name } = subject ?? {};
+  return {
+    uid,
+    operation,
+    resource,
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(name === undefined ? {} : { name }),
+  };
 }
 
 /** No text of a record is longer, in characters. */

@@ -16,6 +16,8 @@ export interface Metrics {
   decided(cluster: string, phase: string, decisions: readonly Decision[]): void;
   /** Counts a review with bindings that could not be decided. */
   undecided(cluster: string, phase: string): void;
+  /** Counts a call that the API server was asked to repeat. */
+  postponed(cluster: string, phase: string): void;
   /** Counts one check of the store. */
   checked(cluster: string, result: string): void;
   /** Counts a wrong token for a cluster, or a request for an unknown cluster. */
@@ -40,6 +42,7 @@ export function createMetrics(): Metrics {
   const answers = new Map<string, number>();
   const decisionCounts = new Map<string, number>();
   const undecided = new Map<string, number>();
+  const postponed = new Map<string, number>();
   const checks = new Map<string, number>();
   const refusals = new Map<string, number>();
   const durations = new Map<string, { counts: number[]; sum: number; total: number }>();
@@ -69,6 +72,10 @@ export function createMetrics(): Metrics {
       add(undecided, labelText({ cluster, phase }));
     },
 
+    postponed(cluster, phase) {
+      add(postponed, labelText({ cluster, phase }));
+    },
+
     checked(cluster, result) {
       add(checks, labelText({ cluster, result }));
     },
@@ -91,6 +98,7 @@ export function createMetrics(): Metrics {
         ...counter('postern_checks_total', 'Checks of the store for changes of a cluster.', checks),
         ...counter('postern_refreshes_total', 'The first name of postern_checks_total.', checks),
         ...counter('postern_undecided_total', 'Reviews with bindings that could not be decided.', undecided),
+        ...counter('postern_postponed_total', 'Calls that the API server was asked to repeat.', postponed),
         ...counter('postern_refused_total', 'Requests with a wrong token or for an unknown cluster.', refusals),
         '# HELP postern_review_duration_seconds Time from a request to its response.',
         '# TYPE postern_review_duration_seconds histogram',

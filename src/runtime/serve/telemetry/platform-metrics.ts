@@ -34,6 +34,8 @@ function valuesOf(record: LogRecord): Readonly<Record<string, number>> | undefin
         ...(record.result === 'denied' && { Denied: 1 }),
         ...(record.result === 'unavailable' && { Undecided: 1 }),
       };
+    case 'postponed':
+      return { Postponed: 1 };
     case 'check':
       return record.result === 'failed' ? { StoreFailures: 1 } : undefined;
     case 'lost-violations':

@@ -2,11 +2,12 @@
 import { NOT_FOUND } from '#runtime/review';
 import type { Instance } from '../instance.ts';
 import type { ReviewRequest, ReviewResult } from '../review/review-request.ts';
+import { requestIn } from './log.ts';
 import type { Result } from './metrics.ts';
 
 export function recordReview(instance: Instance, review: ReviewRequest, answer: ReviewResult): void {
   const { clusters, expectedClusters, metrics, violations, log, now } = instance;
-  const { cluster, phase, entry, routing, arrivedAt } = review;
+  const { cluster, phase, entry, routing, arrivedAt, waits } = review;
   const { rejection, subject, matched = [], served } = answer;
 
   // Only clusters that exist are counted and logged: anybody can make up names.
@@ -19,7 +20,7 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
   metrics.answered(cluster, phase, result, seconds);
   metrics.decided(cluster, phase, subject?.decisions ?? []);
 
-  log({
+  const record = {
     event: 'review',
     cluster,
     phase,
@@ -30,9 +31,22 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
     ...(rejection ? { code: rejection.code, message: rejection.message } : {}),
     ...subject,
     seconds,
-  });
+  } as const;
+  log(waits.addedTo(record));
 
   violations?.add(cluster, { ...subject, matched, ...(rejection ? { undecided: rejection.message } : {}) });
+}
+
+/** A postponed call has no verdict yet, so it is counted apart from the reviews. */
+export function recordPostponed(
+  { metrics, log }: Instance,
+  { cluster, phase, waits }: ReviewRequest,
+  { rejection, subject }: ReviewResult,
+): void {
+  metrics.postponed(cluster, phase);
+
+  waits.add({ snapshot: rejection?.retryAfter ?? 0 });
+  log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject) } as const));
 }
 
 function resultOf({ body, rejection, subject }: ReviewResult): Result {
