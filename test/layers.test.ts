@@ -4,7 +4,18 @@ import { posix, sep } from 'node:path';
 import { expect, test } from 'vitest';
 
 /** A part imports only itself and the parts before it. */
-const PARTS = ['engine', 'compiler', 'runtime', 'cluster-client', 'authoring', 'importer', 'fleet', 'sender', 'apps'];
+const PARTS = [
+  'engine',
+  'compiler',
+  'runtime',
+  'cluster-client',
+  'snapshots',
+  'authoring',
+  'importer',
+  'fleet',
+  'sender',
+  'apps',
+];
 
 /** In fleet/operations, a folder or a file of the root imports only those before it. */
 const OPERATIONS = [
@@ -44,7 +55,8 @@ const FORBIDDEN = [
   [/^src\/apps\/cli\//, /^(?!#|\.|node:)/, 'commands are thin'],
 ];
 
-const folderOf = (path) => /^src\/(cluster-client|importer|sender|[^/]+\/[^/]+)/.exec(path)?.[0] ?? 'functions';
+const folderOf = (path) =>
+  /^src\/(cluster-client|snapshots|importer|sender|[^/]+\/[^/]+)/.exec(path)?.[0] ?? 'functions';
 
 /** Why `file` must not import `specifier`, or `undefined`. */
 function objection(file, specifier) {

@@ -80,6 +80,12 @@ export interface Query {
   readonly anySelector?: readonly string[];
 }
 
+/**
+ * The namespace whose uid tells one cluster from another. A backup does not restore it, because every cluster has its
+ * own.
+ */
+export const KUBE_SYSTEM: Query = { resource: 'namespaces', name: 'kube-system' };
+
 export interface ObjectReference {
   readonly apiVersion: string;
   readonly kind: string;

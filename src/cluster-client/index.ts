@@ -2,6 +2,7 @@ export {
   type ClusterClient,
   type ClusterLister,
   type ClusterReader,
+  KUBE_SYSTEM,
   type ObjectReference,
   type Query,
   referenceOf,

@@ -3,10 +3,10 @@
 import type { Query } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import type { Audit } from '#fleet/operations/audit/document.ts';
-import { queriesOf } from '#fleet/operations/facts/read.ts';
 import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { WEBHOOK_RESOURCES } from '#fleet/operations/objects/installed.ts';
+import { queriesOf } from '#snapshots';
 import { keepWatching } from './keep-watching.ts';
 import { pausesAfter } from './pauses.ts';
 import { createProber, type ProberOptions } from './prober.ts';

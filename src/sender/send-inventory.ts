@@ -12,10 +12,10 @@ import { type JsonObject, stringifyJson } from '#engine/values';
 import type { AuditReader } from '#fleet/operations/audit/reader.ts';
 import { auditScope } from '#fleet/operations/audit/surroundings.ts';
 import { iso } from '#fleet/operations/documents/channels.ts';
-import { cutterFor, queriesOf } from '#fleet/operations/facts/read.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { canonicalJson, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
+import { cutterFor, queriesOf } from '#snapshots';
 import { type ReadTexts, readTexts } from './read-texts.ts';
 
 /** Characters of JSON, which the sender holds in memory. Gzipped, they stay below what the function takes in one request. */

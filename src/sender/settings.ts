@@ -1,11 +1,10 @@
 /** What a sender works with: its project, its key and its way to the store and the cluster. All of them can change while it runs. */
 
 import type { Io } from '#authoring/output';
-import { type ClusterClient, type PodApi, podApi, podClient } from '#cluster-client';
+import { type ClusterClient, KUBE_SYSTEM, type PodApi, podApi, podClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { type Fleet, openFleet, urlOf } from '#fleet/operations/fleet.ts';
-import { KUBE_SYSTEM } from '#fleet/operations/observe/directly.ts';
 import { findSigner, PROJECT_FILE, type Project, trustOf } from '#fleet/project';
 import { type BundleStore, clusterKey, type Signer, StoreError, signedStore } from '#runtime/bundle';
 import { fetchTrusting } from '#runtime/serve/node';

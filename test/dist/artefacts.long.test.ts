@@ -18,7 +18,7 @@ function modulesOf(product: string): readonly string[] {
 /** Modules that only authors need. Functions must not contain them. */
 const AUTHOR_TIME = [
   /^src\/engine\/cel\/(syntax\/|check\/|index\.ts$)/,
-  /^src\/(compiler|cluster-client|authoring|importer|fleet|apps)\//,
+  /^src\/(compiler|cluster-client|snapshots|authoring|importer|fleet|apps)\//,
   /^src\/engine\/merge\/(schemas|.*\.json$)/,
   /^node_modules\/yaml\//,
   /^node_modules\/fflate\//,

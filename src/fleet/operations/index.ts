@@ -16,7 +16,6 @@ export { changeCluster, clusterNames, readCluster } from './documents/clusters.t
 export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { withLease } from './documents/lease.ts';
-export { queriesOf, readFacts } from './facts/read.ts';
 export { FACTS_MAX_AGE_SECONDS, putFacts, type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';

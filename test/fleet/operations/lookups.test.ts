@@ -6,11 +6,11 @@ import { parse } from 'yaml';
 import { sourceOf } from '#authoring/files';
 import { ClusterError } from '#cluster-client';
 import { backstopOf, nativeFiles } from '#compiler/native';
-import { readFacts } from '#fleet/operations/facts/read.ts';
 import { liveRights } from '#fleet/operations/facts/rights.ts';
 import { bundleFormatOf, decodeBundle } from '#runtime/bundle';
 import { projection, scopeOf } from '#runtime/facts';
 import { decide, loadEngine } from '#runtime/review';
+import { readFacts } from '#snapshots';
 import { judgeOf } from '../../compiler/prefilter/judge.ts';
 import { compile, NATIVE, object, policy, requestOf } from './manifests.ts';
 

@@ -5,7 +5,7 @@ import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import type { Inventory, Listed } from '#runtime/report-schemas';
-import { cutterFor } from '../facts/read.ts';
+import { cutterFor } from '#snapshots';
 import { type AuditReader, refuseSecrets } from './reader.ts';
 
 /** The inventory has only one Pod of each template, and no old revisions or runs. So it cannot answer a query for them. */

@@ -4,7 +4,7 @@ import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
-import { RBAC_GROUP, RBAC_RESOURCES } from '../facts/read.ts';
+import { RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
 import { readingRoles, rule } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
 

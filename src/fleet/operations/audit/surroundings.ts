@@ -7,7 +7,7 @@ import { InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
-import { readFacts } from '../facts/read.ts';
+import { readFacts } from '#snapshots';
 import { providedScope } from '../facts/send.ts';
 import type { Gap } from './findings.ts';
 import { type AuditReader, gapOf } from './reader.ts';

@@ -2,7 +2,7 @@
 
 import type { JsonObject } from '#engine/values';
 import type { FactsScope, ParamScope } from '#runtime/facts';
-import { listsNamespaces, RBAC_GROUP, RBAC_RESOURCES } from './read.ts';
+import { listsNamespaces, RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
 
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 

@@ -26,14 +26,12 @@ import {
   withSenderNote,
 } from '#runtime/facts';
 import { storedTimeOf } from '#runtime/serve/store-routes/check-document.ts';
+import { findNamespaces, isTooLarge, namedNamespaces, readFacts } from '#snapshots';
 import { iso } from '../documents/channels.ts';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { findNamespaces, namedNamespaces } from './named-namespaces.ts';
 import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
-import { readFacts } from './read.ts';
-import { isTooLarge } from './read-lookups.ts';
 
 /** Older facts are not used. */
 export const FACTS_MAX_AGE_SECONDS = 300;

@@ -2,7 +2,7 @@
 import type { ClusterClient } from '#cluster-client';
 import { hasGoTypes } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';
-import { isServed } from './read.ts';
+import { isServed } from '#snapshots';
 import { groupOf } from './rights.ts';
 
 /** One sentence for each such resource. */

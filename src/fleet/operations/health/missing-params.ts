@@ -5,8 +5,8 @@ import type { ClusterClient } from '#cluster-client';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';
+import { readFacts } from '#snapshots';
 import { unlessLost } from '../bundles/archive.ts';
-import { readFacts } from '../facts/read.ts';
 import type { Fleet } from '../fleet.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 

@@ -1,6 +1,12 @@
 /** Looks at the cluster behind a context, and makes sure that it is the one that is meant. */
 
-import { type ClusterClient, type ClusterInfo, type ClusterReader, providerByMarks, type Query } from '#cluster-client';
+import {
+  type ClusterClient,
+  type ClusterInfo,
+  type ClusterReader,
+  KUBE_SYSTEM,
+  providerByMarks,
+} from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { stringAt } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';
@@ -13,12 +19,6 @@ export interface Observed extends ClusterInfo {
   readonly installed: Installed;
   readonly isOpenShift: boolean;
 }
-
-/**
- * The namespace whose uid tells one cluster from another. A backup does not restore it, because every cluster has its
- * own.
- */
-export const KUBE_SYSTEM: Query = { resource: 'namespaces', name: 'kube-system' };
 
 /** Empty where it cannot be read. Throws `InputError`. */
 export async function uidOf(client: ClusterReader): Promise<string> {

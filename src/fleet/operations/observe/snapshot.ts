@@ -3,8 +3,8 @@ import { gunzipSync } from 'node:zlib';
 import { type BundleStore, type Cluster, factsKey, gunzipText, snapshotSigners } from '#runtime/bundle';
 import { fromNameList, missingParamsIn, SEEN_NAMESPACES, type Snapshot } from '#runtime/facts';
 import { decodeSnapshot } from '#runtime/serve';
+import { namedNamespaces } from '#snapshots';
 import { unusable } from '../documents/reports.ts';
-import { namedNamespaces } from '../facts/named-namespaces.ts';
 import type { SnapshotState } from './observation.ts';
 
 /** `undefined` for a cluster without snapshots. Rejects with `StoreError` when the store does not answer. */

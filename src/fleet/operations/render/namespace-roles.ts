@@ -6,7 +6,7 @@
 import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { isList, type JsonObject, objectsAt } from '#engine/values';
-import { mayBeAbsent } from '../facts/named-namespaces.ts';
+import { mayBeAbsent } from '#snapshots';
 import { FACTS_ACCOUNT, rule } from '../facts/rights.ts';
 import type { FactsSource } from './facts.ts';
 import type { RenderInput } from './input.ts';

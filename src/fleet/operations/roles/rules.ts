@@ -2,9 +2,9 @@
 import type { ObjectReference } from '#cluster-client';
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
+import { RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
-import { RBAC_GROUP, RBAC_RESOURCES } from '../facts/read.ts';
 import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
 import { LATE, NATIVE_RESOURCES, PREFLIGHT, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 import { PROBE_ROLE } from '../observe/rights.ts';

@@ -3,10 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { podApi, podClient } from '#cluster-client';
-import { readFacts } from '#fleet/operations';
-import { mirroredClient } from '#sender/mirrored-client.ts';
+import { mirroredClient, readFacts } from '#snapshots';
 import { object } from '../fleet/operations/manifests.ts';
-import { startApiServer, status } from './api-server.ts';
+import { startApiServer, status } from '../sender/api-server.ts';
 
 const TIMES = { watchSeconds: 600, retryMs: 20, tooLargeRetryMs: 60_000 };
 const lookupOf = (fields, more = {}) => ({

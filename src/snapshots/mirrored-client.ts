@@ -1,6 +1,5 @@
 /** A client whose lists come from mirrors, so that a snapshot costs the API server nothing. */
-import type { ClusterClient, PodApi } from '#cluster-client';
-import { KUBE_SYSTEM } from '#fleet/operations/observe/directly.ts';
+import { type ClusterClient, KUBE_SYSTEM, type PodApi } from '#cluster-client';
 import { type Mirror, type MirrorOptions, startMirror } from './mirror.ts';
 
 export interface MirroredClient {

@@ -21,9 +21,9 @@ import {
   WatchEnded,
 } from '#cluster-client';
 import { type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
-import { cutterFor } from '#fleet/operations/facts/read.ts';
 import { FactError, matchesAnySelector, tooLarge } from '#runtime/facts';
 import { backoffMs, isBrokenConnection, retryAfterOf } from '#runtime/retry';
+import { cutterFor } from './read.ts';
 
 export interface MirrorTimes {
   /** The API server ends each watch after this time, which confirms the copy. A watch that stalls is noticed half as long after that. */
