@@ -2,6 +2,7 @@
 import { literalText } from '#compiler/cel-text';
 import {
   CLAIM_CREATORS,
+  CONTROLLER_LABELS,
   type CompiledException,
   CREATES,
   GENERATED_NAMES,
@@ -11,6 +12,8 @@ import {
   JOB_SUFFIX,
   NEVER_INHERITING,
   pluralsOf,
+  RESTORE_LABEL,
+  RESTORED_FORMS,
   regexOfName,
 } from '#engine/policy';
 
@@ -84,6 +87,7 @@ function variablesFor(kinds: readonly string[]): Readonly<Record<string, string>
     name: "has(request.name) && request.name != '' ? request.name : string(dyn(oldObject).?metadata.?name.orValue(''))",
     byName:
       `kind == 'PersistentVolumeClaim' ? request.operation != 'CREATE' || request.userInfo.?username.orValue('') in ${literalText(CLAIM_CREATORS)}` +
+      (kinds.includes('StatefulSet') ? ` || ${hasLabel(literalText(RESTORE_LABEL))}` : '') +
       " : request.?subResource.orValue('') != '' && kind != 'Pod'",
     claimed:
       `[dyn(object), dyn(oldObject)].filter(o, o != null && o.?metadata.?ownerReferences.orValue(null) != null && o.metadata.ownerReferences.exists(${controller}))` +
@@ -101,9 +105,26 @@ function variablesFor(kinds: readonly string[]): Readonly<Record<string, string>
         'Job',
         `[o.ref.name.find('-[^-]+$')].map(s, s.matches('^${JOB_SUFFIX}$') ? s : o.ref.name.find('${JOB_SUFFIX}$'))[0]`,
       ),
+      ...restoredIds(kinds),
     ].join(' +\n'),
     trusted: `ids + claimed.map(o, o.ref.kind in ${literalText(kinds.filter(hasUnknownController))} && !(kind in ${literalText(NEVER_INHERITING)}), ${id})`,
     pods: `${nameIn(['pods'])} + owners.map(o, o.ref.kind == 'Pod', string(o.ref.name))`,
     persistentvolumeclaims: nameIn(['persistentvolumeclaims']),
   };
+}
+
+function hasLabel(key: string): string {
+  return `dyn(object).?metadata.?labels[?${key}].hasValue()`;
+}
+
+/** What `restoredWorkloads` finds, as a term of `ids`. No term if it can find none of these kinds. */
+function restoredIds(kinds: readonly string[]): readonly string[] {
+  const forms = RESTORED_FORMS.filter(([, , workload]) => kinds.includes(workload));
+  if (forms.length === 0) return [];
+
+  const label = `(${literalText(CONTROLLER_LABELS)}.filter(l, ${hasLabel('l')}) + [''])[0]`;
+  const fits = `f[0] == kind && f[1] == ${label} && name.matches(f[3])`;
+  const id = "f[2] + '/' + name.substring(0, size(name) - size(name.find(f[3])))";
+  const isOrphan = `size(claimed) == 0 && ${hasLabel(literalText(RESTORE_LABEL))}`;
+  return [`(${isOrphan} ? ${literalText(forms)}.map(f, ${fits}, ${id}) : [])`];
 }

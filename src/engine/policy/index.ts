@@ -90,6 +90,7 @@ export {
   workloadsOf,
 } from './matching/ownership.ts';
 export { collectParams, isAlwaysBundled, paramKindError } from './matching/params.ts';
+export { CONTROLLER_LABELS, RESTORE_LABEL, RESTORED_FORMS } from './matching/restored.ts';
 export { patchStructs } from './mutating/object-values.ts';
 export type { Answer, Decision, DecisionRecord, Outcome, Phase, Skipped, Undecided, Verdict } from './outcome.ts';
 export { checkOf, checksOf, OTHER_CHECKS } from './validating/checks.ts';

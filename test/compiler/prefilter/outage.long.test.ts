@@ -74,6 +74,14 @@ describe('exceptions', () => {
     ]).toEqual(['ignore', 'fail', 'fail', '-']);
   });
 
+  it('one for a workload holds for its restored Pods, and for no others', () => {
+    const judge = judgeOf(compile([...baseline, forWorkload(0, 'web')]));
+    const labels = { 'pod-template-hash': '5d4f8', 'velero.io/restore-name': 'nightly' };
+    const calls = (name) => callsOf(judge, { object: podOf(violating('a'), { name, namespace: 'team-0', labels }) });
+
+    expect(['web-5d4f8-x2k9z', 'web-admin-5d4f8-x2k9z'].map(calls)).toEqual(['ignore', 'fail']);
+  });
+
   it('those that do not fit count for their namespaces, and that is said', () => {
     const judge = judgeOf(compile([...baseline, ...many((index) => `${'long-'.repeat(12)}${index}`)]));
     expect([judge.diagnostics, judge.outage.widened]).toMatchObject([[{ code: 'exceptions-widened' }], 'namespaces']);

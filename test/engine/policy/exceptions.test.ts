@@ -34,6 +34,9 @@ const objects = [
   ['DaemonSet', 'a.b'],
   ['Deployment', 'd'.repeat(50)],
   ['DaemonSet', 'e'.repeat(60)],
+  ['Job', 'migrate'],
+  ['Job', 'shard-1'],
+  ['ReplicationController', 'early'],
 ].map(([kind, name]) => ({ kind, name }));
 const compiled = compile([
   DENY_ALL,
@@ -75,6 +78,18 @@ const inCollection = (oldObject) => ({
   object: null,
   oldObject,
 });
+const RESTORE = { 'velero.io/restore-name': 'nightly' };
+const [STATEFUL, DEPLOYED, DAEMON] = [
+  'statefulset.kubernetes.io/pod-name',
+  'pod-template-hash',
+  'pod-template-generation',
+];
+const INDEXED = 'batch.kubernetes.io/job-completion-index';
+const restored = (kind, name, labels = [], more = {}) =>
+  object(kind, name, 'shop', {
+    labels: { ...RESTORE, ...Object.fromEntries(labels.map((key) => [key, '1'])) },
+    ...more,
+  });
 const native = compile(backstopOf(view, '1.30', []).objects, { kubernetes: '1.30' });
 
 it.each([
@@ -128,6 +143,42 @@ it.each([
   ['a claim whose sibling is named', claim('write-log-db-3'), true],
   ['an ephemeral claim', owned('PersistentVolumeClaim', 'Pod', 'web-5d8f7c9b6d-x2k9z'), true],
   ['an ephemeral claim of another Pod', owned('PersistentVolumeClaim', 'Pod', 'other'), false],
+  ...[
+    ['Pod', 'db-0', [STATEFUL], true],
+    ['Pod', 'db-0', [], false],
+    ['Pod', 'db-2-0', [STATEFUL], false],
+    ['Pod', 'db-24567', [DAEMON], false],
+    ['Pod', 'web-5d8f7c9b6d-x2k9z', [DEPLOYED], true],
+    ['Pod', 'web-5d8f7c9b6d-x2k9z', [DAEMON], false],
+    ['Pod', 'web-admin-5d8f7c9b6d-x2k9z', [DEPLOYED], false],
+    ['Pod', `${'d'.repeat(50)}-5d8f7c9x2k9z`, [DEPLOYED], true],
+    ['Pod', 'canary-77c-x2k9z', ['rollouts-pod-template-hash'], true],
+    ['Pod', 'canary-77c-x2k9z', [DEPLOYED], false],
+    ['Pod', 'a.b-x2k9z', [DAEMON], true],
+    ['Pod', 'a.b-x2k9z', ['job-name'], false],
+    ['Pod', 'migrate-x2k9z', ['job-name'], true],
+    ['Pod', 'migrate-3-x2k9z', ['job-name', INDEXED], true],
+    ['Pod', 'migrate-3-x2k9z', ['job-name'], false],
+    ['Pod', 'shard-1-x2k9z', ['job-name', INDEXED], false],
+    ['Pod', 'backup-29453760-x2k9z', ['job-name'], true],
+    ['Pod', 'early-x2k9z', [], true],
+    ['ReplicaSet', 'web-5d8f7c9b6d', [DEPLOYED], true],
+    ['Job', 'backup-29453760', [], true],
+    ['Secret', 'db-0', [STATEFUL], false],
+    ['PersistentVolumeClaim', 'data-db-0', [], true],
+    ['PersistentVolumeClaim', 'data-my-db-0', [], false],
+  ].map(([kind, name, labels, allowed]) => [
+    `the restored ${kind} ${name} with [${labels}]`,
+    restored(kind, name, labels),
+    allowed,
+  ]),
+  ['such a Pod that is not restored', object('Pod', 'db-0', 'shop', { labels: { [STATEFUL]: 'db-0' } }), false],
+  [
+    'a restored Pod that another workload has adopted',
+    restored('Pod', 'db-0', [STATEFUL], { ownerReferences: [{ kind: 'ReplicaSet', name: 'other', controller: true }] }),
+    false,
+  ],
+  ['an object whose labels are null', object('Widget', 'db-0', 'shop', { labels: null }), false],
   ['the object in a collection', inCollection(object('ConfigMap', 'old', 'shop')), true],
   ['a claim in a collection', inCollection(object('PersistentVolumeClaim', 'data-db-0', 'shop')), true],
   ['another in a collection', inCollection(object('ConfigMap', 'new', 'shop')), false],

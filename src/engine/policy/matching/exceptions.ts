@@ -11,7 +11,8 @@ import {
   workloadByName,
 } from './generated-names.ts';
 import { isPattern, matchesName } from './name-patterns.ts';
-import { type NamedObject, pluralsOf, workloadsOf } from './ownership.ts';
+import { controllerReference, type NamedObject, pluralsOf, workloadsOf } from './ownership.ts';
+import { isRestored, restoredWorkloads } from './restored.ts';
 
 /** Whether an exception is for this policy and this request. Its checks, containers, images and conditions can narrow it further. */
 export function exempts(exception: CompiledException, policy: string, attributes: Attributes): boolean {
@@ -22,7 +23,8 @@ export function exempts(exception: CompiledException, policy: string, attributes
   // k8s: the requests that delete a collection have no name
   const name = attributes.name || stringAt(oldObject, 'metadata', 'name');
   const owners = [object, oldObject].flatMap((one) => workloadsOf(one, kind, exception.namespaces !== undefined));
-  const own = [{ kind, name }, ...owners];
+  const isOrphan = ![object, oldObject].some(controllerReference);
+  const own = [{ kind, name }, ...owners, ...(isOrphan ? restoredWorkloads(object, { kind, name }) : [])];
   if (
     exception.objects.some((named) => own.some((one) => one.kind === named.kind && matchesName(named.name, one.name)))
   )
@@ -30,7 +32,7 @@ export function exempts(exception: CompiledException, policy: string, attributes
   if (owners.some((owner) => owner.kind === 'Pod' && coversName(exception, 'pods', owner.name))) return true;
   const showsNoOwner =
     kind === 'PersistentVolumeClaim'
-      ? operation !== 'CREATE' || CLAIM_CREATORS.includes(userInfo.username ?? '')
+      ? operation !== 'CREATE' || CLAIM_CREATORS.includes(userInfo.username ?? '') || isRestored(object)
       : subresource !== '' && kind !== 'Pod';
   return showsNoOwner && coversName(exception, attributes.resource.resource, name);
 }

@@ -16,11 +16,11 @@ export const CLAIM_CREATORS: readonly string[] = [
 
 /** k8s: apiserver/pkg/storage/names cuts `generateName` to this length, and adds five characters without vowels. */
 export const MAX_GENERATE_NAME = 58;
-const RANDOM = '[b-df-hj-np-tv-xz24-9]{5}';
+export const RANDOM = '[b-df-hj-np-tv-xz24-9]{5}';
 /** k8s: what `SafeEncodeString` makes of the up to ten digits of a template's hash. */
-const HASH = '[4-9bcdf]';
-const MAX_HASH = 10;
-const ORDINAL = '-[0-9]+';
+export const HASH = '[4-9bcdf]';
+export const MAX_HASH = 10;
+export const ORDINAL = '-[0-9]+';
 const INDEX = '(?:-[0-9]{1,5})?';
 
 /** What follows a workload's name in that of its Pod, and the characters that stand before the random ones when that is cut. */

@@ -37,12 +37,16 @@ export function hasUnknownController(kind: string): boolean {
   return !CREATES.has(kind) && !BUILTIN_RESOURCES.some((row) => row.kind === kind);
 }
 
+export function controllerReference(object: JsonObject | null): JsonObject | undefined {
+  return objectsAt(object, 'metadata', 'ownerReferences').find((one) => one['controller'] === true);
+}
+
 /**
  * The controller of an object of a kind, if it creates that kind; and last the workload above it. An unknown kind can be
  * cluster-scoped, so that every namespace could claim it: it counts only if the namespace `isTrusted`.
  */
 export function workloadsOf(object: JsonObject | null, child: string, isTrusted: boolean): readonly NamedObject[] {
-  const owner = objectsAt(object, 'metadata', 'ownerReferences').find((one) => one['controller'] === true);
+  const owner = controllerReference(object);
   if (!owner) return [];
   const [kind, name] = [stringAt(owner, 'kind'), stringAt(owner, 'name')];
   const found = [{ kind, name }];
