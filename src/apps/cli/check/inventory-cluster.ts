@@ -3,10 +3,11 @@ import type { LiveCluster } from '#authoring/check';
 import { sourceOf } from '#authoring/files';
 import { age, type Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { inventoryReader, readCluster, readFacts, readInventory } from '#fleet/operations';
+import { inventoryReader, readCluster, readInventory } from '#fleet/operations';
 import { connectionOf } from '#fleet/operations/documents/connection.ts';
 import { openProjectStore, type Project } from '#fleet/project';
 import { BundleError, StoreError } from '#runtime/bundle';
+import { readFacts } from '#snapshots';
 
 export interface FoundCluster {
   readonly cluster: LiveCluster;

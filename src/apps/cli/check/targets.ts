@@ -5,8 +5,8 @@ import { sourceOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { clusterInfo, kubectlClient, providerByMarks } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { readFacts } from '#fleet/operations';
 import type { FactSource, FactsScope } from '#runtime/facts';
+import { readFacts } from '#snapshots';
 import type { Arguments, Flag } from '../arguments.ts';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
 
