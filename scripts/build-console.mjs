@@ -15,6 +15,7 @@ const LATE = [
   [/^\.\/attestors\/attestors\.ts$/, ['compileAttestors']],
   [/^\.\/exceptions\.ts$/, ['compileExceptions'], /src\/compiler\/compile\/compile-policies/],
   [/^\.\/apply-exceptions\.ts$/, ['applyExceptions']],
+  [/^\.\/find-exception\.ts$/, ['findException']],
   [/^\.\/impossible-exception-names\.ts$/, ['ofException']],
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],

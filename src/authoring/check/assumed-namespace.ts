@@ -13,6 +13,7 @@ import {
   type CompiledPolicies,
   type CompiledValidatingPolicy,
   expressionsOf,
+  namesPolicy,
 } from '#engine/policy';
 import { isSkipped, type Result } from './results.ts';
 
@@ -30,7 +31,7 @@ export function namespaceSensitiveRules({
         (policy.paramKind?.resource?.namespaced && paramRef && !paramRef.namespace),
     ) ||
     expressionsOf(policy).some(({ source }) => /namespace|requestResource/.test(source)) ||
-    activeExceptions.some(({ policies, namespaces }) => namespaces && policies.includes(policy.name));
+    activeExceptions.some((exception) => exception.namespaces && namesPolicy(exception, policy));
   return boundRules({ validating: validating.filter(isSensitive), mutating: mutating.filter(isSensitive) });
 }
 

@@ -120,7 +120,7 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
   const { exceptions, diagnostics: ofExceptions } = inOrder.some(({ apiVersion }) =>
     apiVersion.startsWith('postern.dev/'),
   )
-    ? compileExceptions(inOrder, validating, kubernetes)
+    ? compileExceptions(inOrder, { validating, mutating }, kubernetes)
     : { exceptions: [], diagnostics: [] };
   const ofImages: Attestors = concernImages(inOrder) ? compileAttestors(inOrder) : { diagnostics: [] };
   const { attestors, diagnostics: ofAttestors } = ofImages;
@@ -147,7 +147,8 @@ export function compilePolicies(given: readonly PolicyDocument[], options: Compi
   }
   if (diagnostics.some(({ severity }) => severity === 'error')) return { diagnostics };
   const customKinds = given.filter(isDefinition).map(({ object }) => stringAt(object, 'spec', 'names', 'kind'));
-  if (validate) diagnostics.push(...documents.flatMap((one) => impossibleNames(one, validating, customKinds)));
+  if (validate)
+    diagnostics.push(...documents.flatMap((one) => impossibleNames(one, { validating, mutating }, customKinds)));
 
   const builtin = builtinSchema(kubernetes);
   const custom = definitions.map((definition) => {

@@ -1,12 +1,16 @@
-/** Documents of kind `Exception`: for a while, some objects get a warning where a policy would deny them (docs/guides/exceptions.md). */
+/**
+ * Documents of kind `Exception`: for a while, some objects get a warning where a policy would deny them, or are spared a mutation
+ * (docs/guides/exceptions.md).
+ */
 import * as v from 'valibot';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type ExactVersion, nearest } from '#engine/kubernetes';
-import type { CompiledException, CompiledValidatingPolicy } from '#engine/policy';
+import type { ExactVersion } from '#engine/kubernetes';
+import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import { clusterSelectorOf } from '#engine/policy';
 import { described, readBy } from '#engine/schema';
 import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './exception-conditions.ts';
+import { namingErrors, unknownNames } from './exception-names.ts';
 import { impliedChecks, isForValuesOfPod, scopeFaults } from './exception-scope.ts';
 import type { PolicyDocument } from './policy-document.ts';
 
@@ -63,7 +67,8 @@ export const EXCEPTION_SCHEMA = v.strictObject({
     annotations: v.exactOptional(v.record(v.string(), v.string())),
   }),
   spec: v.strictObject({
-    policies: described('Names of ValidatingAdmissionPolicies.', some(name)),
+    policies: v.exactOptional(described('Names of ValidatingAdmissionPolicies.', some(name))),
+    mutations: v.exactOptional(described('Names of MutatingAdmissionPolicies.', some(name))),
     checks: v.exactOptional(described('Names of checks of these policies. By default all.', some(name))),
     containers: v.exactOptional(
       described('Names of containers, or patterns like `init-*`. By default all.', some(pattern)),
@@ -99,10 +104,10 @@ export const EXCEPTION_SCHEMA = v.strictObject({
 /** The exceptions among the documents. */
 export function compileExceptions(
   documents: readonly PolicyDocument[],
-  validating: readonly CompiledValidatingPolicy[],
+  { validating, mutating }: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   kubernetes: ExactVersion,
 ): { readonly exceptions: readonly CompiledException[]; readonly diagnostics: readonly Diagnostic[] } {
-  const policies = validating.map(({ name }) => name);
+  const known = { policies: validating.map(({ name }) => name), mutations: mutating.map(({ name }) => name) };
   const exceptions: CompiledException[] = [];
   const diagnostics: Diagnostic[] = [];
   for (const document of documents.filter(({ apiVersion }) => apiVersion.startsWith('postern.dev/'))) {
@@ -113,8 +118,13 @@ export function compileExceptions(
         diagnostics.push({ severity: 'error', code: 'invalid-exception', message, span: document.span(path) });
       continue;
     }
-    const checks = impliedChecks(read.value.spec, validating);
-    const scope = { ...read.value.spec, ...(checks && { checks }) };
+    const errors = namingErrors(document, read.value.spec);
+    diagnostics.push(...errors);
+    if (errors.length > 0) continue;
+
+    const given = { policies: [], ...read.value.spec };
+    const checks = impliedChecks(given, validating);
+    const scope = { ...given, ...(checks && { checks }) };
     const { matchConditions: written = [], allow = {}, containers, images, ...spec } = scope;
     const named = { ...(containers && { containers }), ...(images && { images }) };
     const narrowing = narrowingOf(allow, named, isForValuesOfPod(scope, validating));
@@ -128,18 +138,8 @@ export function compileExceptions(
       ...(clusterSelector === undefined ? {} : { clusterSelector }),
       expires: endOf(spec.expires),
     });
-    diagnostics.push(...scopeFaults(document, read.value.spec, validating), ...conditions.diagnostics);
-    for (const [index, policy] of spec.policies.entries()) {
-      if (policies.includes(policy)) continue;
-      const near = nearest(policy, policies);
-      diagnostics.push({
-        severity: 'warning',
-        code: 'exception-without-policy',
-        message: `exception \`${document.name}\` names \`${policy}\`, which is not a ValidatingAdmissionPolicy of these files`,
-        span: document.span(['spec', 'policies', index]),
-        help: near === undefined ? 'remove the name, or add the policy' : `did you mean \`${near}\`?`,
-      });
-    }
+    diagnostics.push(...scopeFaults(document, given, validating), ...conditions.diagnostics);
+    diagnostics.push(...unknownNames(document, read.value.spec, known));
   }
   return { exceptions, diagnostics };
 }

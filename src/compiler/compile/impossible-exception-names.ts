@@ -1,17 +1,21 @@
 /** The kinds and names in an exception that no request can have. The playground loads this only with exceptions. */
 import { BUILTIN_RESOURCES, type FieldPath, nearest, splitResource } from '#engine/kubernetes';
-import { type CompiledValidatingPolicy, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
+import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
 import { type Json, objectsAt, stringAt } from '#engine/values';
 import { type Fault, ofName, stringsAt } from './name-faults.ts';
 
 export function ofException(
   spec: Json | undefined,
-  policies: readonly CompiledValidatingPolicy[],
+  { validating, mutating }: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   customKinds: readonly string[],
 ): readonly Fault[] {
-  const [named, namespaces] = [stringsAt(spec, 'policies'), stringsAt(spec, 'namespaces')];
+  const namespaces = stringsAt(spec, 'namespaces');
+  const policies = [
+    ...validating.filter(({ name }) => stringsAt(spec, 'policies').includes(name)),
+    ...mutating.filter(({ name }) => stringsAt(spec, 'mutations').includes(name)),
+  ];
   const resources = policies
-    .flatMap(({ name, matchConstraints }) => (named.includes(name) ? (matchConstraints?.resourceRules ?? []) : []))
+    .flatMap(({ matchConstraints }) => matchConstraints?.resourceRules ?? [])
     .flatMap((rule) => rule.resources ?? [])
     .map((entry) => splitResource(entry).resource);
 

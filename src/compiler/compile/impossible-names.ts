@@ -1,7 +1,7 @@
 /** Kinds, names and namespaces that no request can have. An exception or a binding with one does not do what it says. */
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, NAMESPACE_NAME, nearest } from '#engine/kubernetes';
-import type { CompiledValidatingPolicy } from '#engine/policy';
+import type { CompiledPolicies } from '#engine/policy';
 import { type Json, objectAt, objectsAt, stringAt } from '#engine/values';
 import { ofException } from './impossible-exception-names.ts';
 import { type Fault, ofName, stringsAt } from './name-faults.ts';
@@ -10,7 +10,7 @@ import type { PolicyDocument } from './policy-document.ts';
 /** `customKinds` are those of the CustomResourceDefinitions at hand. */
 export function impossibleNames(
   document: PolicyDocument,
-  policies: readonly CompiledValidatingPolicy[],
+  policies: Pick<CompiledPolicies, 'validating' | 'mutating'>,
   customKinds: readonly string[],
 ): readonly Diagnostic[] {
   const spec = objectAt(document.object, 'spec');

@@ -5,7 +5,16 @@
 import { type Outline, outlineOf, partEvaluator } from '#engine/cel';
 import type { EncodedExpression } from '#engine/cel/runtime.ts';
 import { type AdmissionRequest, excludedFromPolicies, type Status } from '#engine/kubernetes';
-import type { Answer, CompiledBinding, CompiledPolicies, Decision, Facts, Outcome, Phase } from '#engine/policy';
+import type {
+  Answer,
+  CompiledBinding,
+  CompiledPolicies,
+  Decision,
+  ExceptedMutation,
+  Facts,
+  Outcome,
+  Phase,
+} from '#engine/policy';
 import {
   admit,
   attributesOf,
@@ -109,6 +118,7 @@ export function createExplainer(
           subject,
           runs: runs.filter((run) => run.policy === policy.name),
           decisions: outcome.decisions.filter((one) => one.policy === policy.name),
+          excepted: outcome.excepted?.filter((one) => one.policy === policy.name) ?? [],
           params: set.params,
           status: outcome.verdict.status,
         }),
@@ -133,6 +143,7 @@ interface Context {
   readonly subject: MatchSubject;
   readonly runs: readonly Run[];
   readonly decisions: readonly Decision[];
+  readonly excepted: readonly ExceptedMutation[];
   /** The params that were compiled along with the policies, by their kind. */
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
   /** Of a request that was denied. */
@@ -149,21 +160,32 @@ function applicationsOf(policy: AnyPolicy, context: Context): readonly Applicati
   return bindings.flatMap((binding): readonly Application[] => {
     const own = decisions.filter((one) => one.binding === binding.name);
     const found = runs.filter((run) => run.binding === binding.name);
+    const excepted = context.excepted.filter((one) => one.binding === binding.name);
     if (found.length === 0) {
-      const why = whyNotBound(policy, binding, context) ?? (own.length === 0 ? whyNotReached(context) : undefined);
+      const why =
+        whyExcepted(excepted[0]) ??
+        whyNotBound(policy, binding, context) ??
+        (own.length === 0 ? whyNotReached(context) : undefined);
       return [{ policy: name, binding: binding.name, ...(why ? { reason: why } : {}), steps: [], decisions: own }];
     }
     return found.filter(isNews).map((run) => {
       const failed = run.steps.find(
         ({ field, result }) => field.startsWith('spec.matchConditions') && result === false,
       );
+      const why = failed
+        ? { field: failed.field, message: `condition \`${failed.name}\` is false` }
+        : whyExcepted(excepted.find(({ param, pass }) => param === run.param && pass === run.pass));
       return {
         ...run,
-        ...(failed ? { reason: { field: failed.field, message: `condition \`${failed.name}\` is false` } } : {}),
+        ...(why ? { reason: why } : {}),
         decisions: own.filter(({ param }) => param === run.param),
       };
     });
   });
+}
+
+function whyExcepted(found: ExceptedMutation | undefined): Reason | undefined {
+  return found && { field: '', message: `the exception \`${found.exception}\` holds until ${found.expires}` };
 }
 
 /** In the second pass, all match conditions are evaluated again, but only some mutations. */

@@ -10,6 +10,7 @@ import {
   hasUnknownController,
   isPattern,
   JOB_SUFFIX,
+  MAX_GENERATE_NAME,
   NEVER_INHERITING,
   pluralsOf,
   RESTORE_LABEL,
@@ -19,7 +20,7 @@ import {
 
 /**
  * Binds the names that the conditions of these exceptions read around `body`. A match condition has no variables, so a list of one
- * item binds each name. `body` is a boolean, unless `type` says otherwise.
+ * item binds each name. `body` is a boolean, unless `type` says otherwise. The exceptions are those of one phase (`exceptionsInPhase`).
  */
 export function withRequestNames(
   exceptions: readonly CompiledException[],
@@ -27,9 +28,10 @@ export function withRequestNames(
   type: 'bool' | 'any' = 'bool',
 ): string {
   const kinds = [...new Set(exceptions.flatMap(({ objects = [] }) => objects.map(({ kind }) => kind)))];
+  const isMutating = exceptions.some(({ mutations }) => mutations);
   const variables = Object.entries({
     ns: "has(request.namespace) ? request.namespace : ''",
-    ...(kinds.length > 0 ? variablesFor(kinds) : {}),
+    ...(kinds.length > 0 ? variablesFor(kinds, isMutating) : {}),
   });
   return variables.reduceRight(
     (inner, [name, value]) =>
@@ -68,11 +70,16 @@ function isOneOf(variable: string, names: readonly string[]): string {
   return exact.length === 0 ? matches : `(${isListed} || ${matches})`;
 }
 
+/** As `nameToCome` of the engine. */
+const NAME_TO_COME =
+  "[string(dyn(object).?metadata.?generateName.orValue(''))]" +
+  `.map(g, g == '' ? g : (size(g) > ${MAX_GENERATE_NAME} ? g.substring(0, ${MAX_GENERATE_NAME}) : g) + '*')[0]`;
+
 /**
  * What all exceptions ask about a request. `ids` has `<kind>/<name>` of the object and its workloads, `trusted` adds an unknown
  * controller, and each resource of `GENERATED_NAMES` has the names to match. `kinds` are those that the exceptions name.
  */
-function variablesFor(kinds: readonly string[]): Readonly<Record<string, string>> {
+function variablesFor(kinds: readonly string[], isMutating: boolean): Readonly<Record<string, string>> {
   // k8s: a server-side apply of a custom resource can leave `ownerReferences` and `controller` null
   const controller = 'r, has(r.controller) && r.controller == true';
   const links = [...CREATES].flatMap(([owner, children]) => children.map((child) => `${owner}/${child}`));
@@ -84,7 +91,7 @@ function variablesFor(kinds: readonly string[]): Readonly<Record<string, string>
   const id = "string(o.ref.kind) + '/' + string(o.ref.name)";
   return {
     kind: 'request.kind.kind',
-    name: "has(request.name) && request.name != '' ? request.name : string(dyn(oldObject).?metadata.?name.orValue(''))",
+    name: `has(request.name) && request.name != '' ? request.name : string(dyn(oldObject).?metadata.?name.orValue(${isMutating ? NAME_TO_COME : "''"}))`,
     byName:
       `kind == 'PersistentVolumeClaim' ? request.operation != 'CREATE' || request.userInfo.?username.orValue('') in ${literalText(CLAIM_CREATORS)}` +
       (kinds.includes('StatefulSet') ? ` || ${hasLabel(literalText(RESTORE_LABEL))}` : '') +

@@ -4,8 +4,9 @@ import { lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
+import type { BoundPolicy } from '#engine/webhook';
 import { manifestsOf } from './manifests.ts';
-import { withConditionsOf, withExceptions } from './with-exceptions.ts';
+import { mutationWithExceptions, withConditionsOf, withExceptions } from './with-exceptions.ts';
 
 export interface NativeFiles {
   /** Objects by the name of their file: each policy with its bindings, and `params`. */
@@ -23,13 +24,15 @@ export function nativeFiles(
   // A validating policy, a mutating one and the file of the params can have the same name.
   const add = (name: string, objects: readonly JsonObject[]) =>
     files.set(name, [...(files.get(name) ?? []), ...objects]);
+  const excepted = (policy: BoundPolicy): BoundPolicy =>
+    'mutations' in policy ? mutationWithExceptions(policy, activeExceptions) : withExceptions(policy, activeExceptions);
   const leftOut: string[] = [];
   for (const policy of [...validating, ...mutating]) {
     const { minor, because } = lowestVersion(withConditionsOf(policy, activeExceptions));
     const extension = whyNotNative(policy);
     if (extension) leftOut.push(`${policy.name}: ${extension}`);
     else if (minor > minorOf(version)) leftOut.push(`${policy.name}: ${because} needs Kubernetes 1.${minor}`);
-    else add(policy.name, manifestsOf('mutations' in policy ? policy : withExceptions(policy, activeExceptions)));
+    else add(policy.name, manifestsOf(excepted(policy)));
   }
   if (params.length > 0) add('params', params);
   return { files: Object.fromEntries(files), leftOut };

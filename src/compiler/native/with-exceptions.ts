@@ -1,7 +1,7 @@
 /**
  * A policy with its exceptions in plain CEL, for an API server.
  *
- * An exception for whole policies becomes a match condition. Those for some checks or containers become the variable `posternExceptions`,
+ * An exception for whole policies, or from a mutation, becomes a match condition. Those for some checks or containers become the variable `posternExceptions`,
  * which has a map for each of them that holds for the request: `[{'host-network': '', 'privileged': '^(?:agent)$'}]`. A key is a check, and
  * its value is a regular expression for the excepted containers, or empty for all.
  *
@@ -13,14 +13,17 @@ import { valueTests } from '#compiler/compile/allowed-values.ts';
 import {
   type CompiledException,
   type CompiledExpression,
+  type CompiledMutatingPolicy,
   type CompiledValidatingPolicy,
   type CompiledVariable,
   checkOf,
   checksOf,
+  exceptionsInPhase,
   exceptsCheck,
   expressionsOf,
   imageRegex,
   isWhole,
+  namesPolicy,
   namesValues,
   OTHER_CHECKS,
 } from '#engine/policy';
@@ -38,7 +41,7 @@ export function withExceptions(
   policy: CompiledValidatingPolicy,
   exceptions: readonly CompiledException[] = [],
 ): CompiledValidatingPolicy {
-  const own = exceptions.filter(({ policies }) => policies.includes(policy.name));
+  const own = exceptionsInPhase(exceptions, 'validate').filter(({ policies }) => policies.includes(policy.name));
   if (own.length === 0) return policy;
   const narrow = own.filter(
     (one) => !isWhole(one) && checksOf(policy).some((it) => exceptsCheck(one, policy.name, it)),
@@ -62,12 +65,21 @@ export function withExceptions(
   };
 }
 
+/** The same for a mutating policy: it does not run for what these exceptions are for. */
+export function mutationWithExceptions(
+  policy: CompiledMutatingPolicy,
+  exceptions: readonly CompiledException[] = [],
+): CompiledMutatingPolicy {
+  const own = exceptionsInPhase(exceptions, 'mutate').filter(({ policies }) => policies.includes(policy.name));
+  return { ...policy, matchConditions: [...policy.matchConditions, ...conditionsFor(own)] };
+}
+
 /** The policy with the match conditions of its exceptions among its own: an API server must know the CEL of both. */
 export function withConditionsOf<Policy extends Pick<CompiledValidatingPolicy, 'name' | 'matchConditions'>>(
   policy: Policy,
   exceptions: readonly CompiledException[] = [],
 ): Policy {
-  const own = exceptions.filter(({ policies }) => policies.includes(policy.name));
+  const own = exceptions.filter((exception) => namesPolicy(exception, policy));
   return {
     ...policy,
     matchConditions: [...policy.matchConditions, ...own.flatMap((one) => one.matchConditions ?? [])],
@@ -86,10 +98,12 @@ interface Variant {
   readonly condition: CompiledVariable | undefined;
 }
 
+/** The match conditions of an exception as one expression; empty without any. The line breaks end comments. */
+function sourceOf({ matchConditions = [] }: CompiledException): string {
+  return matchConditions.map(({ expression }) => `(\n${expression.source}\n)`).join(' && ');
+}
+
 function variantsOf(exceptions: readonly CompiledException[]): readonly Variant[] {
-  // The line breaks end comments.
-  const sourceOf = ({ matchConditions = [] }: CompiledException): string =>
-    matchConditions.map(({ expression }) => `(\n${expression.source}\n)`).join(' && ');
   return groupsOf(exceptions, (one) =>
     JSON.stringify([one.images, one.containerValues, allowedLists(one), sourceOf(one)]),
   ).map((group, index) => {
@@ -115,7 +129,8 @@ function withoutOtherChecks(policy: CompiledValidatingPolicy, validation: Valida
 }
 
 function conditionsFor(exceptions: readonly CompiledException[]): readonly CompiledVariable[] {
-  const clauses = exceptions.map((one) => `${commentOn(one)}!(${conditionOf(one)})`);
+  const holds = (one: CompiledException): string => [conditionOf(one), sourceOf(one)].filter(Boolean).join(' && ');
+  const clauses = exceptions.map((one) => `${commentOn(one)}!(${holds(one)})`);
   return packed(clauses, ' &&\n').map((joined, index) => ({
     name: `postern-exceptions${index === 0 ? '' : `-${index + 1}`}`,
     expression: written(withRequestNames(exceptions, joined)),

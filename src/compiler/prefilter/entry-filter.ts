@@ -10,7 +10,7 @@ import { type Condition, type ConditionOptions, conditionsOf } from './condition
 import { type Excepted, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
 import { isOwnWrite, ownWriteCases } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
-import { closedEffects, closedTests, lengthOfTests, type Member, openTests, type Test } from './tests.ts';
+import { closedEffects, closedTests, isMutating, lengthOfTests, type Member, openTests, type Test } from './tests.ts';
 import { FALSE, TooComplex, TRUE, unknown } from './tree/node.ts';
 
 /** One webhook. It gets the requests for which all conditions hold. */
@@ -157,12 +157,14 @@ function attempt<M extends Member>(
   const excepted = exceptionsAt(detail.precision, closing, exceptions, evaluator);
 
   const ownWrites = ownWriteCases(members);
-  const closedOptions = { evaluator, also: FALSE, lookUp: excepted.closed };
-  const openOptions = { evaluator, also: isOwnWrite(ownWrites), lookUp: excepted.open, isTerse: detail.isTerse };
 
   try {
     const wholeClosed = wholeWebhook(members, closedTests(members, excepted.marks), [], room);
     const wholeOpen = wholeWebhook(members, openTests(members, excepted.marks), ownWrites, room);
+
+    const lookUps = members.some(isMutating) ? sharedLookUp(excepted, wholeClosed.tests) : excepted;
+    const closedOptions = { evaluator, also: FALSE, lookUp: lookUps.closed };
+    const openOptions = { evaluator, also: isOwnWrite(ownWrites), lookUp: lookUps.open, isTerse: detail.isTerse };
 
     for (const split of splits) {
       const closedShards = shardsOf(wholeClosed, split);
@@ -182,6 +184,16 @@ function attempt<M extends Member>(
     if (!(error instanceof TooComplex)) throw error;
   }
   return undefined;
+}
+
+/**
+ * Exactly one of two mutating webhooks must be called (tests.ts), so both must find the same exceptions for a request. Each condition
+ * that reads any gets the look-up for all `closed` tests.
+ */
+function sharedLookUp(excepted: Excepted, closed: readonly Test[]): Pick<Excepted, 'closed' | 'open'> {
+  const lookUp: Excepted['closed'] = (tests) =>
+    excepted.closed(tests.some(({ excepts }) => excepts !== undefined) ? closed : []);
+  return { closed: lookUp, open: lookUp };
 }
 
 /** The shipped policies take 1.8 to 2.2, with their size tests and addresses. */

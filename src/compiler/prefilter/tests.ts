@@ -2,13 +2,13 @@
  * Divides the filters of bindings between the two webhooks of an entry. The closed one gets exactly what an outage must refuse. The open
  * one gets whatever else needs the function, and does not repeat the closed one: a request may go to both.
  */
-import { memo } from '#engine/values';
+import { groupsOf, memo } from '#engine/values';
 import type { BindingFilter, CaseFilter, Clause } from './binding-filter.ts';
 import type { Case } from './cases.ts';
 import { HAS_EXCEPTION, type Marks } from './exceptions/marks.ts';
 import type { Subject } from './subject.ts';
 import { AND, and, not, operands, or } from './tree/logic.ts';
-import { type Node, readsAny, TRUE } from './tree/node.ts';
+import { call, constant, fieldOr, ident, type Node, readsAny, select, TRUE } from './tree/node.ts';
 
 export interface Member {
   readonly subject: Subject;
@@ -59,7 +59,7 @@ export function closedTests(members: readonly Member[], marks: Marks): readonly 
     const effects = closedEffects(member);
     const { policy } = member.subject;
     const marked = (clause: Clause, of: Case): Partial<Test> =>
-      clause.effect === 'actions' && marks.isExcepted(policy.name) && 'validations' in policy
+      clause.effect === 'actions' && marks.isExcepted(policy.name)
         ? { ...marks.unlessExcepted(policy, clause, of), excepts: policy.name }
         : {};
     return member.filter.cases.flatMap((one) => [
@@ -80,11 +80,15 @@ export function openTests(members: readonly Member[], marks: Marks): readonly Te
     ]);
   });
   const closing = members.filter((member) => closedEffects(member).length > 0);
-  const mutates = closing.some(({ subject }) => 'mutations' in subject.policy);
-  return [
-    ...(mutates ? withoutClosed(own, closedTests(closing, marks)) : own),
-    ...closing.flatMap((member) => exceptedTests(member, marks)),
-  ];
+  const excepted = closing.flatMap((member) => exceptedTests(member, marks));
+  if (!closing.some(isMutating)) return [...own, ...excepted];
+
+  const closed = closedTests(closing, marks);
+  return withoutClosed([...own, ...excepted.flatMap((test) => byNamedCases(test, closed))], closed);
+}
+
+export function isMutating({ subject }: Member): boolean {
+  return 'mutations' in subject.policy;
 }
 
 function testOf({ of, isSelected, matches }: CaseFilter, { objects }: Clause): Test {
@@ -102,7 +106,7 @@ function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[]
  * the object, which saves a second copy of each filter.
  */
 function exceptedTests({ subject: { policy }, filter }: Member, marks: Marks): readonly Test[] {
-  if (!('validations' in policy && marks.isExcepted(policy.name))) return [];
+  if (!marks.isExcepted(policy.name)) return [];
   return filter.cases.map(({ of, isSelected, matches }) => ({
     of,
     when: and(HAS_EXCEPTION, isSelected, ...termsOfRequest(matches)),
@@ -126,7 +130,32 @@ export function termsOfRequest(matches: Node): readonly Node[] {
 function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly Test[] {
   return open.map((test) => {
     const same = closed.filter(({ of }) => of.key === test.of.key || of.key === test.of.operation);
-    const isClosed = or(...same.map(({ when, objects }) => and(when, objects)));
-    return { ...test, objects: and(test.objects, not(isClosed)) };
+    const isClosed = or(...same.map(({ when, objects, unexcepted }) => and(when, objects, unexcepted)));
+    const { excepts } = [test, ...same].find((one) => one.excepts !== undefined) ?? {};
+    return { ...test, objects: and(test.objects, not(isClosed)), ...(excepts !== undefined && { excepts }) };
   });
+}
+
+/**
+ * A test for a wildcard cannot stand back for one that reads the fields of a resource. So each such resource gets a test of its own, which
+ * sends all its requests with an exception, and the wildcard keeps the rest.
+ */
+function byNamedCases(test: Test, closed: readonly Test[]): readonly Test[] {
+  if (test.of.resource !== undefined) return [test];
+
+  const named = closed.filter(({ of }) => of.resource !== undefined && of.operation === test.of.operation);
+  const cases = groupsOf(named, ({ of }) => of.key).map(([{ of }]) => of);
+  return [
+    { ...test, when: and(test.when, not(or(...cases.map(isResourceOf)))) },
+    ...cases.map((of) => ({ ...test, of, when: HAS_EXCEPTION })),
+  ];
+}
+
+function isResourceOf({ group = '', resource = '', subresource = '' }: Case): Node {
+  const request = ident('request');
+  return and(
+    call('_==_', select(request, 'resource', 'group'), constant(group)),
+    call('_==_', select(request, 'resource', 'resource'), constant(resource)),
+    call('_==_', fieldOr(request, ['subResource'], constant('')), constant(subresource)),
+  );
 }

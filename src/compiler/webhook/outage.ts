@@ -1,7 +1,7 @@
 /** What a cluster admits and refuses while the function does not answer. */
 import { NEEDS_PATCH, NO_ROOM, type Subject } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, exceptionsInPhase } from '#engine/policy';
 import { exceptionDigests } from './prefilter.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
@@ -103,11 +103,11 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
   const closing = enforcing.filter((one) => isClosed(entry, one) && one.policy.failurePolicy !== 'Ignore');
   // The digest of an exception names those of its policies that closed at the last sync, also if they have changed since.
   const closedBindings = Object.values(exact.names);
-  const closed = compiled.validating.filter(({ bindings }) =>
+  const closed = (entry.phase === 'validate' ? compiled.validating : compiled.mutating).filter(({ bindings }) =>
     bindings.some(({ name }) => closedBindings.includes(name)),
   );
-  const policies = new Set(entry.phase === 'validate' ? closed.map(({ name }) => name) : []);
-  const present = exceptionDigests(compiled.activeExceptions ?? [], policies);
+  const policies = new Set(closed.map(({ name }) => name));
+  const present = exceptionDigests(exceptionsInPhase(compiled.activeExceptions ?? [], entry.phase), policies);
   const known = new Set(exact.exceptions);
   const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>

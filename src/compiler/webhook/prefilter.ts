@@ -1,6 +1,12 @@
 /** Gives the entries of a routing their prefilters. */
 import { closedEffects, type EntryFilter, type Member, readsObject } from '#compiler/prefilter';
-import { type CompiledException, type CompiledPolicies, canDeny, scopeOfException } from '#engine/policy';
+import {
+  type CompiledException,
+  type CompiledPolicies,
+  canDeny,
+  exceptionsInPhase,
+  scopeOfException,
+} from '#engine/policy';
 import { goJson, order } from '#engine/values';
 import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webhook';
 import { filteredParts } from './parts.ts';
@@ -19,7 +25,7 @@ export interface PrefilterInput {
 
 /** The entries of one phase with their filters. An entry without room for any stays as it is. */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
-  const exceptions = entries[0]?.phase === 'validate' ? (input.main.activeExceptions ?? []) : [];
+  const exceptions = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
   const wanted = entries.map((entry) => ({ entry, members: membersOf(entry, input), exceptions }));
   const filters = fittedFilters(wanted, input.kubernetes);
 

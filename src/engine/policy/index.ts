@@ -63,6 +63,7 @@ export { parseUrl } from './library/url-parse.ts';
 export { looksUpByValue, parseFieldPath, valueText } from './lookups/by-value.ts';
 export { attributesOf } from './matching/attributes.ts';
 export type { ServedResource } from './matching/equivalents.ts';
+export { exceptionsInPhase, namesPolicy } from './matching/exception-phases.ts';
 export {
   exceptsCheck,
   exempts,
@@ -92,7 +93,17 @@ export {
 export { collectParams, isAlwaysBundled, paramKindError } from './matching/params.ts';
 export { CONTROLLER_LABELS, RESTORE_LABEL, RESTORED_FORMS } from './matching/restored.ts';
 export { patchStructs } from './mutating/object-values.ts';
-export type { Answer, Decision, DecisionRecord, Outcome, Phase, Skipped, Undecided, Verdict } from './outcome.ts';
+export type {
+  Answer,
+  Decision,
+  DecisionRecord,
+  ExceptedMutation,
+  Outcome,
+  Phase,
+  Skipped,
+  Undecided,
+  Verdict,
+} from './outcome.ts';
 export { checkOf, checksOf, OTHER_CHECKS } from './validating/checks.ts';
 export { CONTAINER_LISTS, containerNames, containersIn, withoutContainers } from './validating/containers.ts';
 export { canDeny } from './validating/dispatch-validating.ts';

@@ -22,6 +22,14 @@ export interface Outcome {
   readonly records: readonly DecisionRecord[];
   /** Validating: the bindings that could not be decided, also those that the verdict does not depend on. Absent if there is none. */
   readonly undecided?: readonly Skipped[];
+  /** Mutating: the invocations that an exception has left out, in order. Absent if there is none. */
+  readonly excepted?: readonly ExceptedMutation[];
+}
+
+export interface ExceptedMutation extends Pick<DecisionRecord, 'policy' | 'binding' | 'param' | 'pass'> {
+  readonly exception: string;
+  /** RFC 3339: when the exception ends. */
+  readonly expires: string;
 }
 
 /** Something that a policy decided and operators want to know. */

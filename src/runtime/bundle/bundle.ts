@@ -13,7 +13,7 @@ import { BundleError } from './errors.ts';
 import { gunzip, gzip } from './gzip.ts';
 
 /** The newest format that this version reads. */
-export const BUNDLE_FORMAT = 6;
+export const BUNDLE_FORMAT = 8;
 
 /**
  * Each feature that a function before this format would refuse or misread. A bundle gets a newer format only when it uses such a feature,
@@ -30,6 +30,7 @@ const FEATURES: readonly (readonly [format: number, isUsed: (compiled: CompiledP
   [5, ({ exceptions = [] }) => exceptions.some(namesValues)],
   [6, ({ exceptions = [] }) => exceptions.some(({ containerValues }) => containerValues)],
   [6, ({ validating }) => validating.some(({ help }) => help)],
+  [8, ({ exceptions = [] }) => exceptions.some(({ mutations }) => mutations)],
 ];
 
 /** The oldest format that holds these policies. */

@@ -56,8 +56,8 @@ const CHANNEL = v.strictObject({
   rollbacks: v.exactOptional(v.array(REVISION)),
   /** Version 3: the last bundles that rollbacks took back. No retired routing serves them. */
   withdrawn: v.exactOptional(v.array(DIGEST)),
-  /** Versions 4 and 5: this or an earlier revision has a bundle of this format. It stays, because a pin or a rollback can bring that back. */
-  bundleFormat: v.exactOptional(v.picklist([4, 5, 6])),
+  /** From version 4 on: this or an earlier revision has a bundle of this format. It stays, because a pin or a rollback can bring that back. */
+  bundleFormat: v.exactOptional(v.picklist([4, 5, 6, 8])),
 });
 export type Channel = Read<typeof CHANNEL>;
 

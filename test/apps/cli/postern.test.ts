@@ -319,10 +319,10 @@ describe('bad input', () => {
     [
       'a bundle of a newer format',
       async () => {
-        await write('newer.json.gz', gzipSync('{"bundle":7,"compiled":{}}'));
+        await write('newer.json.gz', gzipSync('{"bundle":9,"compiled":{}}'));
         return ['inspect', at('newer.json.gz')];
       },
-      /bundle format 7 is newer than 6/,
+      /bundle format 9 is newer than 8/,
     ],
     [
       'a bundle with policies that the engine refuses',

@@ -15,7 +15,7 @@ import { InputError } from '#engine/diagnostics';
 import { parseSelectorText } from '#engine/kubernetes';
 import { readBy } from '#engine/schema';
 import { PROJECT_SCHEMA } from '#fleet/project/schema.ts';
-import { exception, NATIVE, object, policy, withParam } from '../../fleet/operations/manifests.ts';
+import { exception, mutation, NATIVE, object, policy, withParam } from '../../fleet/operations/manifests.ts';
 import { random } from '../../fuzz/random.ts';
 
 const SEED = Number(process.env.SEED ?? 1);
@@ -171,6 +171,7 @@ const DOCUMENTS = {
     schema: EXCEPTION_SCHEMA,
     clean: { ...EXCEPTION, metadata: { ...EXCEPTION.metadata, labels: {} } },
     read: among(POLICY, BINDING, PARAM),
+    alternatives: ['mutations'],
     free: /reason|owner|allow\.|images\.\d|matchConditions.*(name|expression)/,
     names: /name$|namespaces|containers|expires/,
     patterns: /objects.*name$|namespaces|containers/,
@@ -189,6 +190,11 @@ const DOCUMENTS = {
     only: /^spec.(containers|namespaces|objects)/,
     names: /name$|namespaces|containers/,
     patterns: /name$|namespaces|containers/,
+  },
+  'an Exception from a mutation': {
+    clean: own('Exception', { mutations: ['defaults'], reason: 'r', owner: 'o', expires: '2099-01-01' }),
+    read: among(...mutation('defaults')),
+    only: /^spec$|mutations/,
   },
   Attestor: {
     schema: ATTESTOR_SCHEMA,

@@ -173,6 +173,31 @@ it('a request that goes to both webhooks is counted once for each binding', asyn
   expect((await counted())[1]).toEqual([false, 'maps', 'warns']);
 });
 
+it('under failClosed, an outage admits what is spared a mutation, and the function patches it once that ends', async () => {
+  const spared = exception('legacy', { mutations: ['mark'], namespaces: ['old'], expires: '2027-01-02' });
+  const results = async () => {
+    const all = [];
+    for (const namespace of ['old', 'new']) {
+      const { allowed, object: stored } = await world.cluster('prod').create(object('ConfigMap', 'web', namespace));
+      all.push(allowed ? (stored.metadata.annotations ? 'patched' : 'unchanged') : 'refused');
+    }
+    return all.join(' ');
+  };
+  world.project.clusters.prod.failClosed = true;
+  await world.sync([mutation('mark')]);
+
+  await world.publish([mutation('mark'), spared]);
+  expect([await results(), await inOutage(results)]).toEqual(['unchanged patched', 'refused refused']);
+  expect((await status()).outage.outdated.newExceptions).toEqual(['legacy']);
+
+  await world.sync([mutation('mark'), spared]);
+  expect([await results(), await inOutage(results)]).toEqual(['unchanged patched', 'unchanged refused']);
+  expect((await status()).outage.outdated).toBeUndefined();
+
+  world.tick(3 * 86_400);
+  expect([await results(), (await status()).outage.outdated.endedExceptions]).toEqual(['patched patched', ['legacy']]);
+});
+
 it('an outage admits what has an exception or was reverted, and status says when the webhooks lag', async () => {
   const legacy = exception('legacy', { policies: ['maps'], expires: '2027-01-02' });
   await world.publish([policy('maps'), legacy]);

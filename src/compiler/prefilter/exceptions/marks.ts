@@ -7,7 +7,7 @@
  */
 import {
   type CompiledException,
-  type CompiledValidatingPolicy,
+  type CompiledValidation,
   checkOf,
   exceptsCheck,
   isPattern,
@@ -16,6 +16,7 @@ import {
 } from '#engine/policy';
 import { allowedLists } from '#engine/policy/matching/allowed-lists.ts';
 import { groupBy, groupsOf } from '#engine/values';
+import type { BoundPolicy } from '#engine/webhook';
 import type { Clause } from '../binding-filter.ts';
 import type { Case } from '../cases.ts';
 import type { Evaluator } from '../constants.ts';
@@ -32,26 +33,26 @@ export interface Marks {
   /** Whether some exception names the policy. */
   isExcepted(policy: string): boolean;
   /** The clause without the excepted containers and values, and the condition that the request has no exception for all of them. */
-  unlessExcepted(policy: CompiledValidatingPolicy, clause: Clause, of: Case): { objects: Node; unexcepted: Node };
+  unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objects: Node; unexcepted: Node };
   /** The marks of an exception for some policies, each once. */
   of(exception: CompiledException, policies: ReadonlySet<string>): readonly string[];
   /** The policies for which an exception of some containers or values had to count for all, because a filter cannot tell them apart. */
   readonly widened: ReadonlySet<string>;
 }
 
-/** One validation, or with `check` absent the errors that belong to none. */
+/** One validation. With `check` absent, the errors that belong to none, or all of a mutating policy. */
 interface Part {
   readonly policy: string;
   readonly check: string | undefined;
 }
 
 export function marksFor(
-  policies: readonly CompiledValidatingPolicy[],
+  policies: readonly BoundPolicy[],
   exceptions: readonly CompiledException[],
   evaluator: Evaluator,
 ): Marks {
-  const parts = policies.flatMap(({ name, validations }) =>
-    [undefined, ...new Set(validations.map(checkOf))].map((check): Part => ({ policy: name, check })),
+  const parts = policies.flatMap((policy) =>
+    [undefined, ...new Set(validationsOf(policy).map(checkOf))].map((check): Part => ({ policy: policy.name, check })),
   );
   const covering = new Map(parts.map((part) => [keyOf(part), exceptions.filter((one) => covers(one, part))]));
   const exceptionsOf = (part: Part): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
@@ -86,7 +87,7 @@ export function marksFor(
         .flatMap((mark) => markedContainers(exception)?.map((name) => `${mark}/${name}`) ?? mark);
     },
     unlessExcepted(policy, { objects, validation }, of) {
-      const failed = validation === undefined ? undefined : policy.validations[validation];
+      const failed = validation === undefined ? undefined : validationsOf(policy)[validation];
       const part = { policy: policy.name, check: failed && checkOf(failed) };
       const number = numbers.get(keyOf(part));
       if (number === undefined) return { objects, unexcepted: TRUE };
@@ -126,6 +127,10 @@ export function marksFor(
   };
 }
 
+function validationsOf(policy: BoundPolicy): readonly CompiledValidation[] {
+  return 'validations' in policy ? policy.validations : [];
+}
+
 /** It names containers and repositories, without a pattern, a tag or a digest. */
 function hasImagesInMarks({ containers, images }: CompiledException): boolean {
   if (!containers || !images) return false;
@@ -152,7 +157,7 @@ function valuesOf(exception: CompiledException): string {
 const keyOf = ({ policy, check }: Part): string => `${policy} ${check}`;
 
 function covers(exception: CompiledException, { policy, check }: Part): boolean {
-  return check === undefined
-    ? isWhole(exception) && exception.policies.includes(policy)
-    : exceptsCheck(exception, policy, check);
+  if (check !== undefined) return exceptsCheck(exception, policy, check);
+  // An exception from a mutation covers the whole policy also if it has match conditions.
+  return (isWhole(exception) || exception.mutations !== undefined) && exception.policies.includes(policy);
 }

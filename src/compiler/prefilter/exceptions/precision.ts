@@ -1,5 +1,5 @@
 /** How exactly the two webhooks know the exceptions. Where they do not fit, they are widened, so that no excepted workload stops. */
-import { type CompiledException, type CompiledValidatingPolicy, isPattern, namesValues } from '#engine/policy';
+import { type CompiledException, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import type { Evaluator } from '../constants.ts';
@@ -34,20 +34,17 @@ export interface Excepted {
   widened(): 'containers' | 'namespaces' | 'policies' | undefined;
 }
 
-/** `policies` are those that fail closed. */
+/** `policies` are those that fail closed, and `all` the exceptions of their phase (`exceptionsInPhase`). */
 export function exceptionsAt(
   precision: Precision,
   policies: readonly BoundPolicy[],
   all: readonly CompiledException[],
   evaluator: Evaluator,
 ): Excepted {
-  const validating = groupsOf(
-    policies.filter((one): one is CompiledValidatingPolicy => 'validations' in one),
-    ({ name }) => name,
-  ).map(([policy]) => policy);
-  const own = all.filter((one) => validating.some(({ name }) => one.policies.includes(name)));
+  const distinct = groupsOf(policies, ({ name }) => name).map(([policy]) => policy);
+  const own = all.filter((one) => distinct.some(({ name }) => one.policies.includes(name)));
   const exceptions = own.map((one) => widenedTo(precision.closed, one));
-  const marks = marksFor(validating, exceptions, evaluator);
+  const marks = marksFor(distinct, exceptions, evaluator);
   const rowsFor = (tests: readonly Test[]): readonly Row[] => {
     const policiesOf = (some: readonly Test[]): Set<string> => new Set(some.flatMap(({ excepts }) => excepts ?? []));
     const [wanted, byName] = [policiesOf(tests), policiesOf(tests.filter(({ of }) => of.mayLackOwner))];

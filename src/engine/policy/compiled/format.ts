@@ -204,7 +204,10 @@ export type CompiledCustomResource = TypeOf<typeof compiledCustomResource>;
 /** Absent lists do not restrict. The names of namespaces, objects and containers can be patterns with `*`. */
 const compiledException = object({
   name: string,
+  /** Validating policies. Empty for an exception that has only `mutations`. */
   policies: strings,
+  /** Mutating policies. Such an exception has no checks, containers, images or values. */
+  mutations: optional(strings),
   /** As `checkOf` names the validations of these policies. */
   checks: optional(strings),
   /** A validation is excepted only if it passes once these containers are left out of the object. */

@@ -5,6 +5,7 @@ import { interned, type JsonObject, once } from '#engine/values';
 import { type Expression, expressionLoader, type LoadExpression, type Planner } from '../evaluation/expression.ts';
 import type { Variable } from '../evaluation/variables.ts';
 import { type Equivalents, equivalents, type ServedResource } from '../matching/equivalents.ts';
+import { exceptionsInPhase } from '../matching/exception-phases.ts';
 import { type Matcher, matcherOf } from '../matching/match-request.ts';
 import type { Param } from '../matching/params.ts';
 import { type Patchers, patchers } from '../mutating/find-patcher.ts';
@@ -69,6 +70,8 @@ export interface PolicySet {
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
   /** Whether an exception that holds has match conditions. */
   readonly hasConditionalExceptions: boolean;
+  /** The exceptions from mutations that hold, as `exceptionsInPhase` gives them. */
+  readonly mutationExceptions: readonly CompiledException[];
   conditionsOf(exception: CompiledException): readonly Expression[];
   /** Runs evaluations that the trace does not show. `observe` does not get them either, because an explanation pairs the two. */
   unobserved<T>(run: () => T): T;
@@ -126,6 +129,7 @@ export function policySet(
     patchers: (kind, work) => patchersOfSet()(kind, work),
     params,
     hasConditionalExceptions: activeExceptions.some(({ matchConditions }) => matchConditions),
+    mutationExceptions: exceptionsInPhase(activeExceptions, 'mutate'),
     conditionsOf,
     unobserved,
     loadAll: () => {

@@ -1,14 +1,16 @@
 /** Records an evaluation: what the policies decided, which expressions ran at what cost, and which mutations there were. */
 
 import { CelError, type Result } from '#engine/cel/runtime.ts';
+import type { CompiledException } from '../compiled/format.ts';
 import { keepingNote } from '../matching/exceptions.ts';
-import type { Decision, DecisionRecord, Skipped } from '../outcome.ts';
+import type { Decision, DecisionRecord, ExceptedMutation, Skipped } from '../outcome.ts';
 
 /** What all evaluations of a request have recorded so far. */
 export interface Journal {
   readonly decisions: Decision[];
   readonly records: DecisionRecord[];
   undecided?: readonly Skipped[];
+  excepted?: ExceptedMutation[];
 }
 
 export interface TraceContext {
@@ -30,6 +32,8 @@ export interface Trace {
   erred(error: string, ignored: boolean, action?: 'Warn' | 'Audit'): void;
   /** A mutation changed the object. */
   mutation(field: string): void;
+  /** An exception keeps a mutating policy from running. */
+  excepted(exception: CompiledException): void;
 }
 
 /** A trace that appends to a journal. There is one for each evaluation of a policy, so it must cost little. */
@@ -70,6 +74,12 @@ class JournalTrace implements Trace {
   mutation(field: string): void {
     const { policy, binding, param, pass } = this.#context;
     this.#journal.records.push({ policy, binding, param, pass, kind: 'mutate', field });
+  }
+
+  excepted({ name, expires }: CompiledException): void {
+    const { policy, binding, param, pass } = this.#context;
+    this.#journal.excepted ??= [];
+    this.#journal.excepted.push({ policy, binding, param, pass, exception: name, expires });
   }
 
   #decide(effect: Omit<Decision, 'policy' | 'binding' | 'param' | 'check'>): void {

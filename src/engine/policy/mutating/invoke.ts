@@ -1,6 +1,6 @@
 /**
- * Runs one invocation of a mutating policy: its match conditions, then its mutations in order (API server:
- * plugin/policy/mutating/dispatcher.go dispatchInvocations).
+ * Runs one invocation of a mutating policy: its match conditions and exceptions, then its mutations in order (API
+ * server: plugin/policy/mutating/dispatcher.go dispatchInvocations).
  */
 import { internalError, type Status } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
@@ -8,7 +8,8 @@ import { MATCH_CONDITIONS_BUDGET } from '../evaluation/budget.ts';
 import type { Dispatch } from '../evaluation/dispatch.ts';
 import { openScope, type RootValues } from '../evaluation/environment.ts';
 import { evaluateAll } from '../evaluation/evaluate-all.ts';
-import { conditionsResult } from '../matching/match-conditions.ts';
+import { type ConditionsResult, conditionsResult } from '../matching/match-conditions.ts';
+import { findException } from './find-exception.ts';
 import type { Invocation } from './find-invocations.ts';
 import { mutate } from './mutate.ts';
 import type { PolicyError } from './policy-errors.ts';
@@ -63,14 +64,23 @@ export function invoke(
     plain: rules.typedObjects ? target.readPlain(isCondition) : '',
   });
 
+  let matched: ConditionsResult = 'matched';
   if (conditions.length > 0) {
     const scope = openScope(values(true), variables, context);
-    const evaluated = evaluateAll(conditions, scope, MATCH_CONDITIONS_BUDGET, trace);
-    const matched = conditionsResult(evaluated);
-    if (matched !== 'matched') {
-      if (matched !== 'skipped') fail(matched.error);
-      return 'skipped';
-    }
+    matched = conditionsResult(evaluateAll(conditions, scope, MATCH_CONDITIONS_BUDGET, trace));
+  }
+  if (matched === 'skipped') return 'skipped';
+
+  // Like a false condition, an exception also hides the errors of the others. The playground loads this code at its first call.
+  const exception = dispatch.set.mutationExceptions.length > 0 && findException(dispatch, invocation, target);
+  if (exception) {
+    if (isDue(invocation)) trace.excepted(exception);
+    return 'skipped';
+  }
+
+  if (matched !== 'matched') {
+    fail(matched.error);
+    return 'skipped';
   }
   if (!isDue(invocation)) return 'skipped';
 

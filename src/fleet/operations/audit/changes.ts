@@ -3,7 +3,7 @@
 import { storedRules, unjudgedRequests, type Workload } from '#authoring/check';
 import { boundRules } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, namesPolicy } from '#engine/policy';
 import { canonicalJson } from '#runtime/bundle';
 import { EFFECTS } from '#runtime/report-schemas';
 import { isSameCheck, type Objection } from './findings.ts';
@@ -73,7 +73,7 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
     const text = canonicalJson(policy);
     const around = {
       params: params.filter(({ kind }) => kind === policy.paramKind?.kind),
-      exceptions: activeExceptions.filter(({ policies }) => policies.includes(policy.name)),
+      exceptions: activeExceptions.filter((exception) => namesPolicy(exception, policy)),
       attestors: text.includes('images.') ? attestors : undefined,
       definitions: 'mutations' in policy ? customResources : undefined,
     };

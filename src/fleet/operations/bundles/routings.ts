@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Labels } from '#engine/kubernetes';
-import { type CompiledPolicies, paramConflicts, viewOf } from '#engine/policy';
+import { type CompiledPolicies, namesPolicy, paramConflicts, viewOf } from '#engine/policy';
 import { policiesOfEntry } from '#engine/webhook';
 import {
   BundleError,
@@ -93,7 +93,7 @@ export function changesSeveralEntries(
       [...validating, ...mutating].map((policy) => [
         policy,
         params.filter(({ kind }) => kind === policy.paramKind?.kind),
-        exceptions.filter(({ policies }) => policies.includes(policy.name)),
+        exceptions.filter((exception) => namesPolicy(exception, policy)),
       ]),
     );
   };

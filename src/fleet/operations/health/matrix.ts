@@ -1,7 +1,7 @@
 /** Clusters against policies: what each policy does in each cluster of a fleet. */
 
 import pMap from 'p-map';
-import { type CompiledPolicies, viewOf } from '#engine/policy';
+import { type CompiledPolicies, namesPolicy, viewOf } from '#engine/policy';
 import { type Channel, type Cluster, canonicalJson, digestFor, readRevision } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters } from '../documents/clusters.ts';
@@ -99,7 +99,9 @@ function boundPolicies({ validating, mutating, params, activeExceptions = [] }: 
     const action = strongest(
       policy.bindings.flatMap((one) => ('validationActions' in one ? one.validationActions : [])),
     );
-    const exceptions = activeExceptions.filter(({ policies }) => action === 'deny' && policies.includes(policy.name));
+    const exceptions = activeExceptions.filter(
+      (one) => (action === 'deny' || action === 'mutate') && namesPolicy(one, policy),
+    );
     const content = canonicalJson([policy, exceptions, params.filter(({ kind }) => kind === policy.paramKind?.kind)]);
     found.set(`${action === 'mutate'} ${policy.name}`, { policy: policy.name, action, exceptions, content });
   }

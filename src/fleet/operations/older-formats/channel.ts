@@ -51,7 +51,7 @@ export async function oldestFormat(
 
 /** Without the fields of later formats. */
 export function inFormat(format: number, channel: Channel): Channel {
-  if (format >= 4) return { ...channel, bundleFormat: format === 4 || format === 5 ? format : 6 };
+  if (format >= 4) return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
   if (format === 3) return channel;
   const { candidate, pins } = channel;
   const rest = without(channel, 'labels', 'relabels', 'rollbacks', 'withdrawn');

@@ -1,0 +1,33 @@
+/** Format 8: a bundle with an exception from a mutation, and a channel that names it. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { loadPolicies, viewOf } from '#engine/policy';
+import { decodeBundle, readChannel } from '#runtime/bundle';
+import { decide } from '../engine/policy/policy-fixtures.ts';
+import { exception, mutation, object, requestOf } from '../fleet/operations/manifests.ts';
+import { createWorld } from '../fleet/operations/world.ts';
+
+const FIXTURE = 'test/compat/fixtures/format-8';
+const frozen = (name) => new Uint8Array(readFileSync(`${FIXTURE}/${name}`));
+
+it('a frozen bundle spares one namespace its mutation', async () => {
+  const { compiled } = await decodeBundle(frozen('excepted-mutation.json.gz'), undefined);
+  const set = loadPolicies(viewOf(compiled, { now: 0 }));
+  const changes = (namespace) => decide(set, 'mutate', requestOf(object('ConfigMap', 'web', namespace))).patch.length;
+  expect(['old', 'new'].map(changes)).toEqual([0, 1]);
+});
+
+it('a function of format 7 gets no such bundle, and the channel leaves format 8 with the exception', async () => {
+  const world = await createWorld();
+  const spared = exception('legacy', { mutations: ['mark'], expires: '2099-01-01' });
+  const formatAfter = async (...more) => {
+    await world.publish([mutation('mark'), ...more]);
+    return (await readChannel(world.store, 'stable')).channel.bundleFormat;
+  };
+
+  world.app = { fetch: () => Response.json({ documents: 7 }) };
+  await expect(formatAfter(spared)).rejects.toThrow('deploy first');
+
+  world.app = world.startFunction();
+  expect([await formatAfter(spared), await formatAfter()]).toEqual([8, undefined]);
+});
