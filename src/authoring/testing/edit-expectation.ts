@@ -2,6 +2,7 @@
 import { isCollection, isMap, isNode, stringify, type YAMLMap } from 'yaml';
 import type { Change } from '#authoring/files';
 import { COLUMNS } from '#authoring/output';
+import { SAFE_STRINGS } from '#compiler/manifest';
 import { isObject, type Json, type JsonObject, own, stringifyJson } from '#engine/values';
 import { pairOf } from './test-nodes.ts';
 
@@ -51,7 +52,7 @@ function columnOf(text: string, offset: number): number {
 /** A value on one line, as it can stand inside a list or map on one line. */
 function inline(value: Json): string {
   const list = stringify([value], {
-    compat: 'yaml-1.1',
+    ...SAFE_STRINGS,
     collectionStyle: 'flow',
     flowCollectionPadding: false,
     lineWidth: 0,
@@ -69,7 +70,7 @@ function block(value: Json, column: number): string {
 
 /** `key: value` on one line if it fits, else with the members of the value below. */
 function member(key: string, value: Json, column: number): string {
-  const line = `${key}: ${inline(value)}\n`;
+  const line = `${inline(key)}: ${inline(value)}\n`;
   if (!isObject(value) || column + line.length <= COLUMNS) return line;
-  return `${key}:\n${' '.repeat(column + 2)}${block(value, column + 2)}`;
+  return `${inline(key)}:\n${' '.repeat(column + 2)}${block(value, column + 2)}`;
 }

@@ -1,6 +1,7 @@
 /** Writes objects as YAML for people: short lists on one line, comments above what they are about. */
 import { Document, isNode, isScalar, visit, type YAMLMap, type YAMLSeq } from 'yaml';
 import type { FieldPath } from '#engine/kubernetes';
+import { SAFE_STRINGS, withEscapes } from './write-strings.ts';
 
 export interface Commented {
   readonly object: object;
@@ -14,30 +15,14 @@ export function writeYaml(documents: readonly Commented[]): string {
   return documents.map(documentText).join('---\n');
 }
 
-/** kubectl reads YAML 1.1, with Go's forms of numbers besides: `0X1F`, `0b1_0`, `1_0e3`. */
-const NOT_A_STRING = /^(?:<<|=|[-+]?_*(?:0_*[box][-+\da-f_]+|[\d_]*\.?[\d_]+\.?(?:e[-+_]*[\d_]+)?))$/i;
-
-/** Helm deletes this text from all that it renders. */
-const NO_VALUE = '<no value>';
-
-/** The command escapes this start of a CI system's log command in all output. Only double quotes keep the value then. */
-const LOG_COMMAND = /##(?:vso|teamcity)?\[/i;
-
-function needsQuotes(text: string): boolean {
-  return NOT_A_STRING.test(text) || LOG_COMMAND.test(text) || text.includes(NO_VALUE);
-}
-
 /** In characters of JSON, whose quotes take about as much room as the key and the indentation of a line. */
 const SHORT_LENGTH = 120;
 
 const isShort = (collection: YAMLMap | YAMLSeq): boolean => JSON.stringify(collection).length <= SHORT_LENGTH;
 
 function documentText({ object, comments, isCompact = false }: Commented): string {
-  const document = new Document(object, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
+  const document = new Document(object, { aliasDuplicateObjects: false, ...SAFE_STRINGS });
   visit(document, {
-    Scalar: (_, scalar) => {
-      if (typeof scalar.value === 'string' && needsQuotes(scalar.value)) scalar.type = 'QUOTE_DOUBLE';
-    },
     Seq: (_, list) => {
       list.flow = list.items.every(isScalar) || (isCompact && isShort(list));
     },
@@ -47,9 +32,7 @@ function documentText({ object, comments, isCompact = false }: Commented): strin
   });
   for (const { path, text } of comments) {
     const node = document.getIn(path, true);
-    if (isNode(node)) node.commentBefore = text.replace(/^/gm, ' ');
+    if (isNode(node)) node.commentBefore = withEscapes(text).replace(/^/gm, ' ');
   }
-  return document
-    .toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false, blockQuote: 'literal' })
-    .replaceAll(NO_VALUE, `\\x3c${NO_VALUE.slice(1)}`);
+  return document.toString({ lineWidth: 0, indentSeq: false, flowCollectionPadding: false, blockQuote: 'literal' });
 }

@@ -4,6 +4,7 @@ import { dirname, join, parse, resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, parseDocument } from 'yaml';
 import { decodeText, readBytes, withLineEndsOf, writeWhole } from '#authoring/files';
+import { SAFE_STRINGS } from '#compiler/manifest';
 import { findProject, PROJECT_FILE, type Project } from './project.ts';
 import type { DeclaredCluster } from './schema.ts';
 
@@ -77,7 +78,7 @@ async function openProjectFile(
   exists = true,
 ): Promise<{ readonly document: Document; save(): Promise<void> }> {
   const before = exists ? decodeText(await readBytes(path), path) : '';
-  const document = parseDocument(before, { compat: 'yaml-1.1' });
+  const document = parseDocument(before, SAFE_STRINGS);
   const save = async (): Promise<void> => {
     const text = /\.json$/i.test(path)
       ? `${JSON.stringify(document, null, 2)}\n`

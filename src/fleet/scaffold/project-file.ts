@@ -1,5 +1,6 @@
 /** The first `postern.yaml` of a project. */
 import { stringify } from 'yaml';
+import { SAFE_STRINGS } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import type { ProjectValues } from './values.ts';
@@ -45,10 +46,10 @@ sealingKey: ${sealingKey}`,
 prefilter: true`,
     fields.out &&
       `# \`postern sync\` writes each cluster's manifests into this folder, for Flux or Argo CD.
-out: ${fields.out}`,
+out: ${inline(fields.out)}`,
     fields.branch &&
       `# The workflow pushes that folder to this branch, which has nothing else.
-branch: ${fields.branch}`,
+branch: ${inline(fields.branch)}`,
     fields.branch &&
       `# The sender is the one Pod in each cluster. It reports what that cluster enforces.
 clusterDefaults: {sender: true}
@@ -66,8 +67,6 @@ ${clustersText(fields)}`,
 }
 
 function clustersText({ contexts, service }: Fields): string {
-  const options = { compat: 'yaml-1.1', collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 } as const;
-  const inline = (value: unknown): string => stringify(value, options).trim();
   const via = service && { service: `${service.namespace}/${service.name}` };
   const row = (name: string, context: string): string => `  ${inline(name)}: ${inline({ context, ...via })}`;
   if (contexts.length === 0) return `# clusters:\n# ${row('prod', 'prod')}`;
@@ -101,4 +100,9 @@ export function clusterName(context: string): string {
     .slice(0, LONGEST_NAME)
     .replace(/^[.-]+|[.-]+$/g, '');
   return /^\d*$/.test(name) ? `cluster${name}` : name;
+}
+
+function inline(value: unknown): string {
+  const options = { ...SAFE_STRINGS, collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 } as const;
+  return stringify(value, options).trim();
 }

@@ -13,3 +13,12 @@ test.each(OTHER_TYPES)('the string %s keeps its quotes as a key, a value and an 
 test('other strings have none', () => {
   expect(writeYaml([{ object: { a: ['v1', '100m', '1.2.3-a'] }, comments: [] }])).toBe('a: [v1, 100m, 1.2.3-a]\n');
 });
+
+test.each([
+  [['--host', '::1'], 'a: [--host, "::1"]\n'],
+  ['one\ntwo\u2028b: 1', 'a: "one\\ntwo\\u2028b: 1"\n'],
+  ['one\n\ttwo\n', 'a: |\n  one\n  \ttwo\n'],
+  ['half of \ud83d', 'a: "half of \ufffd"\n'],
+])('%j is written as %j', (a, expected) => {
+  expect(writeYaml([{ object: { a }, comments: [] }])).toBe(expected);
+});
