@@ -1,6 +1,7 @@
 /** Whether policies can be served through a routing that was made for others. In doubt the answer is no. */
 import type { CompiledPolicies } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
+import { needOtherConversions } from './conversions.ts';
 import type { Bound } from './entries.ts';
 import { boundIn, PHASES, type Routing } from './routing.ts';
 import type { RoutingEntry } from './routing-entry.ts';
@@ -24,7 +25,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
         !second &&
         !filteredOut.get(entry)?.has(bound.binding.name) &&
         fits(entry, bound) &&
-        bound.terms.every((term) => exact.get(entry)?.has(textOf(term)) || sends(entry, term));
+        bound.terms.every((term) => exact.get(entry)?.has(textOf(term)) || sendsAsItsOwn(entry, term, compiled));
       return isCovered ? [] : [bound.binding.name];
     }),
   );
@@ -59,6 +60,11 @@ function fits({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
   const { failurePolicy, reinvocationPolicy = 'Never' } = webhook;
   if (failurePolicy !== bound.failurePolicy || reinvocationPolicy !== bound.reinvocationPolicy) return false;
   return digestOf(checks) === '' || textOf(checks) === textOf(bound.checks);
+}
+
+/** A rule for `v1` of all groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events. */
+function sendsAsItsOwn(entry: RoutingEntry, term: Term, { customResources }: CompiledPolicies): boolean {
+  return sends(entry, term) && !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources));
 }
 
 /** Whether the terms of the entry that ask no more than this one cover its rule together. */

@@ -9,8 +9,9 @@ import { type MatchCondition, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern, type Phase } from '#engine/policy';
 import { memoFor, order } from '#engine/values';
 import type { Rule, Webhook, WebhookRule } from '#engine/webhook';
-import { asksOf, entryName, outsideOfNames, outsideOfPatterns, versionsOf } from '#engine/webhook';
+import { asksOf, CONVERSION_WORDS, entryName, outsideOfNames, outsideOfPatterns } from '#engine/webhook';
 import { carriedBy, planByAccess } from './access-variants.ts';
+import { inPolicyOrder, planByConversions } from './conversions.ts';
 import { type Bound, boundPolicies, type EntryPlan, type EntrySettings, planEntries } from './entries.ts';
 import { filterOf } from './filter.ts';
 import {
@@ -86,8 +87,9 @@ export function planRouting(
   const phases = PHASES.map((phase) => {
     const bound = sets.map((set) => boundIn(set, phase, settings));
     const reachable = distinct(bound.flat().filter(({ terms }) => terms.length > 0));
-    const isMixed = options.splitsVersions && sets.some((set) => mixedVersions(reachable, set).length > 0);
-    const plan = isMixed ? planByVersions : planEntries;
+    const isMixed = sets.some((set) => mixedVersions(reachable, set).length > 0);
+    const plan = (some: readonly Bound[]): readonly EntryPlan[] =>
+      options.splitsVersions ? planByConversions(some, main.customResources, isMixed) : planEntries(some);
     const plans = options.carriesAccess ? planByAccess(reachable, settings.lacks, plan) : plan(reachable);
     return { phase, own: bound[0] ?? [], plans };
   });
@@ -102,7 +104,7 @@ export function planRouting(
       const carried = carriedBy(plan, settings.lacks);
       const webhook = {
         name: index === 0 ? FIRST_NAMES[phase] : `${name}.${FIRST_NAMES[phase]}`,
-        ...selectionOf(plan, terms, settings.excluded, MOST_CONDITIONS - carried.length),
+        ...selectionOf(plan, terms, settings.excluded, MOST_CONDITIONS - carried.length, main),
         failurePolicy: plan.failurePolicy,
         timeoutSeconds: options.timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS,
         sideEffects: 'None',
@@ -185,17 +187,9 @@ const keys = memoFor<string>();
 function keyOf(bound: Bound): string {
   return keys(bound, '', () => {
     const { policy, binding, ...rest } = bound;
-    return `${policy.name} ${binding.name} ${versionsOf(policy)} ${JSON.stringify(rest)} ${asksOf(policy, undefined)}`;
+    const [versions, ...finer] = CONVERSION_WORDS.map(([, digestOf]) => digestOf(policy));
+    return `${policy.name} ${binding.name} ${versions} ${JSON.stringify(rest)} ${asksOf(policy, undefined)} ${finer}`;
   });
-}
-
-function planByVersions(bound: readonly Bound[]): readonly EntryPlan[] {
-  return [...new Set(bound.map(({ policy }) => versionsOf(policy)))].flatMap((versions) =>
-    planEntries(bound.filter(({ policy }) => versionsOf(policy) === versions)).map((plan) => ({
-      ...plan,
-      scope: { ...plan.scope, versions },
-    })),
-  );
 }
 
 /**
@@ -232,6 +226,7 @@ function selectionOf(
   terms: readonly Term[],
   excluded: readonly string[],
   mostConditions: number,
+  { customResources }: CompiledPolicies,
 ): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
   const { rules, namespaces, object, conditions } = filterOf(terms);
   const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
@@ -241,7 +236,7 @@ function selectionOf(
     ...conditions,
   ]).slice(0, mostConditions);
   return {
-    rules: rules.map(withoutDefaults),
+    rules: inPolicyOrder(rules, bound, customResources).map(withoutDefaults),
     matchPolicy: 'Equivalent',
     namespaceSelector: { matchExpressions: [...outsideOfNames(excluded), ...namespaces, ...checks.namespace] },
     ...(object.length > 0 ? { objectSelector: { matchExpressions: object } } : {}),

@@ -93,9 +93,7 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
             matches.flatMap(({ excludeResourceRules = [], matchPolicy }) =>
               excludeResourceRules
                 .filter((excluded) => commonRule(rule, excluded))
-                .map((excluded) =>
-                  ruleText(restOfRule(excluded, rule), matchPolicy === 'Exact' || !isServed(excluded)),
-                ),
+                .map((excluded) => exclusionText(excluded, matchPolicy === 'Exact', rule)),
             ),
           ),
         ]),
@@ -116,6 +114,14 @@ function without(excluded: readonly string[], requirement: LabelSelectorRequirem
 
 /** Mutating policies never see a DELETE (API server: plugin/policy/mutating/plugin.go). */
 const MUTATED: NamedRule = { ...EVERYTHING, operations: ['CREATE', 'UPDATE', 'CONNECT'] };
+
+/** Whether a request that the webhook gets for `rule` is surely excluded. */
+function exclusionText(excluded: NamedRule, isExact: boolean, rule: Rule): string {
+  const rest = restOfRule(excluded, rule);
+  // A rule for Events also gets those of the other group, which an exact exclusion leaves in.
+  const groups = isExact && rule.resources.includes('events') && { apiGroups: excluded.apiGroups ?? [] };
+  return ruleText({ ...rest, ...groups }, isExact || !isServed(excluded));
+}
 
 function none(texts: readonly string[]): string {
   return texts.length === 0 ? 'true' : `!(${anyOf(texts)})`;

@@ -52,6 +52,7 @@ export type {
   Variable,
 } from './policy-types.ts';
 export { POLICY_GROUP } from './policy-types.ts';
+export { PRERELEASES, prereleaseOf } from './prereleases.ts';
 export {
   addQuantities,
   approximateQuantity,

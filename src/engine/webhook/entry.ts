@@ -10,12 +10,14 @@
 import { type LabelSelectorRequirement, type MatchResources, NAMESPACE_NAME, type NamedRule } from '#engine/kubernetes';
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
 import { memoFor } from '#engine/values';
+import { CONVERSION_WORDS, type ConversionWord } from './conversions.ts';
+import { hashOf } from './hash.ts';
 import { accessCheck, type BoundPolicy, carriedChecksOf, type Lacking } from './policy-access.ts';
 import { requirementsOf } from './requirements.ts';
 import { systemTraffic } from './system-traffic.ts';
 
-/** Which bindings an entry is for. Absent fields do not restrict. */
-export interface EntryScope {
+/** Which bindings an entry is for. Absent fields do not restrict. A `ConversionWord` has the digest of its policies. */
+export interface EntryScope extends Readonly<Partial<Record<ConversionWord, string>>> {
   readonly failurePolicy?: 'Fail' | 'Ignore';
   readonly reinvocationPolicy?: 'Never' | 'IfNeeded';
   /** Digest of the checks of all bindings of the entry. */
@@ -24,8 +26,6 @@ export interface EntryScope {
   readonly not?: readonly string[];
   /** Digest of checks that the API server makes, for the bindings that have them. */
   readonly checked?: string;
-  /** Digest of the API versions that the policies name. One call has the object in one version only. */
-  readonly versions?: string;
   /** `asksOf` its policies, in a routing whose webhooks carry the answers of access checks. */
   readonly asks?: string;
   readonly lacks?: Lacking;
@@ -38,16 +38,16 @@ export function entryName({
   only,
   not = [],
   checked,
-  versions,
   asks,
   lacks,
+  ...conversions
 }: EntryScope): string {
   return [
     ...[failurePolicy, reinvocationPolicy].flatMap((word) => word?.toLowerCase() ?? []),
     ...(only === undefined ? [] : [`only-${only}`]),
     ...not.map((digest) => `not-${digest}`),
     ...(checked === undefined ? [] : [`checked-${checked}`]),
-    ...(versions === undefined ? [] : [`versions-${versions}`]),
+    ...CONVERSION_WORDS.flatMap(([word]) => (conversions[word] === undefined ? [] : `${word}-${conversions[word]}`)),
     ...(asks === undefined ? [] : [`asks-${asks}`]),
     ...(lacks === undefined ? [] : [`lacks-${lacks}`]),
   ].join('.');
@@ -79,7 +79,7 @@ function selectedBy(name: string, policies: readonly BoundPolicy[]): readonly Bo
 
   return policies.flatMap(<Policy extends BoundPolicy>(policy: Policy): readonly Policy[] => {
     if (!hasClass(policy, words, lacks)) return [];
-    if (digests('versions').some((digest) => digest !== versionsOf(policy))) return [];
+    if (CONVERSION_WORDS.some(([word, of]) => digests(word).some((digest) => digest !== of(policy)))) return [];
     if (digests('asks').some((digest) => digest !== asksOf(policy, lacks))) return [];
 
     const checksDigest = (binding: CompiledBinding): string => digestOf(checksOf(policy, binding, lacks));
@@ -154,24 +154,6 @@ export function asksOf(policy: BoundPolicy, lacks: Lacking | undefined): string 
 /** Equal checks have equal digests. Empty when there is nothing to check. */
 export function digestOf({ namespace, access }: Checks): string {
   return namespace.length + access.length === 0 ? '' : hashOf([namespace, access]);
-}
-
-/** Equal for policies that name the same API versions. */
-export function versionsOf({ matchConstraints }: BoundPolicy): string {
-  const rules = matchConstraints?.resourceRules ?? [];
-  return hashOf([...new Set(rules.flatMap(({ apiVersions = [] }) => apiVersions))].sort());
-}
-
-/** Eight hexadecimal digits: the 32-bit FNV-1a hash of the JSON text. */
-export function hashOf(value: unknown): string {
-  let hash = 0x811c9dc5;
-  const text = JSON.stringify(value);
-  for (let index = 0; index < text.length; index++) {
-    const codePoint = text.codePointAt(index) ?? 0;
-    if (codePoint > 0xffff) index++;
-    hash = Math.imul(hash ^ codePoint, 0x01000193);
-  }
-  return (hash >>> 0).toString(16).padStart(8, '0');
 }
 
 /** The system traffic that a binding matches only by a wildcard. */

@@ -8,6 +8,7 @@ export type {
   WebhookConfiguration,
   WebhookRule,
 } from './configuration.ts';
+export { CONVERSION_WORDS } from './conversions.ts';
 export {
   asksOf,
   type Checks,
@@ -16,13 +17,12 @@ export {
   digestOf,
   type EntryScope,
   entryName,
-  hashOf,
   matchesOf,
   NO_CHECKS,
   policiesOfEntry,
-  versionsOf,
 } from './entry.ts';
 export { isExcluded, NOT_EXCLUDED, outsideOfNames, outsideOfPatterns } from './excluded.ts';
+export { hashOf } from './hash.ts';
 export { API_SERVER, decisionsOfCall, fingerprintOf, type Pair } from './pair.ts';
 export { type BoundPolicy, carriedChecksOf, carriesAllChecks, type Lacking } from './policy-access.ts';
 export { requirementsOf } from './requirements.ts';

@@ -6,7 +6,7 @@
  */
 import { type CompiledPolicies, type Decision, scopeOfException } from '#engine/policy';
 import { goJson, type Json, memo, memoFor } from '#engine/values';
-import { hashOf } from './entry.ts';
+import { hashOf } from './hash.ts';
 
 export interface Pair {
   /** `fingerprintOf` the policies that the two webhooks were made for. With others, nobody knows who is called, and both calls count all. */

@@ -8,7 +8,7 @@ import {
   standardLibraries,
   type Value,
 } from '#engine/cel/runtime.ts';
-import { type ClusterVersion, clusterVersion, type Rules, rulesOf } from '#engine/kubernetes';
+import { type ClusterVersion, clusterVersion, minorOf, type Rules, rulesOf } from '#engine/kubernetes';
 import { isList, once } from '#engine/values';
 import { SLOTS } from '../evaluation/environment.ts';
 import type { CountedProgram, Planner } from '../evaluation/expression.ts';
@@ -90,7 +90,7 @@ export function loadPolicies(data: unknown, options: LoadOptions = {}): PolicySe
     const set = policySet(
       withoutGroups(compiled),
       rules,
-      { declared: equivalents, isWholeCluster, stopsAtDenial, unobserved },
+      { declared: equivalents, isWholeCluster, minor: minorOf(version.kubernetes), stopsAtDenial, unobserved },
       observe ? observed(wrapped, (one) => isObserved && observe(one)) : wrapped,
     );
     if (!lazy) set.loadAll();

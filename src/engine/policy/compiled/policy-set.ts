@@ -86,6 +86,8 @@ export interface PolicySet {
 interface SetOptions extends Pick<PolicySet, 'unobserved'> {
   readonly declared: readonly (readonly ServedResource[])[];
   readonly isWholeCluster: boolean;
+  /** The minor version of the cluster's Kubernetes. */
+  readonly minor: number;
   readonly stopsAtDenial: boolean;
 }
 
@@ -93,7 +95,7 @@ interface SetOptions extends Pick<PolicySet, 'unobserved'> {
 export function policySet(
   compiled: CompiledPolicies,
   rules: Rules,
-  { declared, isWholeCluster, stopsAtDenial, unobserved }: SetOptions,
+  { declared, isWholeCluster, minor, stopsAtDenial, unobserved }: SetOptions,
   plan: Planner,
 ): PolicySet {
   const bound = compiled.validating.filter(isBound);
@@ -125,7 +127,7 @@ export function policySet(
     validating,
     stopsAtDenial,
     mutating,
-    equivalents: equivalents(declared, compiled.customResources, isWholeCluster),
+    equivalents: equivalents(declared, compiled.customResources, isWholeCluster, minor),
     patchers: (kind, work) => patchersOfSet()(kind, work),
     params,
     hasConditionalExceptions: activeExceptions.some(({ matchConditions }) => matchConditions),
@@ -191,7 +193,7 @@ function loadBase<Policy extends CompiledValidatingPolicy | CompiledMutatingPoli
     matcher: policy.matchConstraints && matcherOf(policy.matchConstraints),
     bindings: policy.bindings.map((binding) => ({
       binding,
-      matcher: binding.matchResources && matcherOf(binding.matchResources),
+      matcher: binding.matchResources && matcherOf(binding.matchResources, true),
       fixedParams: undefined,
     })),
     conditions,

@@ -9,6 +9,7 @@ import {
   type GroupVersionResource,
   hasGoTypes,
   type NamedRule,
+  prereleaseOf,
   sameKind,
   sameResource,
 } from '#engine/kubernetes';
@@ -41,6 +42,8 @@ export interface Equivalents {
    * If the cluster does not serve such a version, the request is not decided, where the API server would find no match.
    */
   possibleNames(attributes: Attributes, rules: readonly NamedRule[]): readonly GroupVersionResource[];
+  /** The alpha and beta versions of a built-in resource. Only the API server knows which of them it serves. */
+  prereleaseNames(attributes: Attributes): readonly GroupVersionResource[];
   /** The kind of a resource, for the request's subresource. */
   kindFor(attributes: Attributes, resource: GroupVersionResource): GroupVersionKind | undefined;
   /** Converts an object; `undefined` when only the API server can convert it. */
@@ -53,11 +56,12 @@ const IDENTITY: ReadonlyMap<string, string> = new Map([
   ['events.k8s.io/events', 'events'],
 ]);
 
-/** `isWholeCluster`: the cluster has only these custom resources. */
+/** `isWholeCluster`: the cluster has only these custom resources. `minor` is that of its Kubernetes version. */
 export function equivalents(
   declared: readonly (readonly ServedResource[])[],
   customResources: readonly CompiledCustomResource[],
   isWholeCluster: boolean,
+  minor: number,
 ): Equivalents {
   const identities = new Map(IDENTITY);
   declared.forEach((set, index) => {
@@ -107,7 +111,15 @@ export function equivalents(
     !hasGoTypes(group) &&
     !registrations.some((row) => row.resource.group === group && row.resource.resource === resource);
 
+  /** A request in a beta version is also one for `v1`. It comes last, because the API server has chosen among the others. */
+  const stableNames = ({ resource }: Attributes): readonly GroupVersionResource[] => {
+    const { stableSince = Infinity, versions = [] } = prereleaseOf(resource) ?? {};
+    return stableSince <= minor && versions.includes(resource.version) ? [{ ...resource, version: 'v1' }] : [];
+  };
+
   return {
+    prereleaseNames: ({ resource }) =>
+      prereleaseOf(resource)?.versions.map((version) => ({ ...resource, version })) ?? [],
     possibleNames: ({ resource }, rules) => {
       if (!isUnknown(resource)) return [];
       const versions = new Set(rules.flatMap(({ apiVersions }) => apiVersions ?? []));
@@ -118,12 +130,13 @@ export function equivalents(
       const identity = identityOf(rows, identities, attributes.resource);
       return rows
         .filter((row) => row.subresource === attributes.subresource && row.identity === identity)
-        .map((row) => row.resource);
+        .map((row) => row.resource)
+        .concat(stableNames(attributes));
     },
     kindFor: (attributes, resource) =>
       withRequest(attributes).find(
         (row) => row.subresource === attributes.subresource && sameResource(row.resource, resource),
-      )?.kind ?? (isUnknown(resource) ? inVersion(attributes.kind, resource) : undefined),
+      )?.kind ?? (isUnknown(resource) || prereleaseOf(resource) ? inVersion(attributes.kind, resource) : undefined),
     convert: (object, from, to) => {
       if (sameKind(from, to)) return object;
       const asDeclared = declared.some((set) =>

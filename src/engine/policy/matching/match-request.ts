@@ -45,13 +45,16 @@ export interface MatchedAs {
 /** `MatchResources` with parsed selectors. */
 export interface Matcher {
   readonly resources: MatchResources;
+  /** It is that of a binding, whose rules say whether a request matches, but not in which version the policy sees it. */
+  readonly isOfBinding: boolean;
   readonly namespaceSelector: Selector | { readonly error: string };
   readonly objectSelector: Selector | { readonly error: string };
 }
 
-export function matcherOf(resources: MatchResources): Matcher {
+export function matcherOf(resources: MatchResources, isOfBinding = false): Matcher {
   return {
     resources,
+    isOfBinding,
     namespaceSelector: parseOrNil(resources.namespaceSelector, 'namespace'),
     objectSelector: parseOrNil(resources.objectSelector, 'object'),
   };
@@ -82,7 +85,7 @@ export interface MatchSubject {
 }
 
 export function matchRequest(matcher: Matcher, subject: MatchSubject): Match {
-  const byRules = matchRules(matcher.resources, subject.attributes, subject.equivalents);
+  const byRules = matchRules(matcher, subject.attributes, subject.equivalents);
   if (byRules.kind === 'none') return NONE;
   const object = matchObjectSelector(matcher.objectSelector, subject);
   if (object === false) return NONE;
@@ -94,14 +97,14 @@ export function matchRequest(matcher: Matcher, subject: MatchSubject): Match {
   return byRules;
 }
 
-function matchRules(resources: MatchResources, attributes: Attributes, equivalents: Equivalents): Match {
+function matchRules({ resources, isOfBinding }: Matcher, attributes: Attributes, equivalents: Equivalents): Match {
   const exact = resources.matchPolicy === undefined || resources.matchPolicy === 'Exact';
-  const excluded = matchAnyRule(resources.excludeResourceRules ?? [], exact, attributes, equivalents, true);
+  const excluded = matchAnyRule(resources.excludeResourceRules ?? [], exact, attributes, equivalents, 'exclusion');
   if (excluded.kind === 'match') return NONE;
   if (excluded.kind === 'error') return excluded;
   const rules = resources.resourceRules ?? [];
   if (rules.length === 0) return { kind: 'match', as: { resource: attributes.resource, kind: attributes.kind } };
-  return matchAnyRule(rules, exact, attributes, equivalents);
+  return matchAnyRule(rules, exact, attributes, equivalents, isOfBinding ? 'binding' : 'policy');
 }
 
 function matchAnyRule(
@@ -109,7 +112,7 @@ function matchAnyRule(
   exact: boolean,
   attributes: Attributes,
   equivalents: Equivalents,
-  excludes = false,
+  role: 'policy' | 'binding' | 'exclusion',
 ): Match {
   if (rules.length === 0) return NONE;
   const subject = subjectOf(attributes, attributes.resource);
@@ -118,8 +121,10 @@ function matchAnyRule(
   }
   if (exact) return NONE;
   // A request is not excluded by a name that its resource only may have.
-  const possible = excludes ? [] : equivalents.possibleNames(attributes, rules);
-  const names = [...equivalents.names(attributes), ...possible];
+  const possible = role === 'exclusion' ? [] : equivalents.possibleNames(attributes, rules);
+  // For a policy, the API server tells that it serves a beta version: it converts the object.
+  const prereleases = role === 'binding' ? equivalents.prereleaseNames(attributes) : [];
+  const names = [...equivalents.names(attributes), ...possible, ...prereleases];
   const others = names.filter((other) => !sameResource(other, attributes.resource));
   for (const rule of rules) {
     for (const resource of others) {

@@ -1,0 +1,117 @@
+/** Plans entries in which each policy gets objects in the API version and group that it would get in the API server. */
+import { BUILTIN_RESOURCES, hasGoTypes, PRERELEASES, splitResource } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { groupBy, groupsOf } from '#engine/values';
+import { CONVERSION_WORDS, commonRule, coversRule, EVENT_GROUPS, type Rule } from '#engine/webhook';
+import { type Bound, type EntryPlan, planEntries } from './entries.ts';
+import type { Term } from './terms.ts';
+
+type CustomResources = CompiledPolicies['customResources'];
+
+/** Besides Events. */
+const SEVERAL_VERSIONS = [{ group: 'autoscaling', resources: ['horizontalpodautoscalers'] }, ...PRERELEASES];
+
+/**
+ * Whether the two rules match a request that the API server converts differently for them, while the function cannot
+ * convert it. For example, a rule for all versions keeps a `v1beta1` claim from being converted for a rule for `v1`.
+ */
+export function needOtherConversions(one: Rule, other: Rule, customResources: CustomResources): boolean {
+  const hasSameVersions = String(one.apiVersions.toSorted()) === String(other.apiVersions.toSorted());
+  const hasSameEvents = String(eventGroupsIn(one)) === String(eventGroupsIn(other));
+  const common = hasSameVersions && hasSameEvents ? undefined : commonRule(one, other);
+  if (!common) return false;
+
+  const resources = common.resources.map((entry) => splitResource(entry).resource);
+  // Events that only wildcards match are never sent.
+  if (!hasSameEvents && resources.includes('events') && eventGroupsIn(common).length > 0) return true;
+  return (
+    !hasSameVersions &&
+    common.apiGroups.some((group) => resources.some((name) => onlyServerConverts(group, name, customResources)))
+  );
+}
+
+function eventGroupsIn({ apiGroups }: Rule): readonly string[] {
+  return EVENT_GROUPS.filter((group) => apiGroups.includes(group) || apiGroups.includes('*'));
+}
+
+/** The group and the resource can be `*`. */
+function onlyServerConverts(group: string, resource: string, customResources: CustomResources): boolean {
+  const isBuiltIn = SEVERAL_VERSIONS.some(
+    (row) => [row.group, '*'].includes(group) && (resource === '*' || row.resources.includes(resource)),
+  );
+  if (isBuiltIn || hasGoTypes(group)) return isBuiltIn;
+  if (group === '*') return !BUILTIN_RESOURCES.some((row) => row.resource === resource);
+
+  const custom = customResources.find((row) => row.group === group && row.resource === resource);
+  return !custom || (!custom.convertible && custom.versions.length > 1);
+}
+
+/**
+ * Divides the policies by each of `words` that separates two with other conversions, so that a project without such an
+ * overlap keeps its webhooks. With `mustDivide`, the first word is used anyway.
+ */
+export function planByConversions(
+  bound: readonly Bound[],
+  customResources: CustomResources,
+  mustDivide: boolean,
+  words: typeof CONVERSION_WORDS = CONVERSION_WORDS,
+): readonly EntryPlan[] {
+  const [first, ...finer] = words;
+  const plans = planEntries(bound);
+  const overlaps = plans.flatMap((plan) => overlapsIn(plan.bound, customResources));
+  if (!first || (!mustDivide && overlaps.length === 0)) return plans;
+
+  const [word, digestOf] = first;
+  const isSeparated = ([one, other]: Overlap): boolean =>
+    new Set([...one, ...other].map(({ policy }) => digestOf(policy))).size > 1;
+  if (!mustDivide && !overlaps.some(isSeparated)) return planByConversions(bound, customResources, false, finer);
+
+  return [...groupBy(bound, ({ policy }) => digestOf(policy))].flatMap(([digest, own]) =>
+    planByConversions(own, customResources, false, finer).map((plan) => ({
+      ...plan,
+      scope: { ...plan.scope, [word]: digest },
+    })),
+  );
+}
+
+/** The bindings with one rule, and those with another that needs other conversions. */
+type Overlap = readonly [readonly Bound[], readonly Bound[]];
+
+function overlapsIn(bound: readonly Bound[], customResources: CustomResources): readonly Overlap[] {
+  const uses = bound.flatMap((member) => member.terms.map(({ rule }) => ({ rule, member })));
+  const rules = groupsOf(uses, ({ rule }) => JSON.stringify(rule)).map((group) => ({
+    rule: group[0].rule,
+    members: group.map(({ member }) => member),
+  }));
+
+  return rules.flatMap((one, index) =>
+    rules
+      .slice(index + 1)
+      .filter((other) => needOtherConversions(one.rule, other.rule, customResources))
+      .map((other): Overlap => [one.members, other.members]),
+  );
+}
+
+/**
+ * The `merged` rules of an entry, after those whose place decides a conversion. A policy with a rule for `v1beta2` and then
+ * one for `v1` gets a `v1beta1` object as `v1beta2`, but merged rules are sorted.
+ */
+export function inPolicyOrder(
+  merged: readonly Rule[],
+  bound: readonly Bound[],
+  customResources: CustomResources,
+): readonly Rule[] {
+  const placeOf = (rule: Rule): number =>
+    merged.findIndex((one) => String(one.apiVersions) === String(rule.apiVersions) && coversRule(one, rule));
+  const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean =>
+    terms
+      .slice(index + 1)
+      .some(
+        (later) =>
+          needOtherConversions(rule, later.rule, customResources) &&
+          (placeOf(rule) < 0 || placeOf(later.rule) < placeOf(rule)),
+      );
+
+  const leading = bound.flatMap(({ terms }) => (terms.some(isOvertaken) ? terms.map(({ rule }) => rule) : []));
+  return groupsOf([...leading, ...merged], (rule) => JSON.stringify(rule)).map(([rule]) => rule);
+}
