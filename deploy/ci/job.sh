@@ -80,6 +80,8 @@ job_sync() {
 fetch_signing_key() {
   [[ ${POSTERN_SIGNING_KEY_SECRET:-} && $ACTION != suspend ]] || return 0
   mkdir -p .postern
+  # A runner can keep its checkout for the next job, which may be that of any branch.
+  trap 'rm -f .postern/signing-key.pem' EXIT
   (
     umask 077
     aws secretsmanager get-secret-value --secret-id "$POSTERN_SIGNING_KEY_SECRET" --query SecretString --output text \

@@ -13,11 +13,16 @@ prepare_job() {
   fi
 }
 
+# GitHub keeps an approval in the list after its author has requested changes. So only each reviewer's last verdict
+# counts. A comment is no verdict, and a dismissed review has the state DISMISSED.
 approved_commit() {
   # shellcheck disable=SC2016 # $head is a variable of jq.
-  gh pr view "$1" --json headRefOid,reviews --jq '.headRefOid as $head | select(any(.reviews[];
-    .state == "APPROVED" and .commit.oid == $head and (.authorAssociation | IN("OWNER", "MEMBER", "COLLABORATOR"))
-  )) | $head'
+  gh pr view "$1" --json headRefOid,reviews --jq '.headRefOid as $head
+    | .reviews | map(select(.state | IN("COMMENTED", "PENDING") | not))
+    | group_by(.author.login) | map(sort_by(.submittedAt) | last)
+    | select(any(.[];
+      .state == "APPROVED" and .commit.oid == $head and (.authorAssociation | IN("OWNER", "MEMBER", "COLLABORATOR"))
+    )) | $head'
 }
 
 count_queued_runs() {

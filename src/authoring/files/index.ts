@@ -10,6 +10,7 @@ export { withLineEndsOf } from './line-ends.ts';
 export { isOwnOutput, OWN_OUTPUT, ownOutputAmong } from './own-output.ts';
 export { findPackages, type Package, renderArguments, renderCommand, withParents } from './packages.ts';
 export { loadPolicyFiles } from './policy-files.ts';
+export { NOT_QUOTED, quotableIn, SEE_DETAILS, withoutQuotes } from './quotable.ts';
 export { readDocument, readSettingsDocument } from './read-document.ts';
 export { decodeText, MAX_INPUT_BYTES, openText, readBytes, readText, textChunks } from './read-text.ts';
 export { stampOfFiles, watchFiles } from './watch-files.ts';

@@ -1,7 +1,15 @@
 /** Runs test files against the policies in their folders. */
 
 import { dirname, resolve } from 'node:path';
-import { compileSources, readManifests, readSettingsDocument, readText } from '#authoring/files';
+import {
+  compileSources,
+  NOT_QUOTED,
+  readManifests,
+  readSettingsDocument,
+  readText,
+  SEE_DETAILS,
+  withoutQuotes,
+} from '#authoring/files';
 import { type Io, oneLine, paint, printDiagnostics, printWithoutEffect } from '#authoring/output';
 import {
   clusterView,
@@ -13,6 +21,7 @@ import {
   type ViewRequest,
 } from '#authoring/simulate';
 import type { Manifest } from '#compiler/manifest';
+import { type Diagnostic, InputError } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import { once, stringAt } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
@@ -44,6 +53,8 @@ export interface SuiteOptions {
   readonly view?: ViewRequest;
   /** Patterns of files that are left out. */
   readonly exclude?: readonly string[];
+  /** Tests that read another file print only the places of their errors and failures. By default all may be quoted. */
+  readonly mayQuote?: (path: string) => boolean;
   /** Makes the engine for the policies of a file. */
   readonly load?: (compiled: CompiledPolicies, documents: readonly Manifest[]) => Engine;
 }
@@ -92,33 +103,51 @@ export interface LoadedTests {
   readonly engine: Engine;
   readonly simulation: Simulation;
   readonly brokenPromises: PromiseCheck;
+  /** Whether `mayQuote` holds for the file, and for all that it names. */
+  readonly isQuotable: boolean;
 }
 
 /** Reads a test file and compiles its policies. Returns nothing when they do not compile, after it has said why. */
 export async function loadTests(
   path: string,
   io: Io,
-  { kubernetes, exclude, view, load = (compiled) => loadEngine(compiled) }: SuiteOptions,
+  { kubernetes, exclude, view, mayQuote = () => true, load = (compiled) => loadEngine(compiled) }: SuiteOptions,
 ): Promise<LoadedTests | undefined> {
   const text = await readText(path, io);
-  const file = readTestFile(path, readSettingsDocument(path, text));
+  const file = await quoting(mayQuote(path), path, () => readTestFile(path, readSettingsDocument(path, text)));
   const folder = dirname(path);
   const paths = file.policies.length === 0 ? [folder] : file.policies.map((one) => resolve(folder, one));
   const sources = await readManifests(paths, io, exclude);
-  const { compiled, diagnostics, objects, documents } = await compileSources(sources, kubernetes, false);
-  if (compiled) printWithoutEffect(diagnostics, io);
-  // The warnings of the type check are shown only here, where they can explain an error.
-  else printDiagnostics((await compileSources(sources, kubernetes)).diagnostics, io);
-  const own = compiled && clusterView(compiled, { now: io.now(), ...view, ...file.view });
-  return (
-    own && {
-      file,
-      text,
-      engine: load(own, documents),
-      simulation: simulate(own, objects),
-      brokenPromises: promiseCheck(own),
-    }
-  );
+  const isQuotable = mayQuote(path) && sources.every(({ name }) => mayQuote(name));
+  const shown = (all: readonly Diagnostic[]): readonly Diagnostic[] => (isQuotable ? all : all.map(withoutQuotes));
+
+  return quoting(isQuotable, path, async () => {
+    const { compiled, diagnostics, objects, documents } = await compileSources(sources, kubernetes, false);
+    if (compiled) printWithoutEffect(shown(diagnostics), io);
+    // The warnings of the type check are shown only here, where they can explain an error.
+    else printDiagnostics(shown((await compileSources(sources, kubernetes)).diagnostics), io);
+    const own = compiled && clusterView(compiled, { now: io.now(), ...view, ...file.view });
+    return (
+      own && {
+        file,
+        text,
+        engine: load(own, documents),
+        simulation: simulate(own, objects),
+        brokenPromises: promiseCheck(own),
+        isQuotable,
+      }
+    );
+  });
+}
+
+/** Unless the test file `isQuotable`, an `InputError` loses its message. */
+async function quoting<T>(isQuotable: boolean, path: string, run: () => T | Promise<T>): Promise<T> {
+  try {
+    return await run();
+  } catch (error) {
+    if (isQuotable || !(error instanceof InputError)) throw error;
+    throw new InputError(`\`${path}\` has an error; ${NOT_QUOTED}: ${SEE_DETAILS}`);
+  }
 }
 
 /** The indexes and names of the tests that a filter selects. */
@@ -129,19 +158,22 @@ export function chosenTests({ tests }: TestFile, filter = /(?:)/): readonly (rea
 }
 
 async function runFile(loaded: LoadedTests, filter?: RegExp): Promise<readonly TestResult[]> {
-  const { file, text, simulation } = loaded;
+  const { file, text, simulation, isQuotable } = loaded;
   // Finding the lines parses the file again, and a sync prints only those of tests that fail.
   const nodes = once(() => testNodes(text));
   const results: TestResult[] = [];
   for (const [index, name] of chosenTests(file, filter)) {
-    const differences = await differencesOf(() => readTestCase(file, index, simulation), loaded);
+    const differences = await quoting(isQuotable, file.path, () =>
+      differencesOf(() => readTestCase(file, index, simulation), loaded),
+    );
     results.push({
       file: file.path,
       get line() {
         return nodes()[index]?.line ?? 1;
       },
-      name,
-      differences,
+      name: isQuotable ? name : `tests[${index}]`,
+      // A policy's message can repeat a param from such a file.
+      differences: isQuotable || differences.length === 0 ? differences : [`${NOT_QUOTED}: ${SEE_DETAILS}`],
     });
   }
   return results;

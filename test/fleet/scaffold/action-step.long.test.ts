@@ -4,7 +4,10 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { INPUTS } from '#fleet/scaffold/ci/github-inputs.ts';
+import { condaPrograms } from '../../support/conda.ts';
 import { runJob } from './job.ts';
+
+const jq = await condaPrograms('jq=1.8.2');
 
 /** A run is queued, so the job ends after its action. `commands` has the arguments of each command of postern. */
 function run(inputs, programs = '', context = {}) {
@@ -111,6 +114,44 @@ it('the signing key comes from Secrets Manager into the file that commands read'
   const vars = { POSTERN_SIGNING_KEY_SECRET: 'a; b' };
 
   expect(run({}, programs, { vars })).toMatchObject({ status: 0, commands: ['key of a; b'] });
+});
+
+it.each([
+  ['a sync', 'aws() { echo key; }', 0],
+  ['a sync that fails', 'aws() { echo key; }; node() { return 1; }', 1],
+  ['a download that breaks off', 'aws() { echo half; return 1; }', 1],
+  ['a job that is cancelled', 'aws() { echo key; }; bash() { kill $$; }', null],
+])('the signing key is removed after %s', (_, programs, status) => {
+  const ran = runJob('sync', { programs, vars: { POSTERN_SIGNING_KEY_SECRET: 'a' } });
+
+  expect([ran.status, ran.hasKey]).toEqual([status, false]);
+});
+
+it('a signing key that the job did not write stays', () => {
+  expect(runJob('sync', { programs: 'mkdir .postern; echo key > .postern/signing-key.pem' }).hasKey).toBe(true);
+});
+
+it.skipIf(!jq).each([
+  ['ann APPROVED', true],
+  ['ann APPROVED, ann COMMENTED', true],
+  ['ann CHANGES_REQUESTED, ann APPROVED', true],
+  ['ann APPROVED, bob CHANGES_REQUESTED', true],
+  ['ann APPROVED, ann CHANGES_REQUESTED', false],
+  ['ann APPROVED, ann CHANGES_REQUESTED, ann COMMENTED', false],
+  ['ann APPROVED, ann DISMISSED', false],
+  ['ann COMMENTED', false],
+])('after the reviews %s, a shadow takes the pull request: %s', (history, isTaken) => {
+  const reviews = history.split(', ').map((review, index) => {
+    const [login, state] = review.split(' ');
+    const submittedAt = `2027-01-0${index + 1}T00:00:00Z`;
+    return { author: { login }, state, submittedAt, authorAssociation: 'MEMBER', commit: { oid: 'abc' } };
+  });
+  const programs = `git() { :; }; gh() { if [[ $1 == pr ]]; then ${jq}/jq -r "$7" <<< "$ANSWER"; else echo 1; fi; }`;
+  const env = { ANSWER: JSON.stringify({ headRefOid: 'abc', reviews }) };
+
+  const { status, stderr } = runJob('sync', { inputs: { action: 'shadow', 'pull-request': '12' }, programs, env });
+
+  expect([status, stderr.includes('Nobody has approved')]).toEqual(isTaken ? [0, false] : [1, true]);
 });
 
 it('if the manifests cannot be restored, nothing is synced or pushed', () => {

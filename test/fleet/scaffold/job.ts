@@ -50,5 +50,6 @@ export function runJob(job, { programs = '', env = {}, ...context } = {}) {
     stderr,
     lines: stdout.split('\n').filter(Boolean),
     waits: existsSync(join(cwd, 'out/prod/WAITING')),
+    hasKey: existsSync(join(cwd, '.postern/signing-key.pem')),
   };
 }

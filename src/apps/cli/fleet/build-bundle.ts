@@ -1,8 +1,8 @@
 /** What `publish` and `sync` do first. */
 
-import { compileSources, findTests, readManifests } from '#authoring/files';
+import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } from '#authoring/files';
 import { findTraps, fleetSlips } from '#authoring/lint';
-import { type Io, plural, printDiagnostics } from '#authoring/output';
+import { type Io, placeOf, plural, printDiagnostics } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
 import { withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
@@ -35,11 +35,17 @@ export async function buildBundle(
     io.err(
       `${name}: warning: Git ignores this file, so a sync from another clone removes what it holds; \`git check-ignore -v\` shows the rule\n`,
     );
-  printDiagnostics([...diagnostics, ...findTraps(documents), ...fleetSlips(documents, project.clusters)], io);
+  const mayQuote = quotableIn([project.folder, ...paths]);
+  const faults = [...diagnostics, ...findTraps(documents), ...fleetSlips(documents, project.clusters)];
+  printDiagnostics(
+    faults.map((one) => (one.span && !mayQuote(placeOf(one.span).file) ? withoutQuotes(one) : one)),
+    io,
+  );
   if (!compiled) return undefined;
   const suite = await runSuite(await findTests(paths, exclude), io, {
     kubernetes,
     exclude,
+    mayQuote,
     view: { declared: project.clusters, now: io.now() },
   });
   if (suite.failed > 0 || suite.broken) {
