@@ -78,24 +78,6 @@ function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
   }
 }
 
-/**
- * The filter for an entry that fails open and gets objects in API versions that the function cannot convert. It denies none of those, so
- * they go to the open webhook, and the closed one stays exact.
- */
-export function withForeignUndecided(filter: BindingFilter): BindingFilter {
-  const cases = filter.cases.flatMap(({ isSelected, isForeign, ...rest }): readonly CaseFilter[] => [
-    { ...rest, isSelected: and(isSelected, not(isForeign)), isForeign: FALSE },
-    {
-      of: rest.of,
-      isSelected: and(isSelected, isForeign),
-      isForeign: FALSE,
-      matches: TRUE,
-      clauses: [{ objects: TRUE, effect: 'undecided' }],
-    },
-  ]);
-  return { ...filter, cases };
-}
-
 /** Whether a change of the object can change what the filter sends. */
 export function readsObject({ cases }: BindingFilter): boolean {
   return cases

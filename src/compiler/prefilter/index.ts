@@ -2,7 +2,7 @@
  * Compiles policies into the match conditions of two webhooks: one that fails closed and gets exactly the violators, and one that fails
  * open and gets whatever else needs the function. docs/adr/0007-prefilter.md has the steps and the argument for them.
  */
-export { bindingFilter, NEEDS_PATCH, readsObject, withForeignUndecided } from './binding-filter.ts';
+export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
 export { casesOf, hasWildcard } from './cases.ts';
 export { compileTime } from './cost/compile-time.ts';
 export {
@@ -19,4 +19,4 @@ export { singleRules } from './shards.ts';
 export { type Subject, subjectOf } from './subject.ts';
 export { closedEffects, type Member } from './tests.ts';
 export { fieldPathOf } from './tree/field-path.ts';
-export { isUnconvertible, MIXED_VERSIONS, versionObstacle } from './versions.ts';
+export { versionObstacle } from './versions.ts';

@@ -87,23 +87,9 @@ export function versionObstacle(
     // A rule for all of `batch/v1beta1` cannot tell a Job that another rule has sent in `v1` from one that it should get converted.
     const isUnnamed = (version: string): boolean => !rule.apiVersions.includes(version);
     if (!others.filter(isConvertible).every(hasVersionsOf(rule)) || others.flatMap(sentVersions).some(isUnnamed))
-      return obstacle(MIXED_VERSIONS);
+      return obstacle('another policy matches its resources in other API versions');
   }
   return undefined;
-}
-
-export const MIXED_VERSIONS = 'another policy matches its resources in other API versions';
-
-/**
- * Whether a binding is for whole API groups of which the bundle knows no resource, as imports without their CRDs are. The function converts
- * none of its objects. Rules that name their resources get an entry for each version instead.
- */
-export function isUnconvertible({ selectors }: Subject, customResources: CompiledPolicies['customResources']): boolean {
-  const known = ['*', 'extensions', ...[...BUILTIN_RESOURCES, ...customResources].map(({ group }) => group)];
-  return selectors.every(
-    ({ rule }) =>
-      rule.resources.some((one) => one.startsWith('*')) && !rule.apiGroups.some((group) => known.includes(group)),
-  );
 }
 
 const obstacle = (reason: string): Node => unknown(reason, { path: ['spec', 'matchConstraints'] });

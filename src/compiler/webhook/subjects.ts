@@ -1,16 +1,6 @@
 /** The bindings of an entry, as the prefilter's compiler takes them. */
 
-import {
-  bindingFilter,
-  hasWildcard,
-  isUnconvertible,
-  type Member,
-  MIXED_VERSIONS,
-  type Subject,
-  subjectOf,
-  versionObstacle,
-  withForeignUndecided,
-} from '#compiler/prefilter';
+import { bindingFilter, hasWildcard, type Member, type Subject, subjectOf, versionObstacle } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { type BoundPolicy, EVERYTHING, policiesOfEntry } from '#engine/webhook';
@@ -61,11 +51,7 @@ export function filterIn(
 ): Member['filter'] {
   const filter = bindingFilter(subject, kubernetes);
   const obstacle = filter.obstacle ?? versionObstacle(subject, rulesOf(webhook), customResources);
-  const isHarmless =
-    obstacle?.name === MIXED_VERSIONS &&
-    webhook.failurePolicy === 'Ignore' &&
-    isUnconvertible(subject, customResources);
-  return isHarmless ? withForeignUndecided(filter) : { ...filter, obstacle };
+  return { ...filter, obstacle };
 }
 
 /** Denials of policies with `failurePolicy: Fail` fail closed if they are filtered. Warnings never do. The rest follows the entry. */

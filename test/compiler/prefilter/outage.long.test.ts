@@ -272,22 +272,14 @@ describe('a binding is filtered only if its filter is exact', () => {
     expect(judgeOf(compile(objects), { splitsVersions: false }).outage.skips).toEqual(skips);
   });
 
-  it('a rule for all of an unknown group is, and other versions of it follow `failClosed`', () => {
+  it('a rule for all of an unknown group is, because it gets a webhook that converts for it', () => {
     const matching = (...args) => ({ matchConstraints: { resourceRules: [rule(...args)] } });
     const objects = [
       ...policy('group', 'has(object.spec)', matching('*', ['example.com'], ['CREATE'], ['v1'])),
       ...policy('any', 'has(object.metadata)', matching('*', ['*'], ['CREATE'], ['*'])),
     ];
-    const request = (version) => ({
-      ...{ uid: '1', operation: 'CREATE', userInfo: { username: 'a' } },
-      kind: { group: 'example.com', version, kind: 'Widget' },
-      resource: { group: 'example.com', version, resource: 'widgets' },
-      object: { apiVersion: `example.com/${version}`, kind: 'Widget', metadata: { name: 'a' } },
-    });
     const [open, closed] = [false, true].map((failClosed) => judgeOf(compile(objects), { failClosed }));
-    expect([open.outage.refusesViolators, closed.outage.refusesAll]).toEqual([['any', 'group'], ['group']]);
-    expect(['v1', 'v2'].map((version) => open.sent(request(version)).calls)).toEqual([['fail'], ['ignore']]);
-    expect(open.decided(request('v2'))?.isDenied).not.toBe(true);
+    expect([open.outage.refusesViolators, closed.outage.refusesAll]).toEqual([['any', 'group'], []]);
   });
 
   it('one that shares its webhook with another version is not', () => {
