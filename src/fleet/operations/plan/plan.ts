@@ -37,6 +37,7 @@ import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
 
 const CARRIED_ACCESS_FORMAT = 7;
+const CONVERSION_WORDS_FORMAT = 8;
 
 export interface Plan extends ClusterTarget, Pick<RenderInput, 'published'> {
   /** The cluster's document in the store. Absent for a new cluster. */
@@ -77,6 +78,8 @@ export async function planCluster(
   const { entries } = await fleet.archive.routing(plan.served.routing);
   if (entries.some(({ phase, carried }) => phase === 'mutate' && carried?.length))
     await refuseOlderFunction(fleet, CARRIED_ACCESS_FORMAT);
+  if (entries.some(({ phase, name }) => phase === 'mutate' && /\b(?:events|rules)-/.test(name)))
+    await refuseOlderFunction(fleet, CONVERSION_WORDS_FORMAT);
 
   // The deployed function must be able to read the cluster's new document.
   const format = clusterFormatOf(plan.document);
