@@ -7,6 +7,7 @@ import { existingCluster } from '#fleet/operations/documents/clusters.ts';
 import { connectionOf, contextOf } from '#fleet/operations/documents/connection.ts';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
+import { foreignPolicies } from '#fleet/operations/objects/foreign-policies.ts';
 import { asObject, type Installed, nativeObjectsIn } from '#fleet/operations/objects/installed.ts';
 import { olderCopyIn } from '#fleet/operations/observe/by-sender.ts';
 import { observe } from '#fleet/operations/observe/directly.ts';
@@ -53,6 +54,7 @@ export async function sendProbe(
       probed,
       ...(await preflightOf(client, installed)),
       objects,
+      foreign: await foreignOf(client),
     },
     installed,
   );
@@ -97,6 +99,13 @@ async function preflightOf(
   const probed = await probeCluster(client, 'preflight');
   const failure = probed.kind === 'answered' ? probed.report.store : probed.reason;
   return { preflight: { address, ...(failure !== undefined && { failure }) } };
+}
+
+/** They only explain a denial, so a list that fails does not cost the probe. */
+async function foreignOf(client: ClusterClient): Promise<NonNullable<Proof['foreign']>> {
+  const validating = await foreignPolicies(client, 'validating').catch(() => undefined);
+  const mutating = await foreignPolicies(client, 'mutating').catch(() => undefined);
+  return { ...(validating && { validating }), ...(mutating && { mutating }) };
 }
 
 /** A sender that works reports each minute. */

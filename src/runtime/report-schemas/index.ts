@@ -3,6 +3,8 @@ export { type Audit, auditIn, EFFECTS, GAP_CODES, RESULTS } from './audit.ts';
 export { type CopyNotice, copyNoticeIn, copyNoticeText } from './copy-notice.ts';
 export { type Inventory, inventoryIn, type Listed } from './inventory.ts';
 export {
+  type ForeignPolicies,
+  type ForeignPolicy,
   PROVIDERS,
   type Proof,
   type SenderReport,

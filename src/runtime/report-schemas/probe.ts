@@ -71,6 +71,22 @@ const ANSWER = v.object({
   reserve: v.exactOptional(v.number()),
 });
 
+/** A native policy that postern did not make, and that denies or patches. Its expressions do not leave the cluster. */
+const FOREIGN_POLICY = v.object({
+  name: v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'the name of a policy')),
+  hasWildcard: v.boolean(),
+  /** The digest of its validations, by which a renamed copy is found. */
+  validations: v.exactOptional(v.string()),
+});
+export type ForeignPolicy = Read<typeof FOREIGN_POLICY>;
+
+/** A list is absent if the sender could not read it. */
+const FOREIGN_POLICIES = v.object({
+  validating: v.exactOptional(v.array(FOREIGN_POLICY)),
+  mutating: v.exactOptional(v.array(FOREIGN_POLICY)),
+});
+export type ForeignPolicies = Read<typeof FOREIGN_POLICIES>;
+
 const PROOF = v.object({
   /** When the sender began to look. */
   time: SENDER_TIME,
@@ -87,6 +103,8 @@ const PROOF = v.object({
   preflight: v.exactOptional(v.object({ address: v.string(), failure: v.exactOptional(v.string()) })),
   /** The webhook configurations and native policies of postern. Each token in a URL is replaced by its digest. */
   objects: v.array(OBJECT),
+  /** Format 8. Older readers ignore it. */
+  foreign: v.exactOptional(FOREIGN_POLICIES),
 });
 export type Proof = Omit<Read<typeof PROOF>, 'objects'> & { readonly objects: readonly JsonObject[] };
 

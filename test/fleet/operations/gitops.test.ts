@@ -23,7 +23,7 @@ import { createSigningKey, probeKey, readSigningKey, signedStore } from '#runtim
 import { sendProbe, watchProbes } from '#sender';
 import { testIo } from '../../apps/cli/fake-io.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
-import { build, compile, NATIVE, NOT_BAD, policy } from './manifests.ts';
+import { build, compile, mutation, NATIVE, NOT_BAD, policy } from './manifests.ts';
 import { createWorld } from './world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -75,6 +75,42 @@ async function sender(pem) {
 }
 const report = async (pem) => sendProbe(await sender(pem), 'prod');
 const deliver = () => apply().then(() => report());
+
+it.each([
+  ['the same name', policy('maps', 'true'), MAPS, 'ValidatingAdmissionPolicy maps'],
+  ['the same expressions', policy('older'), MAPS, 'ValidatingAdmissionPolicy older'],
+  ['a mutation', mutation('mark'), mutation('mark'), 'MutatingAdmissionPolicy mark'],
+  ['another policy', policy('older', 'true'), MAPS, undefined],
+])("sync and doctor name an overruling native policy from the sender's report: %s", async (_, native, own, named) => {
+  await sync([own]);
+  await apply();
+  prod.put(...native);
+  await report();
+
+  const { diagnostics } = await sync([own]);
+  const { findings } = (await diagnose(ci(), 'prod')).clusters[0];
+
+  const namesIn = (all) => all.flatMap(({ message }) => /the native (\w+ \w+), /.exec(message)?.[1] ?? []);
+  const failed = findings.filter(({ result }) => result === 'failed');
+  expect([namesIn(diagnostics), namesIn(failed)]).toEqual(named ? [[named], [named]] : [[], []]);
+});
+
+it('doctor says that native policies were not checked if the sender could not list them', async () => {
+  await sync([mutation('mark')]);
+  await apply();
+  const own = await sender();
+  const client = own.cluster('prod');
+  const list = (query) =>
+    query.resource.startsWith('mutatingadmission') ? Promise.reject(new Error('slow')) : client.list(query);
+  await sendProbe({ ...own, cluster: () => ({ ...client, list }) }, 'prod');
+
+  const { findings } = (await diagnose(ci(), 'prod')).clusters[0];
+
+  expect(findings.filter(({ check }) => ['probe', 'native policy'].includes(check))).toMatchObject([
+    { result: 'ok' },
+    { result: 'skipped', message: expect.stringContaining('not checked whether a native mutating policy') },
+  ]);
+});
 
 describe('the prefilter', () => {
   it('is written without a probe, and refuses only violators in an outage', async () => {

@@ -2,7 +2,6 @@
 
 import pMap from 'p-map';
 import { plural } from '#authoring/output/plural.ts';
-import type { ClusterReader } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
@@ -11,7 +10,7 @@ import { existingCluster, readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
-import { nativeTwins } from '../objects/native-twins.ts';
+import { nativeTwins, type TwinSource } from '../objects/native-twins.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
@@ -141,13 +140,16 @@ async function clusterChecks(
     return [
       ...(reported.isSilent ? [] : [['cluster', version] as const]),
       ...conditions,
+      ...(reported.isSilent
+        ? []
+        : await twinChecks(fleet, { reported: state.observed.foreign }, name, cluster, channel)),
       ...reportedSenderChecks(state),
       ...roots,
     ];
   return [
     ['cluster', version],
     ...conditions,
-    ...(await twinChecks(fleet, client, name, cluster, channel)),
+    ...(await twinChecks(fleet, { client }, name, cluster, channel)),
     ...senderChecks(state, client),
     ...(await lookupChecks(cluster, client)),
     ...registryChecks(attestors, client),
@@ -158,7 +160,7 @@ async function clusterChecks(
 /** Empty if no native policy has a copy in postern. A missing right skips the check; any other error fails it. */
 async function twinChecks(
   { archive }: Fleet,
-  client: ClusterReader,
+  source: TwinSource,
   name: string,
   cluster: Cluster,
   channel: Channel,
@@ -170,7 +172,7 @@ async function twinChecks(
   try {
     const served = (await presentPins(archive, channel, name, cluster)).at(-1);
     if (!served) throw new Error('the store does not say what the cluster runs');
-    const { found, needed, unchecked } = await nativeTwins(client, archive, served);
+    const { found, needed, unchecked } = await nativeTwins(source, archive, served);
     return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new Skipped(text))].map(
       check,
     );

@@ -4,12 +4,12 @@
  */
 
 import { shellCommand, someOf } from '#authoring/output';
-import { type ClusterReader, hasCode } from '#cluster-client';
+import type { ClusterReader } from '#cluster-client';
 import { replacementBy } from '#compiler/webhook';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
-import { isOwn } from './objects.ts';
+import { digestOfValidations, foreignPolicies, nativeResources } from './foreign-policies.ts';
 
 export interface NativeTwins {
   /** Native policies that the user can delete. Each has a sentence with the command. */
@@ -20,12 +20,17 @@ export interface NativeTwins {
   readonly unchecked: readonly string[];
 }
 
+/** The cluster itself, or what its sender has reported. */
+export type TwinSource = { readonly client: ClusterReader } | { readonly reported: ForeignPolicies | undefined };
+
+const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmissionPolicy' };
+
 /**
  * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served. Throws
  * `InputError`, `StoreError` or `BundleError`.
  */
 export async function nativeTwins(
-  client: ClusterReader,
+  source: TwinSource,
   archive: Archive,
   served: View & { readonly routing: string },
 ): Promise<NativeTwins> {
@@ -35,26 +40,24 @@ export async function nativeTwins(
   const unchecked: string[] = [];
   for (const phase of ['validating', 'mutating'] as const) {
     if (compiled[phase].length === 0) continue;
-    const resources = [`${phase}admissionpolicies`, `${phase}admissionpolicybindings`];
-    const listed = await nativeObjects(client, resources);
+    const listed = 'client' in source ? await foreignPolicies(source.client, phase) : source.reported?.[phase];
     if (!listed) {
+      const sender = 'client' in source ? '' : 'a sender of this release with ';
       unchecked.push(
-        `not checked whether a native ${phase} policy overrules one of postern's: that needs the right to list ${resources.join(' and ')}`,
+        `not checked whether a native ${phase} policy overrules one of postern's: that needs ${sender}the right to list ${nativeResources(phase).join(' and ')}`,
       );
       continue;
     }
-    const objects = listed.filter((one) => !isOwn(one));
-    const enforced = objects.filter(isEnforcingBinding).map((one) => stringAt(one, 'spec', 'policyName'));
-    for (const policy of objects.filter((one) => stringAt(one, 'kind').endsWith('Policy'))) {
-      const [kind, name] = [stringAt(policy, 'kind'), stringAt(policy, 'metadata', 'name')];
+    for (const policy of listed) {
+      const [kind, name] = [KINDS[phase], policy.name];
       const twin = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
-      if (!twin || !enforced.includes(name)) continue;
+      if (!twin) continue;
       const routing = await archive.routing(served.routing);
       const copy = replacementBy(twin.name, phase === 'mutating' ? 'mutate' : 'validate', compiled, routing);
       if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
       else
         found.push(
-          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(policy, routing.excluded, copy.isSkippedInOutage)}`,
+          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
         );
     }
   }
@@ -62,17 +65,13 @@ export async function nativeTwins(
 }
 
 /** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
-function howToDelete(policy: JsonObject, excluded: readonly string[], isSkippedInOutage: boolean): string {
-  const command = shellCommand([
-    'kubectl',
-    'delete',
-    stringAt(policy, 'kind').toLowerCase(),
-    stringAt(policy, 'metadata', 'name'),
-  ]);
-  const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
-  const hasWildcard = rules.some(
-    ({ resources }) => isList(resources) && resources.some((one) => String(one).startsWith('*')),
-  );
+function howToDelete(
+  kind: string,
+  { name, hasWildcard }: ForeignPolicy,
+  excluded: readonly string[],
+  isSkippedInOutage: boolean,
+): string {
+  const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
   const gaps = [
     ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
     ...(hasWildcard
@@ -84,32 +83,12 @@ function howToDelete(policy: JsonObject, excluded: readonly string[], isSkippedI
   return `run \`${command}\`, and delete its bindings${after}`;
 }
 
-/** Older clusters do not serve them. `undefined` without the right to list them, which must not stop a sync. */
-function nativeObjects(
-  client: ClusterReader,
-  resources: readonly string[],
-): Promise<readonly JsonObject[] | undefined> {
-  return client.list({ resource: resources.join() }).catch((error: unknown) => {
-    if (hasCode(error, 'not-served')) return [];
-    if (hasCode(error, 'forbidden')) return undefined;
-    throw error;
-  });
-}
-
-function isEnforcingBinding(object: JsonObject): boolean {
-  const actions = [valueAt(object, 'spec', 'validationActions') ?? 'Deny'].flat();
-  return stringAt(object, 'kind').endsWith('Binding') && actions.includes('Deny');
-}
-
 /** A policy that was renamed on its way to postern. */
 function withValidationsOf(
-  policy: JsonObject,
+  { validations: digest }: ForeignPolicy,
   { validating }: CompiledPolicies,
 ): { readonly name: string } | undefined {
-  const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((one) => stringAt(one, 'expression'));
-  const textOf = (expressions: readonly string[]): string => JSON.stringify(expressions.map((one) => one.trim()));
-  if (sources.length === 0 || sources.includes('false')) return undefined;
   return validating.find(
-    ({ validations }) => textOf(validations.map(({ expression }) => expression.source)) === textOf(sources),
+    ({ validations }) => digestOfValidations(validations.map(({ expression }) => expression.source)) === digest,
   );
 }

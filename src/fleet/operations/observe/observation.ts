@@ -23,6 +23,8 @@ export interface Observation {
   readonly installed?: Installed | undefined;
   /** The native policies and bindings that postern has made. */
   readonly natives?: readonly JsonObject[] | undefined;
+  /** The native policies of others, as its sender reports them. */
+  readonly foreign?: Proof['foreign'];
   /** The result of a probe through its API server. Of the kind `unknown` when nobody has made one lately. */
   readonly probed?: ProbeResult | undefined;
   /** Its sender's probe of the address to which its webhooks are about to move. */

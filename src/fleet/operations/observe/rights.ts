@@ -2,6 +2,7 @@
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { boundRole, rule, UID_RULE } from '../facts/rights.ts';
+import { nativeResources } from '../objects/foreign-policies.ts';
 import { NATIVE_RESOURCES, WEBHOOK_RESOURCES } from '../objects/installed.ts';
 
 export const PROBE_ROLE = 'postern-probe';
@@ -11,7 +12,7 @@ export function probeRights(subjects: readonly JsonObject[]): readonly JsonObjec
   const rules = [
     UID_RULE,
     rule(POLICY_GROUP, WEBHOOK_RESOURCES, ['list', 'watch']),
-    rule(POLICY_GROUP, NATIVE_RESOURCES, ['list']),
+    rule(POLICY_GROUP, [...NATIVE_RESOURCES, ...nativeResources('mutating')], ['list']),
     // RBAC has no verb for a dry run.
     rule('networking.k8s.io', ['ingressclasses'], ['create']),
   ];

@@ -189,10 +189,16 @@ async function planExport(
   const input = await inputOf(fleet, request, { before, last }, channel, known, false);
   refuseEditedCredentials(input);
 
-  return planOf(input, renderTarget(input), { document: before, ...known.given.lastRendered, exported }, [
+  const target = renderTarget(input);
+  const { foreign: reported } = known.observed;
+  const { found = [], needed = [] } = reported ? await nativeTwins({ reported }, fleet.archive, target.served) : {};
+  const twins = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
+
+  return planOf(input, target, { document: before, ...known.given.lastRendered, exported }, [
     ...advice,
     ...unmet,
     ...revertWarnings(input),
+    ...twins.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message })),
   ]);
 }
 
@@ -242,7 +248,7 @@ async function adviceFor(
   const client = fleet.cluster(connection.context);
   const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
   const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
-  const { found = [], needed = [] } = request.isByHand ? {} : await nativeTwins(client, fleet.archive, served);
+  const { found = [], needed = [] } = request.isByHand ? {} : await nativeTwins({ client }, fleet.archive, served);
   const twins = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
   return [
     ...unserved.map((message) => warning('unserved-look-up', message)),

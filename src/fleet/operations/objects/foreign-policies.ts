@@ -1,0 +1,56 @@
+/** The native policies of a cluster that postern did not make, as far as `nativeTwins` needs them. A sender reports the same. */
+import { hash } from 'node:crypto';
+import { type ClusterReader, hasCode } from '#cluster-client';
+import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import type { ForeignPolicy } from '#runtime/report-schemas';
+import { isOwn } from './objects.ts';
+
+export type PolicyPhase = 'validating' | 'mutating';
+
+export function nativeResources(phase: PolicyPhase): readonly string[] {
+  return [`${phase}admissionpolicies`, `${phase}admissionpolicybindings`];
+}
+
+/** Those that deny or patch. `undefined` without the right to list them, which must not stop a sync. Throws `InputError`. */
+export async function foreignPolicies(
+  client: ClusterReader,
+  phase: PolicyPhase,
+): Promise<readonly ForeignPolicy[] | undefined> {
+  const listed = await client.list({ resource: nativeResources(phase).join() }).catch((error: unknown) => {
+    // Older clusters do not serve them.
+    if (hasCode(error, 'not-served')) return [];
+    if (hasCode(error, 'forbidden')) return undefined;
+    throw error;
+  });
+  if (!listed) return undefined;
+
+  const objects = listed.filter((one) => !isOwn(one));
+  const enforced = new Set(objects.filter(isEnforcingBinding).map((one) => stringAt(one, 'spec', 'policyName')));
+  return objects
+    .filter((one) => stringAt(one, 'kind').endsWith('Policy') && enforced.has(stringAt(one, 'metadata', 'name')))
+    .map(summaryOf);
+}
+
+function isEnforcingBinding(object: JsonObject): boolean {
+  const actions = [valueAt(object, 'spec', 'validationActions') ?? 'Deny'].flat();
+  return stringAt(object, 'kind').endsWith('Binding') && actions.includes('Deny');
+}
+
+function summaryOf(policy: JsonObject): ForeignPolicy {
+  const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
+  const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((one) => stringAt(one, 'expression'));
+  // Unrelated policies can both be just `false`.
+  const isDistinctive = sources.length > 0 && !sources.includes('false');
+  return {
+    name: stringAt(policy, 'metadata', 'name'),
+    hasWildcard: rules.some(
+      ({ resources }) => isList(resources) && resources.some((one) => String(one).startsWith('*')),
+    ),
+    ...(isDistinctive && { validations: digestOfValidations(sources) }),
+  };
+}
+
+/** INVARIANT: a sender and a command of different releases compare it. */
+export function digestOfValidations(expressions: readonly string[]): string {
+  return hash('sha256', JSON.stringify(expressions.map((one) => one.trim())));
+}
