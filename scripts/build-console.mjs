@@ -18,7 +18,7 @@ const LATE = [
   [/^\.\/find-exception\.ts$/, ['findException']],
   [/^\.\/impossible-exception-names\.ts$/, ['ofException']],
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
-  [/^\.\/patch-operations\.ts$/, ['patchOperations']],
+  [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /snapshot-objects/],
   [/^\.\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],

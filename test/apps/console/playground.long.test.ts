@@ -115,6 +115,16 @@ describe.skipIf(!browserPath)('the playground', () => {
     expect(page.faults).toEqual([]);
   });
 
+  it('loads the parser of URLs when an expression needs it', async () => {
+    const items = policy('p', "url('https://' + object.metadata.name).getHost() == 'a'");
+    const cluster = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+    const fragment = await encodeFragment({ cluster, object: JSON.stringify(object('ConfigMap', 'a')) });
+
+    const page = await open({}, `${server.url}#${fragment}`);
+    await page.getByRole('status').getByText('Allowed').waitFor();
+    expect(page.faults).toEqual([]);
+  });
+
   it('loads the code of exceptions when the cluster has one', async () => {
     const items = [...policy('p', 'false'), exception('e', { policies: ['p'], expires: '2099-01-01' })];
     const cluster = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
