@@ -30,12 +30,23 @@ export async function runTest(
   if (expect.error !== undefined)
     return [`expected an error, but the request was ${result.allowed ? 'allowed' : 'denied'}`];
   const broken = result.mutated?.patch.length ? await brokenPromises?.(request, assumedCluster(test.cluster)) : [];
-  return [
+  const differences = [
     ...(broken ?? []).map(({ message }) => message),
     ...compareVerdict(combined(result), expect),
     ...compareObject(result, request.object ?? undefined, expect),
     ...(expect.idempotent === false ? [] : await secondChange(engine, test, result)),
   ];
+  return differences.length > 0 ? [...differences, ...unmentionedErrors(combined(result), differences)] : [];
+}
+
+/** An error is the likely cause of a failed test. One that its policy ignores shows nowhere else. */
+function unmentionedErrors({ decisions }: Outcome, differences: readonly string[]): readonly string[] {
+  const texts = decisions
+    .filter(({ action }) => action === 'Error')
+    .map(({ policy, message, detail = message, ignored }) => ({ policy, detail, ignored }))
+    .filter(({ detail }) => !differences.some((text) => text.includes(detail) || text.includes(JSON.stringify(detail))))
+    .map(({ policy, detail, ignored }) => `${policy} has an error${ignored ? ', which is ignored' : ''}: ${detail}`);
+  return [...new Set(texts)];
 }
 
 /** The API server can run mutating policies again, so a second run must not change the object any more. */
@@ -94,10 +105,17 @@ function compareVerdict(outcome: Outcome, expect: Expectation): readonly string[
 }
 
 function compareObject(
-  { object, outcome, mutated }: Admission,
+  { allowed, object, outcome, mutated }: Admission,
   original: JsonObject | undefined,
   expect: Expectation,
 ): readonly string[] {
+  if (!allowed) {
+    // With `allowed: true`, the verdict's difference has the denial already.
+    const needsObject = expect.patched || expect.object || (expect.unchanged && original);
+    const denial = `expected an object, but the request was denied: ${outcome.verdict.status?.message}`;
+    return needsObject && expect.allowed !== true ? [denial] : [];
+  }
+
   const differences: string[] = [];
   if (expect.patched) differences.push(...missing(expect.patched, object, ''));
   if (expect.object && !same(expect.object, object))

@@ -194,7 +194,7 @@ tests:
     ['{code: 403}', 1, /code: expected 403, got 422/],
     ['{warnings: [careful]}', 1, /warnings: expected \["careful"\], got \[\]/],
     ['{auditAnnotations: {a/b: c}}', 1, /audit annotation a\/b: expected "c", got none/],
-    ['{patched: {metadata: {name: x}}}', 1, /object at \.: expected/],
+    ['{patched: {metadata: {name: x}}}', 1, /expected an object, but the request was denied: pods "web"/],
     ['{error: no facts}', 1, /expected an error, but the request was denied/],
   ])('expecting %s ends with %i', async (expectation, code, report) => {
     await write('tests.yaml', tests(expectation));

@@ -1,0 +1,37 @@
+/** A test that fails because of a mutation's error shows that error. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { postern } from '#apps/cli/postern.ts';
+import { mutation, object } from '../../fleet/operations/manifests.ts';
+import { testIo } from './fake-io.ts';
+
+const PATCHED = { patched: { metadata: { annotations: { mark: 'x' } } } };
+const DENIED = /^expected an object, but the request was denied: .*no such key: data/;
+
+it.each([
+  ['Fail', PATCHED, [DENIED]],
+  ['Fail', { object: {} }, [DENIED]],
+  ['Fail', { unchanged: true }, [DENIED]],
+  ['Fail', { ...PATCHED, allowed: true }, [/^expected the request to be allowed, .*no such key: data/]],
+  ['Fail', { warnings: ['a'] }, [/^warnings: /, /^mark has an error: .*no such key: data/]],
+  ['Fail', { allowed: false }, []],
+  ['Ignore', PATCHED, [/got nothing$/, /^mark has an error, which is ignored: .*no such key: data/]],
+  ['Ignore', { unchanged: true }, []],
+])('with failurePolicy %s, and the expectation %j', async (failurePolicy, expectation, differences) => {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-errors-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const items = mutation('mark', 'object.data.mode', { spec: { failurePolicy } });
+  await writeFile(join(folder, 'policy.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await writeFile(
+    join(folder, 'tests.yaml'),
+    JSON.stringify([{ name: 'a', object: object('ConfigMap', 'a'), expect: expectation }]),
+  );
+
+  const io = testIo();
+  await postern(['test', folder, '-o', 'json'], io);
+  expect(JSON.parse(io.output()).results[0].differences).toEqual(
+    differences.map((text) => expect.stringMatching(text)),
+  );
+});
