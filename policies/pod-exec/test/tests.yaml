@@ -22,7 +22,7 @@ tests:
     namespace: shop
     userInfo: {username: jane, groups: ["system:authenticated"]}
     object: {apiVersion: v1, kind: PodExecOptions, command: [sh]}
-  expect: {violations: ["Pod web: jane may not run commands in it, use `kubectl logs`, or join one of the groups system:masters"]}
+  expect: {violations: ["Pod web: you may not run commands in it, use `kubectl logs`, or join one of the groups system:masters"]}
 
 - name: a user without groups
   request:
@@ -34,7 +34,7 @@ tests:
     namespace: shop
     userInfo: {username: bob}
     object: {apiVersion: v1, kind: PodAttachOptions}
-  expect: {violations: ["Pod web: bob may not run commands in it"]}
+  expect: {violations: ["Pod web: you may not run commands in it"]}
 
 - name: a namespace that is exempt
   request:

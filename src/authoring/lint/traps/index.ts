@@ -23,6 +23,7 @@ import { namespaceInConditions, nullObjects } from './null-objects.ts';
 import { selectorWithoutLabels } from './object-selectors.ts';
 import { patternInLoop } from './patterns.ts';
 import { initContainers } from './pod-containers.ts';
+import { privateMessage } from './private-messages.ts';
 import { readingsOf } from './readings.ts';
 import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
@@ -36,6 +37,7 @@ export const TRAPS: readonly Trap[] = [
   namespaceInConditions,
   initContainers,
   expressionInMessage,
+  privateMessage,
   patternInLoop,
   missingParent,
   replacedMap,
