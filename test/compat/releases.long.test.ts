@@ -94,8 +94,9 @@ describe.each(['b642035', 'format-2', 'format-3'])('%s', (release) => {
     for (const { name, route, review, status, answer } of JSON.parse(await read('reviews.json'))) {
       const got = await ask(route, review);
       expect(got.status, name).toBe(status);
-      const effect = ({ response: { patch = btoa('[]'), ...rest } }) => [
-        rest,
+      // The annotation `patches` is newer than these releases.
+      const effect = ({ response: { patch = btoa('[]'), auditAnnotations: { patches, ...others } = {}, ...rest } }) => [
+        { ...rest, auditAnnotations: others },
         fastJsonPatch.applyPatch(structuredClone(review.request.object), JSON.parse(atob(patch))).newDocument,
       ];
       if (answer) expect(effect(await got.json()), name).toEqual(effect(answer));

@@ -1,5 +1,5 @@
 /** The kinds and names in an exception that no request can have. The playground loads this only with exceptions. */
-import { BUILTIN_RESOURCES, type FieldPath, nearest, splitResource } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, type FieldPath, kindOfShortName, nearest, splitResource } from '#engine/kubernetes';
 import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
 import { type Json, objectsAt, stringAt } from '#engine/values';
 import { type Fault, ofName, stringsAt } from './name-faults.ts';
@@ -34,26 +34,6 @@ export function ofException(
   ];
 }
 
-/** kubectl's short names of the kinds that policies are mostly about. */
-const SHORT_NAMES: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    cj: 'CronJob',
-    cm: 'ConfigMap',
-    deploy: 'Deployment',
-    ds: 'DaemonSet',
-    hpa: 'HorizontalPodAutoscaler',
-    ing: 'Ingress',
-    ns: 'Namespace',
-    pdb: 'PodDisruptionBudget',
-    pv: 'PersistentVolume',
-    pvc: 'PersistentVolumeClaim',
-    rs: 'ReplicaSet',
-    sa: 'ServiceAccount',
-    sts: 'StatefulSet',
-    svc: 'Service',
-  }),
-);
-
 /** `resources` are those of the policies' rules. They show a custom kind that has no definition at hand. */
 function misspeltKind(
   kind: string,
@@ -67,7 +47,7 @@ function misspeltKind(
   const isInRules = pluralsOf(kind).some((plural) => resources.includes(plural));
 
   const near =
-    SHORT_NAMES.get(word) ??
+    kindOfShortName(word) ??
     known.find((knownKind) => pluralsOf(knownKind).includes(word)) ??
     nearest(kind, known, isInRules ? 0 : kind.length > 8 ? 2 : 1);
   if (near !== undefined) return [message, `did you mean \`${near}\`?`];

@@ -77,7 +77,7 @@ export {
   notedExceptions,
   scopeOfException,
 } from './matching/exceptions.ts';
-export { CLAIM_CREATORS, MAX_GENERATE_NAME, workloadByName } from './matching/generated-names.ts';
+export { CLAIM_CREATORS, MAX_GENERATE_NAME, withSampleSuffix, workloadByName } from './matching/generated-names.ts';
 export { labelReader, type MatchSubject, matcherOf, matchRequest } from './matching/match-request.ts';
 export { imageRegex, isPattern, matchesName, regexOfName } from './matching/name-patterns.ts';
 export {

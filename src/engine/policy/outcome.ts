@@ -24,6 +24,14 @@ export interface Outcome {
   readonly undecided?: readonly Skipped[];
   /** Mutating: the invocations that an exception has left out, in order. Absent if there is none. */
   readonly excepted?: readonly ExceptedMutation[];
+  /** Mutating: the invocations that gave another object, in order. It can still equal the one before. Absent if there is none. */
+  readonly changes?: readonly ObjectChange[];
+}
+
+export interface ObjectChange {
+  readonly policy: string;
+  readonly before: JsonObject | null;
+  readonly after: JsonObject | null;
 }
 
 export interface ExceptedMutation extends Pick<DecisionRecord, 'policy' | 'binding' | 'param' | 'pass'> {

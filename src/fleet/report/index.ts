@@ -1,5 +1,8 @@
+export { type AskedObject, askedObject } from './asked-object.ts';
 export { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences } from './impact.ts';
+export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';
+export type { PatchSummary, WorkloadPatches } from './patch-summary.ts';
 export { prometheusText } from './prometheus.ts';
 export {
   type PolicyInfo,
@@ -21,9 +24,11 @@ export {
 } from './standing-tables.ts';
 export {
   type Actions,
+  type ClusterViolations,
   type Count,
   type ObjectViolation,
   objectText,
   type Summary,
   summaryOf,
+  withoutDays,
 } from './summary.ts';

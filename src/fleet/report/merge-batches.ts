@@ -1,38 +1,42 @@
-/** Adds batches up as they are read, so that memory follows the number of different violations. */
-import type { Violation, ViolationBatch } from '#runtime/bundle';
+/** Adds batches up as they are read, so that memory follows the number of different records. */
+import {
+  joinRecords,
+  type PatchRecord,
+  type RequestRecord,
+  type Violation,
+  type ViolationBatch,
+} from '#runtime/bundle';
 
 export interface BatchMerger {
   add(batch: ViolationBatch): void;
-  /** Equal violations of one day are one, with the earliest time. */
+  /** Equal records of one day are one. It always has `patches`. */
   result(): ViolationBatch;
 }
 
-export function createMerger(): BatchMerger {
+/** Without `isDetailed`, violations lose their revision, workload and last time, so that a day has one for each object and message. */
+export function createMerger(isDetailed = false): BatchMerger {
   const violations = new Map<string, Violation>();
+  const patches = new Map<string, PatchRecord>();
   const matched = new Map<string, number>();
   /** Many objects get the same message. One copy of it is kept. */
   const messages = new Map<string, string>();
-  let [reviews, dropped, throttled] = [0, 0, 0];
+  let [reviews, dropped, throttled, droppedPatches] = [0, 0, 0, 0];
 
   const addViolation = (violation: Violation): void => {
-    const { time, count, policy, binding, check, action, operation, resource, namespace, name } = violation;
     const message = messages.get(violation.message) ?? violation.message;
     messages.set(message, message);
-    const key = JSON.stringify([
-      time.slice(0, 10),
-      policy,
-      binding,
-      check,
-      action,
-      message,
-      operation,
-      resource,
-      namespace,
-      name,
-    ]);
+
+    const kept = { ...(isDetailed ? violation : withoutDetails(violation)), message };
+    const key = keyOf(kept, kept.binding, kept.check, kept.action, message);
     const known = violations.get(key);
-    const first = known && known.time < time ? known.time : time;
-    violations.set(key, { ...violation, time: first, message, count: count + (known?.count ?? 0) });
+    const joined = known ? joinRecords(known, kept) : kept;
+    violations.set(key, isDetailed || !known ? joined : withoutDetails(joined));
+  };
+
+  const addPatch = (patch: PatchRecord): void => {
+    const key = keyOf(patch, patch.paths, patch.morePaths, patch.exception, patch.expires);
+    const known = patches.get(key);
+    patches.set(key, known ? joinRecords(known, patch) : patch);
   };
 
   return {
@@ -40,8 +44,10 @@ export function createMerger(): BatchMerger {
       reviews += batch.reviews;
       dropped += batch.dropped;
       throttled += batch.throttled ?? 0;
+      droppedPatches += batch.droppedPatches ?? 0;
       for (const [policy, count] of batch.matched) matched.set(policy, count + (matched.get(policy) ?? 0));
       batch.violations.forEach(addViolation);
+      batch.patches?.forEach(addPatch);
     },
     result: () => ({
       reviews,
@@ -49,6 +55,17 @@ export function createMerger(): BatchMerger {
       ...(throttled > 0 && { throttled }),
       matched,
       violations: [...violations.values()],
+      patches: [...patches.values()],
+      ...(droppedPatches > 0 && { droppedPatches }),
     }),
   };
+}
+
+function keyOf(record: RequestRecord, ...own: readonly unknown[]): string {
+  const { time, revision, policy, operation, resource, namespace, name, workload } = record;
+  return JSON.stringify([time.slice(0, 10), revision, policy, operation, resource, namespace, name, workload, own]);
+}
+
+function withoutDetails({ last, revision, workload, ...rest }: Violation): Violation {
+  return rest;
 }

@@ -1,5 +1,6 @@
 /** A report as one HTML file, without scripts: charts are bars of SVG, and all texts around them are HTML. */
 import { html, Markup } from './markup.ts';
+import { patchesSection } from './patches-page.ts';
 import {
   type Actions,
   type Count,
@@ -75,7 +76,7 @@ ${warned.map(hits)}
 <h2>Policies that no request matched</h2>
 ${unmatched.length === 0 ? html`<p>None that the function can tell.</p>` : html`<ul class="names">${unmatched.map((name) => html`<li>${name}</li>`)}</ul>`}
 </section>
-${unused(summary)}${violations(objects)}${standing}
+${unused(summary)}${violations(objects)}${patchesSection(summary.patches)}${standing}
 </main>
 </body>
 </html>

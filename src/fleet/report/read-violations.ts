@@ -18,7 +18,7 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { createMerger } from './merge-batches.ts';
-import { type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
+import { type Hour, type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
 import type { ClusterViolations } from './summary.ts';
 
 /** So many objects of the store are read at the same time. The AWS SDK keeps 50 connections. */
@@ -31,6 +31,8 @@ export interface ReadOptions {
   /** Milliseconds since the epoch. The hour of `since` counts whole. */
   readonly since: number;
   readonly now: number;
+  /** Keeps the revisions, workloads and last times of violations. */
+  readonly isDetailed?: boolean;
   readonly onProgress: (text: string) => void;
   /** Called with the reason when a roll-up cannot be written. The report is right without it. */
   readonly onUncached: (reason: string) => void;
@@ -70,7 +72,7 @@ async function readPeriod(
   options: ReadOptions,
 ): Promise<Pick<ClusterViolations, 'batch' | 'unreadable'> | undefined> {
   const { since, now } = options;
-  const merger = createMerger();
+  const merger = createMerger(options.isDetailed);
   let [hours, unreadable] = [0, 0];
   for (let time = Math.floor(since / DAY_MS) * DAY_MS; time <= now; time += DAY_MS) {
     const day = await readDay(store, cluster, new Date(time).toISOString().slice(0, 10), options);
@@ -94,14 +96,14 @@ async function readDay(
   onProgress(`${cluster}: ${day}`);
   const rollup = await readRollup(store, rollupKey(cluster, day));
   const hours = new Map(rollup.hours);
-  if (rollup.isComplete) return { hours, unreadable: 0 };
+  if (rollup.isComplete && ![...hours.values()].some(isOlder)) return { hours, unreadable: 0 };
   let [added, unreadable] = [0, 0];
   for (const [hour, keys] of groupBy(await store.list(`${FOLDERS.violations}${cluster}/${day}`), hourOf)) {
     if (hour < hourAt(since)) continue;
     onProgress(`${cluster}: ${hour}, ${keys.length} files`);
-    const before = hours.get(hour);
+    const before = unlessRereadable(hours.get(hour), keys);
     const files = new Set(before?.files);
-    const merger = createMerger();
+    const merger = createMerger(true);
     if (before) merger.add(before.batch);
     const missing = keys.filter((key) => !files.has(fileOf(key)));
     const read = async (key: string) => ({ key, batch: await readBatch(store, key) });
@@ -114,6 +116,10 @@ async function readDay(
     }
     hours.set(hour, { files: [...files], batch: merger.result() });
   }
+  // What is left of an older roll-up cannot be read again, and is not looked for any more.
+  for (const [hour, { files, batch }] of hours)
+    if (hour >= hourAt(since)) hours.set(hour, { files, batch: { patches: [], ...batch } });
+
   // Files may still come for one more day, because clocks differ.
   const isComplete = unreadable === 0 && since <= Date.parse(day) && now >= Date.parse(day) + 2 * DAY_MS;
   if (added > 0 || (isComplete && hours.size > 0)) {
@@ -123,6 +129,16 @@ async function readDay(
     });
   }
   return { hours, unreadable };
+}
+
+/** A command before store format 8 has added it up, and has left out the patches and revisions that its files may have. */
+const isOlder = ({ batch }: Hour): boolean => batch.patches === undefined;
+
+/** An older hour is read again, unless the store has deleted some of its files. */
+function unlessRereadable(hour: Hour | undefined, keys: readonly string[]): Hour | undefined {
+  if (!hour || !isOlder(hour)) return hour;
+  const stored = new Set(keys.map(fileOf));
+  return hour.files.every((file) => stored.has(file)) ? undefined : hour;
 }
 
 const hourOf = (key: string): string => key.split('/')[2] ?? '';

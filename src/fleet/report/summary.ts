@@ -9,6 +9,7 @@ import {
 } from '#engine/policy';
 import { groupBy, order } from '#engine/values';
 import type { Violation, ViolationBatch } from '#runtime/bundle';
+import { type PatchSummary, patchSummaryOf } from './patch-summary.ts';
 
 /** The merged batches of one cluster, and the policies that it runs. */
 export interface ClusterViolations {
@@ -45,6 +46,7 @@ export interface Summary {
   readonly unusedExceptions: readonly string[];
   /** The exceptions that were used, but not for all checks that they name. */
   readonly unusedChecks: readonly { readonly exception: string; readonly checks: readonly string[] }[];
+  readonly patches: PatchSummary;
 }
 
 export type Actions = Readonly<Record<Violation['action'], number>>;
@@ -72,14 +74,17 @@ export interface ObjectViolation extends Violation {
 
 const NO_ACTIONS: Actions = { Deny: 0, Warn: 0, Audit: 0, Error: 0, Undecided: 0 };
 
-/** `isKept` filters the violations. What is unused or unmatched is still judged by all of them. */
+/** `isKept` filters the violations and patches. What is unused or unmatched is still judged by all of them. */
 export function summaryOf(
   clusters: readonly ClusterViolations[],
-  isKept: (violation: ObjectViolation) => boolean = () => true,
+  isKept: (record: Pick<ObjectViolation, 'cluster' | 'namespace'>) => boolean = () => true,
 ): Summary {
   const batches = clusters.map(({ batch }) => batch);
   const objects = clusters.flatMap(({ cluster, batch, exceptions = [] }) =>
     batch.violations.map((violation) => ({ cluster, ...violation, ...covering(exceptions, violation) })).filter(isKept),
+  );
+  const patches = clusters.flatMap(
+    ({ cluster, batch }) => batch.patches?.map((patch) => ({ cluster, ...patch })) ?? [],
   );
   const groups = groupBy(objects, ({ policy }) => policy);
   return {
@@ -98,6 +103,7 @@ export function summaryOf(
     byDay: counts(objects, ({ time }) => time.slice(0, 10)).sort((a, b) => order(a.name, b.name)),
     unmatched: unmatched(clusters),
     ...unused(clusters),
+    patches: patchSummaryOf(patches.filter(isKept), sum(batches.map(({ droppedPatches = 0 }) => droppedPatches))),
   };
 }
 
@@ -128,6 +134,8 @@ function unused(clusters: readonly ClusterViolations[]): Pick<Summary, 'unusedEx
   const uses = new Map<string, Set<string | undefined>>();
   for (const { message, check } of clusters.flatMap(({ batch }) => batch.violations))
     for (const name of notedExceptions(message)) uses.set(name, (uses.get(name) ?? new Set()).add(check));
+  for (const { exception } of clusters.flatMap(({ batch }) => batch.patches ?? []))
+    if (exception !== undefined) uses.set(exception, (uses.get(exception) ?? new Set()).add(undefined));
   // Clusters of two channels can have two versions of an exception.
   const versions = groupBy(
     clusters.flatMap(({ exceptions = [] }) => exceptions),
@@ -176,7 +184,10 @@ export function total(actions: Actions): number {
 function unmatched(clusters: readonly ClusterViolations[]): readonly string[] {
   if (clusters.some(({ isFiltered }) => isFiltered)) return [];
   const matched = new Set(
-    clusters.flatMap(({ batch }) => [...batch.matched.keys(), ...batch.violations.map(({ policy }) => policy)]),
+    clusters.flatMap(({ batch }) => [
+      ...batch.matched.keys(),
+      ...[...batch.violations, ...(batch.patches ?? [])].map(({ policy }) => policy),
+    ]),
   );
   const bound = clusters.flatMap(({ policies }) =>
     [...(policies?.validating ?? []), ...(policies?.mutating ?? [])].filter(({ bindings }) => bindings.length > 0),

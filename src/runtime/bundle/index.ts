@@ -99,8 +99,11 @@ export {
 export {
   decodeViolations,
   encodeViolations,
+  joinRecords,
   MAX_VIOLATIONS_BYTES,
+  type PatchRecord,
   parseViolations,
+  type RequestRecord,
   VIOLATION_SLOTS,
   type Violation,
   type ViolationBatch,

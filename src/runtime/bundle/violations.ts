@@ -1,28 +1,59 @@
 /**
- * What policies objected to, as functions keep it for `postern report`: gzipped lines of JSON, first the sums of a batch, then one line
- * for each violation. Nothing is decided by it, so it has no signature, and whoever reads it must expect anything in it.
+ * What policies objected to or changed, as functions keep it for `postern report` and `postern why`: gzipped lines of JSON, first the
+ * sums of a batch, then one line for each violation. Nothing is decided by it, so it has no signature, and whoever reads it must expect
+ * anything in it.
+ *
+ * Store format 8 adds fields that older readers ignore. Patches are in the first line, because those readers refuse an unknown action.
  */
-import { isObject, type JsonObject, objectAt, own, parseJson, stringAt } from '#engine/values';
+import { isList, isObject, type JsonObject, objectAt, objectsAt, own, parseJson, stringAt } from '#engine/values';
 import { BundleError } from './errors.ts';
 import { gunzipText, platformGzip } from './gzip.ts';
 
-export interface Violation {
+/** Equal requests with an equal result. */
+export interface RequestRecord {
   /** When it was first seen, RFC 3339. */
   readonly time: string;
+  /** When it was last seen, if that was later. Of format 8. */
+  readonly last?: string;
+  /** The revision that answered. Of format 8. */
+  readonly revision?: number;
   /** Empty when the request could not be decided. */
   readonly policy: string;
-  readonly binding?: string;
-  /** As in `Decision`. Older functions do not write it. */
-  readonly check?: string;
-  readonly action: 'Deny' | 'Warn' | 'Audit' | 'Error' | 'Undecided';
-  readonly message: string;
   readonly operation: string;
   /** `pods`, `deployments.apps/scale`; empty when the request could not be read. */
   readonly resource: string;
   readonly namespace?: string;
   readonly name?: string;
+  /** The object's topmost known controller, as `Deployment/web`. Of format 8. */
+  readonly workload?: string;
   /** How many requests had it. */
   readonly count: number;
+}
+
+export interface Violation extends RequestRecord {
+  readonly binding?: string;
+  /** As in `Decision`. Older functions do not write it. */
+  readonly check?: string;
+  readonly action: 'Deny' | 'Warn' | 'Audit' | 'Error' | 'Undecided';
+  readonly message: string;
+}
+
+/** What a mutating policy changed, or with `exception` that it did not run. The Pods of a `workload` have no `name`, so they count together. */
+export interface PatchRecord extends RequestRecord {
+  /** JSON Pointers. */
+  readonly paths: readonly string[];
+  readonly morePaths?: number;
+  readonly exception?: string;
+  /** When the exception ends, RFC 3339. */
+  readonly expires?: string;
+}
+
+/** Two records of the same thing as one. */
+export function joinRecords<Record extends RequestRecord>(one: Record, other: Record): Record {
+  // Times in UTC sort as strings.
+  const times = [one.time, other.time, one.last ?? one.time, other.last ?? other.time].sort();
+  const [time = '', , , last = ''] = times;
+  return { ...one, time, ...(last > time && { last }), count: one.count + other.count };
 }
 
 /** What one instance of the function saw of a cluster for a short time. */
@@ -39,6 +70,10 @@ export interface ViolationBatch {
    * Never 0. It is of store format 7, and older readers ignore it.
    */
   readonly throttled?: number;
+  /** Of format 8. A function leaves it out when it is empty. */
+  readonly patches?: readonly PatchRecord[];
+  /** Patches that did not fit. Never 0. */
+  readonly droppedPatches?: number;
 }
 
 /** More bytes of a batch are not read. Functions write far less. */
@@ -54,9 +89,10 @@ export async function encodeViolations(batch: ViolationBatch): Promise<Uint8Arra
 }
 
 /** A batch before compression. */
-export function violationsText({ violations, reviews, matched, dropped, throttled }: ViolationBatch): string {
+export function violationsText(batch: ViolationBatch): string {
+  const { violations, reviews, matched, dropped, throttled, patches, droppedPatches } = batch;
   const lines = [
-    { violations: FORMAT, reviews, matched: Object.fromEntries(matched), dropped, throttled },
+    { violations: FORMAT, reviews, matched: Object.fromEntries(matched), dropped, throttled, patches, droppedPatches },
     ...violations,
   ];
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
@@ -79,12 +115,15 @@ export function parseViolations(text: string): ViolationBatch {
   if (format !== FORMAT) throw new BundleError('corrupt', 'the violations do not say their version');
   const matched = objectAt(sums, 'matched') ?? {};
   const throttled = countAt(sums, 'throttled');
+  const droppedPatches = countAt(sums, 'droppedPatches');
   return {
     reviews: countAt(sums, 'reviews'),
     dropped: countAt(sums, 'dropped'),
     ...(throttled > 0 && { throttled }),
     matched: new Map(Object.keys(matched).map((policy) => [policy, countAt(matched, policy)])),
     violations: lines.map(readViolation),
+    ...(isList(own(sums, 'patches')) && { patches: objectsAt(sums, 'patches').map(readPatch) }),
+    ...(droppedPatches > 0 && { droppedPatches }),
   };
 }
 
@@ -103,27 +142,58 @@ const UNPRINTABLE = /[\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu;
 const ACTIONS = ['Deny', 'Warn', 'Audit', 'Error', 'Undecided'] as const;
 
 function readViolation(line: JsonObject): Violation {
-  const textAt = (key: string): string => stringAt(line, key).replace(UNPRINTABLE, ' ');
-  const optional = <K extends string>(key: K): { readonly [key in K]?: string } => {
-    const text = textAt(key);
-    return (text === '' ? {} : { [key]: text }) as { readonly [key in K]?: string };
-  };
-  const time = Date.parse(stringAt(line, 'time'));
   const action = ACTIONS.find((known) => known === own(line, 'action'));
-  if (Number.isNaN(time) || !action) throw new BundleError('corrupt', 'a violation has no valid time or action');
+  if (!action) throw new BundleError('corrupt', 'a violation has no valid action');
+
+  const { time, policy, ...request } = readRecord(line);
+  return { time, policy, ...textsAt(line, 'binding', 'check'), action, message: textAt(line, 'message'), ...request };
+}
+
+function readPatch(line: JsonObject): PatchRecord {
+  const paths = own(line, 'paths');
+  const morePaths = countAt(line, 'morePaths');
+  return {
+    ...readRecord(line),
+    paths: (isList(paths) ? paths : []).flatMap((path) => (typeof path === 'string' ? printable(path) : [])),
+    ...(morePaths > 0 && { morePaths }),
+    ...textsAt(line, 'exception', 'expires'),
+  };
+}
+
+function readRecord(line: JsonObject): RequestRecord {
+  const time = Date.parse(stringAt(line, 'time'));
+  if (Number.isNaN(time)) throw new BundleError('corrupt', 'a record has no valid time');
+
+  const last = Date.parse(stringAt(line, 'last'));
+  const revision = countAt(line, 'revision');
   return {
     time: new Date(time).toISOString(),
-    policy: textAt('policy'),
-    ...optional('binding'),
-    ...optional('check'),
-    action,
-    message: textAt('message'),
-    operation: textAt('operation'),
-    resource: textAt('resource'),
-    ...optional('namespace'),
-    ...optional('name'),
+    ...(last > time && { last: new Date(last).toISOString() }),
+    ...(revision > 0 && { revision }),
+    policy: textAt(line, 'policy'),
+    operation: textAt(line, 'operation'),
+    resource: textAt(line, 'resource'),
+    ...textsAt(line, 'namespace', 'name', 'workload'),
     count: countAt(line, 'count'),
   };
+}
+
+function printable(text: string): string {
+  return text.replace(UNPRINTABLE, ' ');
+}
+
+function textAt(line: JsonObject, key: string): string {
+  return printable(stringAt(line, key));
+}
+
+/** Those of the members that are not empty. */
+function textsAt<Key extends string>(line: JsonObject, ...keys: readonly Key[]): { [key in Key]?: string } {
+  const texts: { [key in Key]?: string } = {};
+  for (const key of keys) {
+    const text = textAt(line, key);
+    if (text !== '') texts[key] = text;
+  }
+  return texts;
 }
 
 /** A number of things; 0 for anything else. Sums of such numbers stay exact. */

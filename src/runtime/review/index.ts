@@ -1,6 +1,7 @@
 export { decide, type FinalOutcome, isDenial, MAX_STEPS, type Question } from './decide.ts';
 export { type Engine, type LoadPolicies, loadEngine } from './engine.ts';
 export { type DenialContext, explainedDenial } from './explained-denial.ts';
+export { PATCHES_ANNOTATION, type PolicyPatch, policyPatches } from './policy-patches.ts';
 export {
   PROBE_REGISTRIES,
   type ProbeReport,

@@ -98,6 +98,10 @@ shop       1       6       0        0
 DAY         DENIED  WARNED  AUDITED  FAILED
 2026-11-29  1       6       0        0
 
+denied, or failed with an error:
+  prod: deployments.apps shop/web, 1 time, last on 2026-11-29
+    replicas: two
+
 if they denied, these policies would also hit:
   latest-tag
     prod: deployments.apps shop/api

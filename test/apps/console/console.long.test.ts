@@ -195,6 +195,17 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
     await writeFile(join(folder, 'fleet/postern.yaml'), settings);
   });
 
+  it('shows the patches of each workload', async () => {
+    await click('Violations');
+    await page.getByLabel('Policy').selectOption('secure-defaults');
+    await page.getByLabel('Cluster').selectOption('dev');
+    await page.getByRole('searchbox').fill('runAsNonRoot');
+    const rows = page.getByRole('region', { name: 'Patches' }).locator('tbody tr');
+    await expect
+      .poll(() => rows.allTextContents())
+      .toEqual([expect.stringMatching(/^21patched.*Deployment\/cart in shop/)]);
+  });
+
   it('filters violations down to one object, and opens it in the playground', async () => {
     await click('Violations');
     await page.getByLabel('Policy').selectOption('ingress-tls');

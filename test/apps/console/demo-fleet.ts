@@ -43,6 +43,16 @@ export const FOUND: readonly Violation[] = [
   }),
 ];
 
+const PATCH = {
+  policy: 'secure-defaults',
+  paths: ['/spec/securityContext/runAsNonRoot'],
+  operation: 'CREATE',
+  resource: 'pods',
+  namespace: 'shop',
+  workload: 'Deployment/cart',
+  count: 3,
+};
+
 /** Makes the project in a new folder. `now` is in milliseconds since the epoch. */
 export async function makeFleet(folder: string, now: number): Promise<void> {
   const run = async (...args: readonly string[]): Promise<void> => {
@@ -69,7 +79,8 @@ export async function makeFleet(folder: string, now: number): Promise<void> {
     for (let day = 0; day < 7; day++) {
       const time = now - day * DAY_MS;
       const violations = FOUND.map((one) => ({ ...one, time: new Date(time).toISOString(), count: one.count + day }));
-      const batch = { violations, reviews: 1200, matched: new Map([['replicas', 30]]), dropped: 0 };
+      const patches = [{ ...PATCH, time: new Date(time).toISOString() }];
+      const batch = { violations, patches, reviews: 1200, matched: new Map([['replicas', 30]]), dropped: 0 };
       await store.putIfAbsent(violationsKey(name, time, 'demo'), await encodeViolations(batch));
     }
   }

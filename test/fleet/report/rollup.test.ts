@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
-import { encodeViolations, gzip, StoreError, toBytes, violationsKey } from '#runtime/bundle';
+import { encodeViolations, gzip, StoreError, toBytes, violationsKey, violationsText } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { random } from '../../fuzz/random.ts';
@@ -113,4 +113,20 @@ it('what is pruned does not live on in a roll-up', async () => {
   expect((await report(0, 100)).reviews).toBe(3);
   await deleteOldViolations(folder, at(30));
   expect((await report(0, 100)).reviews).toBe(1);
+});
+
+it.each([
+  ['reads its files again, once', [], 1],
+  ['keeps its sums if the store has deleted a file', ['gone.ndjson.gz'], 0],
+])('after an older command has made a roll-up without the patches, a report %s', async (_, deleted, patched) => {
+  const { store, report, reads, lists } = await open();
+  const record = { time: new Date(at(1)).toISOString(), policy: 'a', count: 1 };
+  const batch = { violations: [{ ...record, action: 'Deny' }], reviews: 1, matched: new Map(), dropped: 0 };
+  await store.putIfAbsent(violationsKey('prod', at(1), '1'), await encodeViolations({ ...batch, patches: [record] }));
+  const hours = [{ hour: '2026-12-01t01', files: ['1.ndjson.gz', ...deleted], batch: violationsText(batch) }];
+  await store.putIfAbsent(FIRST_DAY, gzip(toBytes(JSON.stringify({ rollup: 1, complete: true, hours }))));
+
+  for (const _ of ['first', 'second'])
+    expect(await report(0, 72)).toMatchObject({ objects: [{ count: 1 }], patches: { workloads: { length: patched } } });
+  expect([reads.length, lists.filter((prefix) => prefix.endsWith('12-01')).length]).toEqual([patched, 1]);
 });

@@ -944,6 +944,7 @@ describe('violations', () => {
         {
           time: '2026-01-01T00:00:00.000Z',
           count: 1,
+          revision: 1,
           operation: 'CREATE',
           resource: 'pods',
           namespace: 'default',

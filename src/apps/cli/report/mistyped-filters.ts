@@ -18,10 +18,10 @@ export function requireOwners(owners: readonly string[], audits: readonly Select
 export function unknownNamespaces(
   namespaces: readonly string[],
   audits: readonly Selected[],
-  { objects }: Summary,
+  { objects, patches }: Summary,
 ): readonly string[] {
   const isKnown = (name: string): boolean =>
-    objects.some(({ namespace }) => namespace === name) ||
+    [...objects, ...patches.workloads].some(({ namespace }) => namespace === name) ||
     audits.some(
       ({ audit }) =>
         audit?.owners.some(([namespace]) => namespace === name) ||

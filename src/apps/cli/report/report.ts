@@ -21,8 +21,8 @@ export const report: Verb = defineVerb({
   usage: '[flags]',
   description: [
     'Counts what was denied, warned about, audited or could not be decided: by policy, namespace, cluster and day. It names',
-    'the objects that would be hit if a policy denied that only warns today, and the policies that no request matched. The',
-    'function keeps this only if POSTERN_VIOLATIONS is `true` (docs/guides/exceptions.md).',
+    'the denied objects, those that would be hit if a policy denied that only warns today, the workloads that mutations',
+    'changed, and the policies that no request matched. The function keeps this only if records are on (docs/guides/exceptions.md).',
     'For audited clusters it also counts the violations of stored objects: by owner, policy, check, severity and control',
     '(docs/guides/audit.md). Exit code 3: an audit is missing, old, unsigned or cut short, or a finding is undecided.',
   ].join(' '),

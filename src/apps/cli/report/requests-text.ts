@@ -1,6 +1,6 @@
-/** The violations of requests for a terminal. */
-import { type Io, plural, table, wrap } from '#authoring/output';
-import type { Count, Summary } from '#fleet/report';
+/** The violations and patches of requests for a terminal. */
+import { type Io, oneLine, plural, table, wrap } from '#authoring/output';
+import { type Count, objectText, type PatchSummary, type Summary, withoutDays } from '#fleet/report';
 
 /** The most rows that a table shows, and the most objects for one policy. */
 const MOST_ROWS = 15;
@@ -17,6 +17,9 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
     if (clusters.length > 1) printCounts('CLUSTER', byCluster, io);
     printCounts('DAY', byDay, io);
   }
+  printDenied(summary, io);
+  printPatches(summary.patches, clusters.length > 1, io);
+
   const warned = policies.filter(({ wouldHit }) => wouldHit.length > 0);
   if (warned.length > 0) io.out('\nif they denied, these policies would also hit:\n');
   for (const { name, wouldHit } of warned) {
@@ -37,14 +40,50 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
   if (unreadable > 0) io.err(`not counted, because it cannot be read: ${plural(unreadable, 'file')} of the store\n`);
 }
 
+/** The most frequent first. An error denies too, unless its policy ignores failures. */
+function printDenied({ objects }: Summary, io: Io): void {
+  const denials = withoutDays(objects.filter(({ action }) => action === 'Deny' || action === 'Error'));
+  if (denials.length === 0) return;
+
+  io.out('\ndenied, or failed with an error:\n');
+  for (const denial of denials.slice(0, MOST_ROWS)) {
+    const { policy, message, count, time } = denial;
+    const reason = wrap(oneLine(`${policy}: ${message}`), 96).map((line) => `    ${line}\n`);
+    io.out(`  ${objectText(denial)}, ${plural(count, 'time')}, last on ${time.slice(0, 10)}\n${reason.join('')}`);
+  }
+  if (denials.length > MOST_ROWS) io.out(`  and ${denials.length - MOST_ROWS} more\n`);
+}
+
+function printPatches({ policies, workloads, dropped }: PatchSummary, hasSeveralClusters: boolean, io: Io): void {
+  const byPolicy = policies.map((one) => [one.name, ...[one.patched, one.excepted, one.workloads].map(String)]);
+  printTable(['MUTATION', 'PATCHED', 'EXCEPTED', 'WORKLOADS'], byPolicy, io);
+
+  const byWorkload = workloads
+    .filter(({ exception }) => exception === undefined)
+    .map(({ cluster, namespace = '(none)', workload, policy, count }) => [
+      workload,
+      hasSeveralClusters ? `${cluster}: ${namespace}` : namespace,
+      policy,
+      String(count),
+    ]);
+  printTable(['WORKLOAD', 'NAMESPACE', 'MUTATION', 'PATCHED'], byWorkload, io);
+
+  if (dropped > 0) io.out(`\npatches that did not fit into the store: ${dropped}\n`);
+}
+
+/** Nothing without rows. */
+function printTable(head: readonly string[], rows: readonly (readonly string[])[], io: Io): void {
+  if (rows.length > 0) io.out(`\n${table([head, ...rows.slice(0, MOST_ROWS)])}`);
+  if (rows.length > MOST_ROWS) io.out(`and ${rows.length - MOST_ROWS} more\n`);
+}
+
 function printCounts(title: string, counts: readonly (Count & { readonly objects?: number })[], io: Io): void {
-  const rows = counts.slice(0, MOST_ROWS).map(({ name, actions, objects }) => {
+  const rows = counts.map(({ name, actions, objects }) => {
     const numbers = [actions.Deny, actions.Warn, actions.Audit, actions.Error + actions.Undecided];
     return [name || (NAMELESS[title] ?? ''), ...[...numbers, ...(objects === undefined ? [] : [objects])].map(String)];
   });
   const head = [title, 'DENIED', 'WARNED', 'AUDITED', 'FAILED', ...(title === 'POLICY' ? ['OBJECTS'] : [])];
-  io.out(`\n${table([head, ...rows])}`);
-  if (counts.length > MOST_ROWS) io.out(`and ${counts.length - MOST_ROWS} more\n`);
+  printTable(head, rows, io);
 }
 
 const NAMELESS: Readonly<Record<string, string>> = { POLICY: '(undecided)', NAMESPACE: '(none)' };

@@ -1,10 +1,11 @@
-/** What the policies objected to, down to one object, and from there into the playground. */
+/** What the policies objected to or changed, down to one object, and from there into the playground. */
 import { useEffect, useState } from 'preact/hooks';
 import { type ObjectViolation, objectText, type Summary } from '#fleet/report';
 import { encodeFragment } from '../link.ts';
 import { byDay, byWorkload } from '../workloads.ts';
 import { read, situationOf } from './console-client.ts';
 import { DayChart } from './day-chart.tsx';
+import { PatchTable } from './patch-table.tsx';
 import { WorkloadTable } from './workload-table.tsx';
 
 /** What the rows are filtered by. */
@@ -30,15 +31,15 @@ export function Violations() {
     };
   }, [days]);
   const objects = summary?.objects ?? [];
+  const patches = (summary?.patches.workloads ?? []).map((row) => ({ ...row, action: 'Patch' }));
   const valuesOf = (key: keyof Filters): readonly string[] =>
-    [...new Set(objects.flatMap((row) => row[key] || []))].sort();
+    [...new Set([...objects, ...patches].flatMap((row) => row[key] || []))].sort();
   // A value can be gone when the days change.
   const active = FILTERS.filter((key) => valuesOf(key).includes(filters[key] ?? ''));
-  const rows = objects.filter(
-    (row) =>
-      active.every((key) => row[key] === filters[key]) &&
-      `${objectText(row)} ${row.message}`.toLowerCase().includes(words.toLowerCase()),
-  );
+  const isShown = (row: Filters, text: string): boolean =>
+    active.every((key) => row[key] === filters[key]) && text.toLowerCase().includes(words.toLowerCase());
+  const rows = objects.filter((row) => isShown(row, `${objectText(row)} ${row.message}`));
+  const patchRows = patches.filter((row) => isShown(row, [row.namespace, row.workload, ...row.paths].join(' ')));
   return (
     <>
       <div class="actions">
@@ -91,6 +92,10 @@ export function Violations() {
           workloads={byWorkload(rows)}
           onTry={(row) => openPlayground(row).catch((error: Error) => setFault(error.message))}
         />
+      )}
+      {patchRows.length > 0 && <PatchTable rows={patchRows} />}
+      {summary && summary.patches.dropped > 0 && (
+        <p class="note">Not counted: {summary.patches.dropped} dropped patches.</p>
       )}
     </>
   );

@@ -3,7 +3,7 @@
 import { CelError, type Result } from '#engine/cel/runtime.ts';
 import type { CompiledException } from '../compiled/format.ts';
 import { keepingNote } from '../matching/exceptions.ts';
-import type { Decision, DecisionRecord, ExceptedMutation, Skipped } from '../outcome.ts';
+import type { Decision, DecisionRecord, ExceptedMutation, ObjectChange, Skipped } from '../outcome.ts';
 
 /** What all evaluations of a request have recorded so far. */
 export interface Journal {
@@ -11,6 +11,7 @@ export interface Journal {
   readonly records: DecisionRecord[];
   undecided?: readonly Skipped[];
   excepted?: ExceptedMutation[];
+  changes?: readonly ObjectChange[];
 }
 
 export interface TraceContext {

@@ -95,6 +95,11 @@ export function workloadByName({ kind, name }: NamedObject): NamedObject {
   return { kind, name };
 }
 
+/** The log has `<generateName>*` for a name that is yet to be generated. This gives one that it could become. */
+export function withSampleSuffix(name: string): string {
+  return name.endsWith('*') ? `${name.slice(0, -1).slice(0, MAX_GENERATE_NAME)}bbbbb` : name;
+}
+
 function namesOf(objects: readonly NamedObject[], kind: string): readonly string[] {
   return objects.filter((one) => one.kind === kind).map(({ name }) => name);
 }

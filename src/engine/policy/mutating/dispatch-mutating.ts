@@ -6,6 +6,7 @@ import { type GroupVersionKind, notFound, type Status, sameKind } from '#engine/
 import type { JsonObject } from '#engine/values';
 import { type Dispatch, namespaceFor } from '../evaluation/dispatch.ts';
 import { isInability } from '../facts/needs.ts';
+import type { ObjectChange } from '../outcome.ts';
 import { Interrupted } from '../undecided.ts';
 import { findInvocations, type Invocation } from './find-invocations.ts';
 import { type InvocationContext, invoke } from './invoke.ts';
@@ -49,7 +50,7 @@ type Changes = Partial<Pick<MutatingResult, 'object' | 'status' | 'changed'>>;
 function runAll(context: InvocationContext, invocations: readonly Invocation[], reinvocation: Reinvocation): Changes {
   const versions = versionsOf(context.dispatch);
   let last: VersionedObject | undefined;
-  let changed = false;
+  const changes: (ObjectChange & { readonly target: VersionedObject })[] = [];
   for (const invocation of invocations) {
     const target = orSkip(context, invocation, () => versions(invocation.as.kind));
     const before = target.object;
@@ -61,13 +62,19 @@ function runAll(context: InvocationContext, invocations: readonly Invocation[], 
     if (invocation.loaded.mutations.length > 0) last = target;
     if (target.object !== before) {
       reinvocation.objectChanged();
-      changed = true;
+      changes.push({ policy: invocation.loaded.policy.name, before, after: target.object, target });
     }
     reinvocation.ran(invocation);
   }
   // k8s: only the version that the last invocation mutated is written back to the request
-  if (!last?.object || !last.isMutated) return { changed };
+  if (!last?.object || !last.isMutated) return { changed: changes.length > 0 };
   reinvocation.objectChanged();
+
+  const { journal } = context.dispatch;
+  const kept = changes.flatMap(({ target, policy, before, after }) =>
+    target === last ? { policy, before, after } : [],
+  );
+  if (kept.length > 0) journal.changes = [...(journal.changes ?? []), ...kept];
   return { changed: true, ...last.inRequestKind(last.object) };
 }
 

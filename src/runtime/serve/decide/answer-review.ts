@@ -2,8 +2,7 @@
 
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { DecisionRecord, Facts, Needs, Outcome, Phase, Undecided } from '#engine/policy';
-import { keepingNote } from '#engine/policy';
-import { stringAt, type Work } from '#engine/values';
+import type { Work } from '#engine/values';
 import { decisionsOfCall, type Pair } from '#engine/webhook';
 import type { FactSource, ImageSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
@@ -17,6 +16,7 @@ import {
   type FinalOutcome,
   headOf,
   isDenial,
+  PATCHES_ANNOTATION,
   type Question,
   quietWarnings,
   type Rejection,
@@ -26,6 +26,7 @@ import {
   sortedWarnings,
 } from '#runtime/review';
 import { cutText, type ReviewSubject } from '../telemetry/log.ts';
+import { resultOf, subjectOf, workloadIn } from '../telemetry/review-subject.ts';
 import type { Waited } from '../telemetry/waits.ts';
 import type { SnapshotDecision, SnapshotUse } from './snapshot-decision.ts';
 
@@ -64,6 +65,8 @@ export interface ReviewAnswer {
   readonly subject?: ReviewSubject;
   /** Names of the policies that matched, if the question asks for them. */
   readonly matched?: readonly string[];
+  /** Set with `matched`, so that records can leave this name out. It must not be logged. */
+  readonly username?: string | undefined;
   /** Set when a newer snapshot could change the answer. */
   readonly snapshotUse?: SnapshotUse;
   /** How long this decision has waited for look-ups and registries. */
@@ -91,17 +94,18 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
 
   const { request } = review;
   const question = { engine, phase, work, source, images, onNeeds, request, access: carriedAccess?.(request) };
-  if (!bySnapshot) return encodeAnswer(input, review, await decide(question));
+  const writer = input.listsMatches && { username: request.userInfo.username };
+  if (!bySnapshot) return Object.assign(encodeAnswer(input, review, await decide(question)), writer);
 
   const { result, ...use } = await bySnapshot(question);
-  return { ...encodeAnswer(input, review, result), ...use };
+  return { ...encodeAnswer(input, review, result), ...writer, ...use };
 }
 
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {
   const { listsMatches, failsOpen = false, phase } = input;
   const subject = subjectOf(review.request);
   const reported = (outcome: Outcome): Partial<ReviewSubject> =>
-    resultOf(withOwnDecisions(input, review.request, outcome));
+    resultOf(review.request, withOwnDecisions(input, review.request, outcome));
 
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);
@@ -115,10 +119,20 @@ function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutco
 
   const { outcome, rounds } = decided;
   const context = phase === 'validate' && !outcome.verdict.allowed && input.denialContext?.(review.request);
+  const result = reported(outcome);
+  const verdict = withPatchesAnnotation(shownVerdict(outcome, context || undefined), result);
   return {
-    body: encodeReview(review, { patch: outcome.patch, verdict: shownVerdict(outcome, context || undefined) }),
-    subject: Object.assign(subject, reported(outcome), { rounds }),
+    body: encodeReview(review, { patch: outcome.patch, verdict }),
+    subject: Object.assign(subject, result, { rounds }),
     ...(listsMatches ? { matched: matchedPolicies(outcome.records) } : {}),
+  };
+}
+
+function withPatchesAnnotation(verdict: Outcome['verdict'], { patches }: Partial<ReviewSubject>): Outcome['verdict'] {
+  if (!patches) return verdict;
+  return {
+    ...verdict,
+    auditAnnotations: { ...verdict.auditAnnotations, [PATCHES_ANNOTATION]: JSON.stringify(patches) },
   };
 }
 
@@ -168,7 +182,8 @@ function answerUndecided(
     );
   const more = skipped.length > MOST_NAMED ? [`${skipped.length - MOST_NAMED} more were not decided`] : [];
   const undecided = cutText([...named, ...more].join('; ') || message);
-  if (!failsOpen || !partial) return { rejection: reject(500, undecided), subject: { ...subject, undecided } };
+  if (!failsOpen || !partial)
+    return { rejection: reject(500, undecided), subject: { ...subject, ...workloadIn(review.request), undecided } };
 
   const { auditAnnotations } = partial.verdict;
   const verdict = {
@@ -176,9 +191,10 @@ function answerUndecided(
     rawWarnings: [`postern: ${undecided}`, ...quietWarnings(sortedWarnings(partial))],
     auditAnnotations: { ...auditAnnotations, undecided },
   };
+  const result = reported(partial);
   return {
-    body: encodeReview(review, { ...partial, verdict }),
-    subject: { ...subject, ...reported(partial), undecided },
+    body: encodeReview(review, { ...partial, verdict: withPatchesAnnotation(verdict, result) }),
+    subject: { ...subject, ...result, undecided },
   };
 }
 
@@ -187,40 +203,4 @@ function matchedPolicies(records: readonly DecisionRecord[]): readonly string[] 
   const names = new Set<string>();
   for (const { policy, field } of records) if (!field?.startsWith('spec.matchConditions')) names.add(policy);
   return [...names];
-}
-
-/** Its texts are cut here already, because the record goes from thread to thread. */
-function subjectOf(request: AdmissionRequest): ReviewSubject {
-  const { uid, operation, resource, subResource, namespace, object, dryRun } = request;
-  const prefix = stringAt(object, 'metadata', 'generateName');
-  // The API server sends no name when it makes one: `web-7d9f8c6b5-*` tells at least whose Pod it is.
-  const name = request.name || (prefix === '' ? '' : `${prefix}*`);
-  const group = resource.group === '' ? '' : `.${resource.group}`;
-  return {
-    uid: cutText(uid),
-    operation,
-    resource: cutText(`${resource.resource}${group}${subResource ? `/${subResource}` : ''}`),
-    ...(namespace ? { namespace: cutText(namespace) } : {}),
-    ...(name ? { name: cutText(name) } : {}),
-    ...(dryRun ? { dryRun } : {}),
-  };
-}
-
-/** So many decisions of one review are logged and counted. */
-const MAX_DECISIONS = 50;
-
-function resultOf({ verdict, patch, decisions }: Outcome): Partial<ReviewSubject> {
-  const { allowed, status, warnings } = verdict;
-  const shown = decisions.slice(0, MAX_DECISIONS);
-  return {
-    allowed,
-    ...(status?.code === undefined ? {} : { status: status.code }),
-    ...(status?.reason ? { reason: status.reason } : {}),
-    ...(patch.length > 0 ? { operations: patch.length } : {}),
-    ...(warnings.length > 0 ? { warnings: warnings.length } : {}),
-    ...(shown.length > 0
-      ? { decisions: shown.map(({ detail: _, ...one }) => ({ ...one, message: keepingNote(one.message, cutText) })) }
-      : {}),
-    ...(shown.length < decisions.length ? { moreDecisions: decisions.length - shown.length } : {}),
-  };
 }

@@ -60,14 +60,16 @@ function readReviewRequest({ platform, now }: Instance, context: Context): Revie
 /** Writes violations after the response. Where nothing runs then, the response waits for them, but not for long. */
 async function storeViolations(
   { violations, platform, now }: Instance,
-  { cluster, deadline }: ReviewRequest,
+  review: ReviewRequest,
   inBackground: InBackground,
 ): Promise<void> {
+  const { cluster, deadline } = review;
   if (!violations) return;
   if (platform.waitUntil) return void inBackground(violations.settle(cluster));
 
   const limit = after(Math.min(LONGEST_WRITE_MS, deadline - now()));
-  await withDeadline(Promise.all([violations.settle(cluster), violations.catchUp()]), limit).catch(() => undefined);
+  const writes = [violations.settle(cluster), violations.catchUp(isProbe(review))];
+  await withDeadline(Promise.all(writes), limit).catch(() => undefined);
 }
 
 /**
@@ -78,7 +80,7 @@ export function catchUpOnViolations({ violations, platform }: Instance): Middlew
     await next();
     if (!violations || platform.waitUntil) return;
 
-    await withDeadline(violations.catchUp(), after(LONGEST_WRITE_MS)).catch(() => undefined);
+    await withDeadline(violations.catchUp(true), after(LONGEST_WRITE_MS)).catch(() => undefined);
   };
 }
 

@@ -1,4 +1,5 @@
 /** Compares the bundle in use with a shadow: another bundle that decides the same reviews without answering them. */
+import { PATCHES_ANNOTATION } from '#runtime/review';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { Decider, ReviewTask } from '../decide/decider.ts';
 import { type LogRecord, type ReviewSubject, requestIn } from '../telemetry/log.ts';
@@ -17,7 +18,7 @@ export async function compareShadow(
 
   const other = await decider.decide({ ...task, digest: shadow });
   if (other.subject?.overloaded) return undefined;
-  if (other.body === active.body && other.rejection?.message === active.rejection?.message) return undefined;
+  if (isSameResponse(other, active) && other.rejection?.message === active.rejection?.message) return undefined;
 
   return {
     event: 'shadow',
@@ -27,6 +28,16 @@ export async function compareShadow(
     active: resultText(active),
     shadow: resultText(other),
   };
+}
+
+/** The same patch from a policy with another name is no difference. */
+function isSameResponse(one: ReviewAnswer, other: ReviewAnswer): boolean {
+  if (one.body === other.body) return true;
+  if (!one.subject?.patches || !other.subject?.patches) return false;
+
+  const withoutNames = ({ body = '{}' }: ReviewAnswer): string =>
+    JSON.stringify(JSON.parse(body, (key, value: unknown) => (key === PATCHES_ANNOTATION ? undefined : value)));
+  return withoutNames(one) === withoutNames(other);
 }
 
 /** `allowed`, `allowed, 2 changes, 1 warning`, `denied (Invalid)`, `undecided`. */

@@ -1,5 +1,6 @@
 /** The log: records, one line of JSON each. They hold no objects of a cluster and no secrets. */
-import type { Decision } from '#engine/policy';
+import type { Decision, ExceptedMutation } from '#engine/policy';
+import type { PolicyPatch } from '#runtime/review';
 import type { Waited } from './waits.ts';
 
 export type LogRecord =
@@ -26,12 +27,18 @@ export interface ReviewSubject {
   readonly resource: string;
   readonly namespace?: string;
   readonly name?: string;
+  /** The object's topmost known controller, as `Deployment/web`. Set only if a policy had something to say. */
+  readonly workload?: string;
   readonly dryRun?: true;
   readonly allowed?: boolean;
   readonly status?: number;
   readonly reason?: string;
   /** Number of operations of the patch. */
   readonly operations?: number;
+  /** The policies that made the patch. */
+  readonly patches?: readonly PolicyPatch[];
+  /** The mutating policies that an exception has left out. */
+  readonly excepted?: readonly Pick<ExceptedMutation, 'policy' | 'exception' | 'expires'>[];
   readonly warnings?: number;
   /** Why policies denied, warned, failed an audit or could not be evaluated. */
   readonly decisions?: readonly Omit<Decision, 'detail'>[];
@@ -114,9 +121,12 @@ export function cutText(text: string): string {
 
 /** A record as one line of JSON, with its time first. Long texts are cut. */
 export function logLine(record: LogRecord, now: number): string {
-  return JSON.stringify({ time: new Date(now).toISOString(), ...record }, (_key, value: unknown) =>
-    typeof value === 'string' ? cutText(value) : value,
-  );
+  const timed = { time: new Date(now).toISOString(), ...record };
+
+  // A replacer makes `stringify` several times slower, and a short line has nothing to cut.
+  const line = JSON.stringify(timed);
+  if (line.length <= MAX_TEXT) return line;
+  return JSON.stringify(timed, (_key, value: unknown) => (typeof value === 'string' ? cutText(value) : value));
 }
 
 export function stackOf(error: unknown): string {

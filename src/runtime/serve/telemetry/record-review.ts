@@ -8,7 +8,7 @@ import type { Result } from './metrics.ts';
 export function recordReview(instance: Instance, review: ReviewRequest, answer: ReviewResult): void {
   const { clusters, expectedClusters, metrics, violations, log, now } = instance;
   const { cluster, phase, entry, routing, arrivedAt, waits } = review;
-  const { rejection, subject, matched = [], served } = answer;
+  const { rejection, subject, matched = [], served, username } = answer;
 
   // Only clusters that exist are counted and logged: anybody can make up names.
   const exists = clusters.peek(cluster)?.document || expectedClusters.includes(cluster);
@@ -34,7 +34,8 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
   } as const;
   log(waits.addedTo(record));
 
-  violations?.add(cluster, { ...subject, matched, ...(rejection ? { undecided: rejection.message } : {}) });
+  const undecided = rejection && { undecided: rejection.message };
+  violations?.add(cluster, { ...subject, matched, username, revision: served?.revision, ...undecided });
 }
 
 /** A postponed call has no verdict yet, so it is counted apart from the reviews. */

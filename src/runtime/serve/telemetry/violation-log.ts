@@ -10,21 +10,26 @@
  * and only the counts of repetitions wait. That too is bounded (`write-allowance.ts`). The batch that reaches the bound
  * is marked as `throttled`, because nothing may be left to say that later records were lost.
  *
+ * **Patches** go along with any batch. A frozen instance never writes for them during a review: without another batch
+ * they wait for a call that no user waits for, such as a sender's. A batch that has no other news may take only some of
+ * the hour's keys.
+ *
  * Only plain values are kept between requests, and each write belongs to the request that begins it: on Workers, a
  * request must not wait for a promise of another one.
  */
 
-import type { Decision } from '#engine/policy';
 import { timeSince } from '#engine/values';
 import {
   type BundleStore,
   encodeViolations,
+  joinRecords,
   VIOLATION_SLOTS,
   type Violation,
   type ViolationBatch,
   violationsKey,
 } from '#runtime/bundle';
-import type { ReviewSubject } from './log.ts';
+import { createPendingPatches } from './pending-patches.ts';
+import { patchesOf, type ReviewRecord, violationsOf } from './review-records.ts';
 import { createStoredRecords } from './stored-records.ts';
 import { createWriteAllowance, type WriteAllowance } from './write-allowance.ts';
 
@@ -38,11 +43,6 @@ export interface ViolationLogOptions {
   readonly onLoss: (cluster: string, count: number, message: string) => void;
 }
 
-export interface ReviewRecord extends Partial<ReviewSubject> {
-  /** The policies that were evaluated. */
-  readonly matched: readonly string[];
-}
-
 export interface ViolationLog {
   add(cluster: string, review: ReviewRecord): void;
   /**
@@ -51,10 +51,10 @@ export interface ViolationLog {
    */
   settle(cluster: string): Promise<void>;
   /**
-   * Writes the overdue news of some clusters. A frozen instance has no timers, so each of its calls does that. Never
-   * rejects.
+   * Writes the overdue news of some clusters. A frozen instance has no timers, so each of its calls does that. Patches
+   * count as news only with `isUnhurried`. Never rejects.
    */
-  catchUp(): Promise<void>;
+  catchUp(isUnhurried?: boolean): Promise<void>;
   /** Writes everything now. Never rejects. */
   flush(): Promise<void>;
 }
@@ -71,6 +71,8 @@ const MAX_TEXT = 4_000_000;
  * How many keys a batch tries. A Worker has few calls to spare. Frozen instances write more, so fewer keys are free.
  */
 const MAX_ATTEMPTS = { running: 5, frozen: 12 };
+/** The keys of an hour that a batch with only patches may take. One instance needs 180. */
+const PATCH_SLOTS = VIOLATION_SLOTS / 4;
 /** The most clusters that one call catches up on. */
 const MAX_CATCH_UP = 8;
 
@@ -98,12 +100,13 @@ interface PendingBatch {
 export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLogOptions): ViolationLog {
   const clusters = new Map<string, PendingBatch>();
   const stored = createStoredRecords();
+  const patches = createPendingPatches();
   let textLength = 0;
 
   const count = (collected: PendingBatch, key: string, violation: Violation): void => {
     const known = collected.violations.get(key);
     const fits = collected.textLength + key.length <= MAX_BATCH_TEXT && textLength + key.length <= MAX_TEXT;
-    if (known) collected.violations.set(key, { ...known, count: known.count + 1 });
+    if (known) collected.violations.set(key, joinRecords(known, violation));
     else if (fits) {
       collected.violations.set(key, violation);
       collected.textLength += key.length;
@@ -134,32 +137,39 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
   };
 
   /** False if the keys that it tried are taken. */
-  const putBatch = async (cluster: string, time: number, batch: ViolationBatch): Promise<boolean> => {
+  const putBatch = async (cluster: string, time: number, batch: ViolationBatch, slots: number): Promise<boolean> => {
     const bytes = await encodeViolations(batch);
     for (let attempt = 0; attempt < MAX_ATTEMPTS[isFrozen ? 'frozen' : 'running']; attempt++) {
-      const slot = String(Math.floor(Math.random() * VIOLATION_SLOTS)).padStart(4, '0');
+      const slot = String(Math.floor(Math.random() * slots)).padStart(4, '0');
       if ((await store.putIfAbsent(violationsKey(cluster, time, slot), bytes)).kind === 'stored') return true;
     }
     return false;
   };
 
-  const write = async (cluster: string, collected: PendingBatch): Promise<void> => {
+  const write = async (cluster: string, collected: PendingBatch, isLast = false): Promise<void> => {
     if (collected.reviews === 0) return;
     if (isFrozen && isUrgent(collected)) collected.allowance.spend();
 
     const time = now();
     const keys = [...collected.violations.keys()];
-    const batch = { ...take(collected), ...(collected.allowance.isEmpty() && { throttled: 1 }) };
-    const failure = await putBatch(cluster, time, batch).then(
+    const slots = patches.has(cluster) && !collected.hasNews && !isLast ? PATCH_SLOTS : VIOLATION_SLOTS;
+    const batch = {
+      ...take(collected),
+      ...patches.take(cluster),
+      ...(collected.allowance.isEmpty() && { throttled: 1 }),
+    };
+    const failure = await putBatch(cluster, time, batch, slots).then(
       (isStored) => (isStored ? undefined : HOUR_IS_FULL),
       (error: unknown) => (error instanceof Error ? error.message : String(error)),
     );
 
-    if (failure !== undefined) onLoss(cluster, giveBack(collected, batch), failure);
-    else if (isFrozen) for (const key of keys) stored.add(cluster, key, time);
+    if (failure !== undefined) {
+      patches.add(cluster, batch);
+      onLoss(cluster, giveBack(collected, batch), failure);
+    } else if (isFrozen) for (const key of keys) stored.add(cluster, key, time);
   };
 
-  const untilDueMs = ({ hasNews, writtenAt }: PendingBatch): number =>
+  const untilDueMs = ({ writtenAt }: PendingBatch, hasNews: boolean): number =>
     (hasNews ? PAUSE_MS : QUIET_PAUSE_MS) - timeSince(writtenAt, now());
 
   return {
@@ -182,27 +192,30 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
         count(collected, key, { time, ...violation, count: 1 });
         collected.hasNewRecord ||= !stored.has(cluster, key, now());
       }
+      patches.add(cluster, { patches: patchesOf(review).map((patch) => ({ time, ...patch, count: 1 })) });
     },
     async settle(cluster) {
       const collected = clusters.get(cluster);
       if (!collected) return;
 
-      const pauseMs = untilDueMs(collected);
+      const hasNews = collected.hasNews || (!isFrozen && patches.has(cluster));
+      const pauseMs = untilDueMs(collected, hasNews);
       if (pauseMs <= 0 || (isFrozen && isUrgent(collected))) return write(cluster, collected);
-      if (isFrozen || !collected.hasNews || collected.awaitedUntil >= now()) return;
+      if (isFrozen || !hasNews || collected.awaitedUntil >= now()) return;
 
       collected.awaitedUntil = now() + pauseMs;
       await elapsed(pauseMs);
       await write(cluster, collected);
     },
-    async catchUp() {
-      const overdue = [...clusters].filter(
-        ([, collected]) => collected.hasNews && collected.reviews > 0 && untilDueMs(collected) <= 0,
-      );
+    async catchUp(isUnhurried = false) {
+      const overdue = [...clusters].filter(([cluster, collected]) => {
+        const hasNews = collected.hasNews || (isUnhurried && patches.has(cluster));
+        return hasNews && collected.reviews > 0 && untilDueMs(collected, hasNews) <= 0;
+      });
       await Promise.all(overdue.slice(0, MAX_CATCH_UP).map(([cluster, collected]) => write(cluster, collected)));
     },
     async flush() {
-      await Promise.all([...clusters].map(([cluster, collected]) => write(cluster, collected)));
+      await Promise.all([...clusters].map(([cluster, collected]) => write(cluster, collected, true)));
     },
   };
 }
@@ -233,40 +246,6 @@ function addMatches({ matched }: PendingBatch, policy: string, times: number): b
   const before = matched.get(policy);
   matched.set(policy, (before ?? 0) + times);
   return before === undefined;
-}
-
-/** Strongest first. */
-const ACTIONS: readonly Decision['action'][] = ['Deny', 'Error', 'Warn', 'Audit'];
-
-/**
- * The violations of a review. A binding can deny, warn and audit with one message: only its strongest action counts.
- */
-function violationsOf(review: ReviewRecord): readonly Omit<Violation, 'time' | 'count'>[] {
-  const { operation = '', resource = '', namespace, name, decisions = [], undecided } = review;
-  const request = {
-    operation,
-    resource,
-    ...(namespace === undefined ? {} : { namespace }),
-    ...(name === undefined ? {} : { name }),
-  };
-
-  const strongest = new Map<string, Omit<Violation, 'time' | 'count'>>();
-  if (undecided !== undefined) strongest.set('', { policy: '', action: 'Undecided', message: undecided, ...request });
-
-  for (const action of ACTIONS) {
-    for (const { policy, binding, check, message } of decisions.filter((decision) => decision.action === action)) {
-      const key = JSON.stringify([policy, binding, check, message]);
-      if (strongest.has(key)) continue;
-
-      const source = {
-        policy,
-        ...(binding === undefined ? {} : { binding }),
-        ...(check === undefined ? {} : { check }),
-      };
-      strongest.set(key, { ...source, action, message, ...request });
-    }
-  }
-  return [...strongest.values()];
 }
 
 /** Waits, without keeping a process alive. */

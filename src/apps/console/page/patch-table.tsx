@@ -1,0 +1,53 @@
+/** What mutating policies changed, by workload and policy. */
+import type { WorkloadPatches } from '#fleet/report';
+import { TableHead } from './table-head.tsx';
+import { Words } from './words.tsx';
+
+const COLUMNS = ['Requests', 'Action', 'Mutation', 'Cluster', 'Workload', 'Last seen (UTC)', 'Paths'];
+
+/** More are too many to look at. */
+const MOST_ROWS = 100;
+
+export function PatchTable({ rows }: { readonly rows: readonly WorkloadPatches[] }) {
+  return (
+    <section class="card" aria-label="Patches">
+      <table>
+        <TableHead columns={COLUMNS} />
+        <tbody>
+          {rows.slice(0, MOST_ROWS).map((row) => (
+            <Row key={JSON.stringify(row)} row={row} />
+          ))}
+        </tbody>
+      </table>
+      {rows.length > MOST_ROWS && <p class="hint">And {rows.length - MOST_ROWS} more patches.</p>}
+    </section>
+  );
+}
+
+function Row({ row }: { readonly row: WorkloadPatches }) {
+  const { cluster, namespace, workload, policy, exception, paths, last, count } = row;
+  return (
+    <tr>
+      <td>{count}</td>
+      <td>
+        <span class="badge info">{exception === undefined ? 'patched' : 'excepted'}</span>
+      </td>
+      <td>
+        <Words text={policy} />
+      </td>
+      <td>
+        <Words text={cluster} />
+      </td>
+      <td>
+        <Words text={namespace === undefined ? workload : `${workload} in ${namespace}`} />
+      </td>
+      <td>
+        <time dateTime={last}>{last.slice(0, 16).replace('T', ' ')}</time>
+      </td>
+      <td>
+        <Words text={exception === undefined ? paths.join(', ') : `none, by the exception ${exception}`} />
+      </td>
+      <td />
+    </tr>
+  );
+}

@@ -1,0 +1,60 @@
+/** What the records say about one object and its Pods. */
+import { notedExceptions } from '#engine/policy';
+import { order } from '#engine/values';
+import type { PatchRecord, RequestRecord, Violation } from '#runtime/bundle';
+import { type AskedObject, concerns } from './asked-object.ts';
+import type { ClusterViolations } from './summary.ts';
+
+/** Equal requests of one day and revision, and what one policy did about them. */
+export interface ObjectEvent extends Omit<RequestRecord, 'time' | 'last'> {
+  /** The last of these requests and the first, RFC 3339. */
+  readonly time: string;
+  readonly firstTime: string;
+  readonly cluster: string;
+  /** `failed` is an error of the policy. It denies, unless the policy ignores failures. */
+  readonly result: 'denied' | 'failed' | 'undecided' | 'warned' | 'audited' | 'patched' | 'excepted';
+  readonly message: string;
+  readonly binding?: string;
+  readonly check?: string;
+  readonly paths?: readonly string[];
+  readonly exceptions?: readonly string[];
+}
+
+const RESULTS: Readonly<Record<Violation['action'], ObjectEvent['result']>> = {
+  Deny: 'denied',
+  Error: 'failed',
+  Undecided: 'undecided',
+  Warn: 'warned',
+  Audit: 'audited',
+};
+
+/** Those of all namespaces, the newest first. The clusters must be read with `isDetailed`. */
+export function eventsOf(clusters: readonly ClusterViolations[], asked: AskedObject): readonly ObjectEvent[] {
+  const isOwn = (record: RequestRecord): boolean => concerns(asked, record);
+  const events = clusters.flatMap(({ cluster, batch: { violations, patches = [] } }) => [
+    ...violations.filter(isOwn).map((violation) => ofViolation(cluster, violation)),
+    ...patches.filter(isOwn).map((patch) => ofPatch(cluster, patch)),
+  ]);
+  return events.sort((a, b) => order(b.time, a.time));
+}
+
+function ofViolation(cluster: string, { time, last = time, action, ...rest }: Violation): ObjectEvent {
+  // In the record of an older function a message can imitate the note of an exception, so it does not count in a denial.
+  const exceptions = action === 'Warn' || action === 'Audit' ? notedExceptions(rest.message) : [];
+  const head = { time: last, firstTime: time, cluster };
+  return exceptions.length > 0
+    ? { ...head, result: 'excepted', ...rest, exceptions }
+    : { ...head, result: RESULTS[action], ...rest };
+}
+
+function ofPatch(cluster: string, patch: PatchRecord): ObjectEvent {
+  const { time, last = time, paths, morePaths, exception, expires, ...rest } = patch;
+  const head = { time: last, firstTime: time, cluster };
+  if (exception !== undefined) {
+    const message = `did not run (exception '${exception}' until ${expires})`;
+    return { ...head, result: 'excepted', ...rest, message, exceptions: [exception] };
+  }
+
+  const changed = [...paths, ...(morePaths ? [`and ${morePaths} more`] : [])].join(', ') || 'the object';
+  return { ...head, result: 'patched', ...rest, message: `changed ${changed}`, paths };
+}

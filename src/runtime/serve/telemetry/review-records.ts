@@ -1,0 +1,75 @@
+/** What the store keeps of one review. Anybody who may read the store sees that, so it has no user name. */
+import { type Decision, keepingNote } from '#engine/policy';
+import type { PatchRecord, RequestRecord, Violation } from '#runtime/bundle';
+import type { ReviewSubject } from './log.ts';
+import { withoutUsername } from './without-username.ts';
+
+export interface ReviewRecord extends Partial<ReviewSubject> {
+  /** The policies that were evaluated. */
+  readonly matched: readonly string[];
+  readonly revision?: number | undefined;
+  /** Who sent the request. */
+  readonly username?: string | undefined;
+}
+
+/** A record of one request, which is equal for its repetitions. */
+export type Uncounted<Record extends RequestRecord> = Omit<Record, 'time' | 'last' | 'count'>;
+
+/** Strongest first. */
+const ACTIONS: readonly Decision['action'][] = ['Deny', 'Error', 'Warn', 'Audit'];
+
+/** A binding can deny, warn and audit with one message: only its strongest action counts. */
+export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation>[] {
+  const { decisions = [], undecided, username } = review;
+  if (decisions.length === 0 && undecided === undefined) return [];
+
+  const request = requestOf(review, review.name);
+  const anonymous = (message: string): string => keepingNote(message, (text) => withoutUsername(text, username));
+
+  const strongest = new Map<string, Uncounted<Violation>>();
+  if (undecided !== undefined)
+    strongest.set('', { policy: '', action: 'Undecided', message: anonymous(undecided), ...request });
+
+  for (const action of ACTIONS) {
+    for (const { policy, binding, check, message } of decisions.filter((decision) => decision.action === action)) {
+      const key = JSON.stringify([policy, binding, check, message]);
+      if (strongest.has(key)) continue;
+
+      const source = {
+        policy,
+        ...(binding === undefined ? {} : { binding }),
+        ...(check === undefined ? {} : { check }),
+      };
+      strongest.set(key, { ...source, action, message: anonymous(message), ...request });
+    }
+  }
+  return [...strongest.values()];
+}
+
+/** One for each mutating policy that changed the object, or that an exception has left out. */
+export function patchesOf(review: ReviewRecord): readonly Uncounted<PatchRecord>[] {
+  const { patches = [], excepted = [], workload, resource, name, username } = review;
+  if (patches.length + excepted.length === 0) return [];
+
+  const request = requestOf(review, workload !== undefined && resource === 'pods' ? undefined : name);
+  return [
+    ...patches.map((patch) => ({
+      ...patch,
+      paths: patch.paths.map((path) => withoutUsername(path, username)),
+      ...request,
+    })),
+    ...excepted.map((one) => ({ ...one, paths: [], ...request })),
+  ];
+}
+
+function requestOf(review: ReviewRecord, name: string | undefined): Omit<Uncounted<RequestRecord>, 'policy'> {
+  const { operation = '', resource = '', namespace, workload, revision } = review;
+  return {
+    operation,
+    resource,
+    ...(namespace === undefined ? {} : { namespace }),
+    ...(name === undefined ? {} : { name }),
+    ...(workload === undefined ? {} : { workload }),
+    ...(revision === undefined ? {} : { revision }),
+  };
+}

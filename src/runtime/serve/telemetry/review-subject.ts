@@ -1,0 +1,59 @@
+/** What the log says of a request and its outcome. Texts are cut here already, because this goes from thread to thread. */
+import type { AdmissionRequest } from '#engine/kubernetes';
+import { keepingNote, type Outcome, workloadsOf } from '#engine/policy';
+import { stringAt } from '#engine/values';
+import { policyPatches } from '#runtime/review';
+import { cutText, type ReviewSubject } from './log.ts';
+
+export function subjectOf(request: AdmissionRequest): ReviewSubject {
+  const { uid, operation, resource, subResource, namespace, object, dryRun } = request;
+  const prefix = stringAt(object, 'metadata', 'generateName');
+  // The API server sends no name when it makes one: `web-7d9f8c6b5-*` tells at least whose Pod it is.
+  const name = request.name || (prefix === '' ? '' : `${prefix}*`);
+  const group = resource.group === '' ? '' : `.${resource.group}`;
+  return {
+    uid: cutText(uid),
+    operation,
+    resource: cutText(`${resource.resource}${group}${subResource ? `/${subResource}` : ''}`),
+    ...(namespace ? { namespace: cutText(namespace) } : {}),
+    ...(name ? { name: cutText(name) } : {}),
+    ...(dryRun ? { dryRun } : {}),
+  };
+}
+
+/** So many decisions of one review are logged and counted. */
+const MAX_DECISIONS = 50;
+
+export function resultOf(request: AdmissionRequest, outcome: Outcome): Partial<ReviewSubject> {
+  const { verdict, patch, decisions, excepted } = outcome;
+  const { allowed, status, warnings } = verdict;
+  const shown = decisions.slice(0, MAX_DECISIONS);
+  const patches = policyPatches(outcome);
+  const isNotable = decisions.length > 0 || patches.length > 0 || excepted !== undefined;
+
+  return {
+    ...(isNotable && workloadIn(request)),
+    allowed,
+    ...(status?.code === undefined ? {} : { status: status.code }),
+    ...(status?.reason ? { reason: status.reason } : {}),
+    ...(patch.length > 0 ? { operations: patch.length } : {}),
+    ...(patches.length > 0 ? { patches } : {}),
+    ...(excepted ? { excepted: oncePerPolicy(excepted) } : {}),
+    ...(warnings.length > 0 ? { warnings: warnings.length } : {}),
+    ...(shown.length > 0
+      ? { decisions: shown.map(({ detail: _, ...one }) => ({ ...one, message: keepingNote(one.message, cutText) })) }
+      : {}),
+    ...(shown.length < decisions.length ? { moreDecisions: decisions.length - shown.length } : {}),
+  };
+}
+
+export function workloadIn({ object, oldObject, kind }: AdmissionRequest): Pick<ReviewSubject, 'workload'> {
+  const top = workloadsOf(object ?? oldObject ?? null, kind.kind, true).at(-1);
+  return top ? { workload: cutText(`${top.kind}/${top.name}`) } : {};
+}
+
+function oncePerPolicy(excepted: NonNullable<Outcome['excepted']>): NonNullable<ReviewSubject['excepted']> {
+  return [
+    ...new Map(excepted.map(({ policy, exception, expires }) => [policy, { policy, exception, expires }])).values(),
+  ];
+}
