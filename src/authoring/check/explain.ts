@@ -7,6 +7,7 @@ import type { Application } from '#compiler/explain';
 import { InputError } from '#engine/diagnostics';
 import { assumptionNote } from './assumed-namespace.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge.ts';
+import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { json, patchFields, skippedRow } from './reports.ts';
 import { exitCodeFor, isSkipped, type Result, reportCopy, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
@@ -21,11 +22,19 @@ interface Story {
   readonly admission: Admission | undefined;
 }
 
-/** With `isWhole`, policies without an objection show their expressions too. Rejects with `InputError`. */
+interface ExplainOptions {
+  readonly format: string;
+  /** Policies without an objection show their expressions too. */
+  readonly isWhole: boolean;
+  /** Only its subject is explained, and compared with its line of the log. */
+  readonly replay?: Replay | undefined;
+}
+
+/** Rejects with `InputError`. */
 export async function explainObjects(
   targets: Targets,
   policies: PolicySet,
-  { format, isWhole }: { readonly format: string; readonly isWhole: boolean },
+  { format, isWhole, replay }: ExplainOptions,
   io: Io,
 ): Promise<ExitCode> {
   if (format !== 'text' && format !== 'json') throw new InputError('--explain writes text or json');
@@ -41,9 +50,11 @@ export async function explainObjects(
   const rows: object[] = [];
   const statuses = new Set<Status>();
   const assumed = assumptionNote(io);
-  for await (const subject of targets.subjects()) {
+  for await (const subject of replay ? [replay.subject] : targets.subjects()) {
     const result = await judge(subject);
-    if (format === 'json') rows.push(rowOf(reportCopy(result, policies), stories.splice(0)));
+    const comparison = replay && compareReplay(replay, stories);
+    if (comparison && format === 'text') io.out(`${comparisonLines(comparison).join('\n')}\n`);
+    if (format === 'json') rows.push({ ...comparison, ...rowOf(reportCopy(result, policies), stories.splice(0)) });
     else io.out(`${statuses.size === 0 ? '' : '\n\n'}${linesOf(result, stories.splice(0), isWhole, io).join('\n')}\n`);
     statuses.add(statusOf(result));
     assumed.add(result);

@@ -20,7 +20,15 @@ export { judgeFor, type PolicySet } from './judge.ts';
 export { judgeBoth } from './judge-both.ts';
 export { LEFT_OUT, refuseLeftOut, withoutPrivateValues } from './left-out.ts';
 export { leftOutEngine, refuseRead } from './left-out-engine.ts';
-export { type LoggedReview, readLogLine, subjectsOfLine, targetOfLine, withoutObject } from './log-line.ts';
+export {
+  type LoggedReview,
+  loggedLines,
+  readLogLine,
+  storedSubjectsOfLine,
+  subjectOfLine,
+  subjectsOfLine,
+  withoutObject,
+} from './log-line.ts';
 export { meantPath } from './misspelt-path.ts';
 export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
 export { printManifests } from './print-manifests.ts';

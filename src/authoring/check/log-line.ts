@@ -3,10 +3,11 @@
 import { readDocument, readText } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { podOf } from '#authoring/simulate';
-import { getObjects } from '#cluster-client';
+import { getObjects, resourceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { builtinResource, parseApiVersion } from '#engine/kubernetes';
-import { isList, isObject, type JsonObject, own, stringAt } from '#engine/values';
+import { BUILTIN_RESOURCES, builtinResource, parseApiVersion } from '#engine/kubernetes';
+import { isNamedAfter, type NamedObject, withSampleSuffix, workloadByName } from '#engine/policy';
+import { isObject, type JsonObject, objectsAt, own, stringAt } from '#engine/values';
 import { isSkipped, type ObjectToJudge } from './results.ts';
 import type { Targets } from './targets.ts';
 
@@ -15,50 +16,95 @@ export interface LoggedReview {
   readonly resource: string;
   /** Empty for objects without a namespace. */
   readonly namespace: string;
-  /** Empty when the API server made the name later. */
+  /** Empty, or `<generateName>*`, when the API server made the name later. */
   readonly name: string;
+  /** The object's controller, if the line names it. */
+  readonly workload?: NamedObject;
   readonly operation: string;
   /** The bundle that decided. */
   readonly digest: string;
-  /** `privileged-containers: Deny: …` */
-  readonly decisions: readonly string[];
+  /** These four are empty if the line lacks them. `result` is `allowed`, `denied`, `unavailable` or `invalid`. */
+  readonly time: string;
+  readonly cluster: string;
+  readonly phase: string;
+  readonly result: string;
+  readonly revision?: number;
+  readonly decisions: readonly Readonly<Record<'policy' | 'check' | 'action' | 'message', string>>[];
+  /** Older functions only say that there was a patch. */
+  readonly isPatched: boolean;
+  readonly patchedBy: readonly string[];
+  /** All that the line says about its result: `privileged-containers: Deny: …`. */
+  readonly reasons: readonly string[];
 }
 
 /** Reads a line that is given itself, or is in a file. Throws `InputError`. */
 export async function readLogLine(given: string, io: Io): Promise<LoggedReview> {
   const text = given.trimStart().startsWith('{') ? given : await readText(given, io);
-  const [line = '', ...more] = text.trim().split('\n');
+  const [written = '', ...more] = text.trim().split('\n');
   if (more.length > 0) throw new InputError('--decision takes one line of the log; choose it with grep or jq');
-  const record = readDocument('--decision', line);
+  const record = readDocument('--decision', written);
   if (!isObject(record) || stringAt(record, 'event') !== 'review' || stringAt(record, 'resource') === '')
     throw new InputError('--decision takes a line of the log with `"event":"review"`');
-  const decisions = own(record, 'decisions');
-  const resource = stringAt(record, 'resource');
-  if (resource.includes('/'))
-    throw new InputError(
-      `no cluster keeps the objects of \`${resource}\`; write the request as a test, and run \`postern test\``,
-    );
+
+  const line = loggedReview(record);
+  const { resource } = line;
+  if (resource.includes('/')) {
+    const fix = `no cluster keeps the objects of \`${resource}\`; write the request as a test, and run \`postern test\``;
+    throw new InputError([oneLine(fix), ...loggedLines(line)].join('\n'));
+  }
   if (!/^[a-z\d][a-z\d.-]*$/.test(resource))
     throw new InputError(oneLine(`--decision: \`${resource}\` is not the name of a resource`));
-  return {
-    resource,
-    namespace: stringAt(record, 'namespace'),
-    name: stringAt(record, 'name'),
-    operation: stringAt(record, 'operation'),
-    digest: stringAt(record, 'digest'),
-    decisions: (isList(decisions) ? decisions.filter(isObject) : []).map(
-      (one) => `${stringAt(one, 'policy')}: ${stringAt(one, 'action')}: ${stringAt(one, 'message')}`,
+  return line;
+}
+
+function loggedReview(record: JsonObject): LoggedReview {
+  const texts = <Key extends string>(object: JsonObject, ...keys: readonly Key[]) =>
+    Object.fromEntries(keys.map((key) => [key, stringAt(object, key)])) as Record<Key, string>;
+  const decisions = objectsAt(record, 'decisions').map((one) => texts(one, 'policy', 'check', 'action', 'message'));
+  const patches = objectsAt(record, 'patches');
+  const [, kind, name] = /^([^/]+)\/(.+)$/.exec(stringAt(record, 'workload')) ?? [];
+  const revision = own(record, 'revision');
+
+  const reasons = [
+    ...decisions.map(({ policy, action, message }) => `${policy}: ${action}: ${message}`),
+    ...patches.map((one) => `${stringAt(one, 'policy')}: changed ${[own(one, 'paths') ?? []].flat().join(', ')}`),
+    ...objectsAt(record, 'excepted').map(
+      (one) => `${stringAt(one, 'policy')}: did not run (exception '${stringAt(one, 'exception')}')`,
     ),
+    stringAt(record, 'undecided') || stringAt(record, 'message'),
+  ];
+
+  return {
+    ...texts(record, 'resource', 'namespace', 'name', 'operation', 'digest', 'time', 'cluster', 'phase', 'result'),
+    ...(kind !== undefined && name !== undefined && { workload: { kind, name } }),
+    ...(typeof revision === 'number' && { revision }),
+    decisions,
+    isPatched: own(record, 'operations') !== undefined,
+    patchedBy: patches.map((one) => stringAt(one, 'policy')),
+    reasons: reasons.filter(Boolean),
   };
 }
 
-/** Narrows targets to the one object that a line is about, or the workload of its Pod. Throws `InputError`. */
-export async function targetOfLine(
-  line: LoggedReview,
-  targets: Targets,
-  user: string | undefined,
-  io: Io,
-): Promise<Targets> {
+/** The line's own verdict and reasons, for a terminal. */
+export function loggedLines(line: LoggedReview): readonly string[] {
+  const { result, isPatched, time, cluster, revision, operation, reasons } = line;
+  const circumstances = [
+    `${result || 'no result'}${isPatched ? ' with a patch' : ''}`,
+    time && `at ${time}`,
+    cluster && `in ${cluster}`,
+    revision !== undefined && `by revision ${revision}`,
+  ];
+  return [
+    oneLine(`Logged: ${circumstances.filter(Boolean).join(' ')}`),
+    ...[`${operation} of ${objectText(line)}`, ...reasons].map((text) => `  ${oneLine(text)}`),
+  ];
+}
+
+/**
+ * The one object that a line is about, or else the workload of its Pod. For an update, the cluster's object is the old one, unless
+ * `--old` has it. Throws `InputError`.
+ */
+export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io): Promise<ObjectToJudge> {
   let found: ObjectToJudge | undefined;
   for await (const one of targets.subjects()) {
     if (isSkipped(one)) {
@@ -66,27 +112,40 @@ export async function targetOfLine(
     } else if (isObjectOf(line, one.object)) {
       found = one;
       break;
-    } else if (line.resource === 'pods' && podOf(one.object)) found ??= one;
+    } else if (line.resource === 'pods' && podOf(one.object) && (!found || isWorkloadOf(line, one.object))) found = one;
   }
   if (!found) throw new InputError(oneLine(`found no ${objectText(line)} among the objects`));
-  io.err(`${missingIn(line, found, user)}\n`);
-  const subject: ObjectToJudge = {
-    ...(line.namespace === '' ? {} : { target: { namespace: line.namespace, isRequired: false } }),
+
+  const { namespace, name, operation } = line;
+  const lacksOld = operation === 'UPDATE' && found.place && !found.oldObject && isObjectOf(line, found.object);
+  const oldObject = lacksOld && (await targets.storedObject({ kind: stringAt(found.object, 'kind'), namespace, name }));
+  return {
+    ...(namespace === '' ? {} : { target: { namespace, isRequired: false } }),
     ...found,
-    ...(line.operation === 'DELETE' ? { isDeleted: true } : {}),
+    ...(oldObject && { oldObject }),
+    ...(operation === 'DELETE' ? { isDeleted: true } : {}),
   };
-  return { ...targets, subjects: () => [subject] };
 }
 
-/** What a story has to assume, because the log does not have it. */
-function missingIn({ operation }: LoggedReview, { oldObject }: ObjectToJudge, user: string | undefined): string {
-  const assumed = [
-    ...(user === undefined ? ['the user is `tester`, unless you give --as'] : []),
-    ...(operation === 'UPDATE' && !oldObject
-      ? ['the object is new, unless you give --old with what it was before']
-      : []),
-  ];
-  return `the log does not have everything${assumed.length === 0 ? '' : `: ${assumed.join('; ')}`}`;
+function isWorkloadOf({ workload, name }: LoggedReview, object: JsonObject): boolean {
+  const candidate = { kind: stringAt(object, 'kind'), name: stringAt(object, 'metadata', 'name') };
+  if (workload) return workload.kind === candidate.kind && workload.name === candidate.name;
+  return isNamedAfter([candidate], 'pods', withSampleSuffix(name));
+}
+
+/** The object of a line in a cluster. A Pod that was denied, or has no name in the log, is not there: then its workload. */
+export async function storedSubjectsOfLine(
+  line: LoggedReview,
+  context: string,
+  io: Io,
+): Promise<readonly ObjectToJudge[]> {
+  const { resource, namespace, name, workload } = line;
+  const own = name.endsWith('*') ? [] : await subjectsOfLine(line, context, io);
+  if (own.length > 0 || resource !== 'pods') return own;
+
+  const owner = workload ?? workloadByName({ kind: 'Pod', name: withSampleSuffix(name) });
+  const known = BUILTIN_RESOURCES.find(({ kind }) => kind === owner.kind && kind !== 'Pod');
+  return known ? subjectsOfLine({ resource: resourceText(known), namespace, name: owner.name }, context, io) : [];
 }
 
 /** The object as it is in a cluster now. */
@@ -104,13 +163,12 @@ export function subjectsOfLine(
 
 /** What the log says, and how to get the object that it does not have. */
 export function withoutObject(line: LoggedReview): InputError {
-  const { resource, namespace, name, decisions } = line;
+  const { resource, namespace, name } = line;
   const place = namespace === '' ? [] : ['-n', namespace];
   // The name of a Role can look like a flag.
   const chosen = name.startsWith('-') ? `--field-selector=metadata.name=${name}` : name || '<name>';
   const lines = [
-    oneLine(`${line.operation} of ${objectText(line)}`),
-    ...decisions.map((text) => `  ${oneLine(text)}`),
+    ...loggedLines(line),
     'The log has no objects. Give the manifest too, or --context to take the object from the cluster, or:',
     `  ${shellCommand(['kubectl', 'get', resource, chosen, ...place])} -o yaml | postern check --explain --decision <line> -`,
   ];
@@ -126,7 +184,7 @@ function isObjectOf({ resource, namespace, name }: LoggedReview, object: JsonObj
   const known = kind && builtinResource({ ...kind, kind: stringAt(object, 'kind') });
   return (
     (!known || resource === (known.group === '' ? known.resource : `${known.resource}.${known.group}`)) &&
-    (name === '' || name === stringAt(object, 'metadata', 'name')) &&
+    ['', stringAt(object, 'metadata', 'name'), `${stringAt(object, 'metadata', 'generateName')}*`].includes(name) &&
     (stringAt(object, 'metadata', 'namespace') || namespace) === namespace
   );
 }

@@ -31,6 +31,8 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   facts(needed: FactsScope): Promise<FactSource>;
   /** By default, all objects that a policy could match. */
   readonly subjects?: readonly ObjectToJudge[] | undefined;
+  /** The objects of `paths` are judged, with the facts of this cluster. */
+  readonly isOnlyContext?: boolean;
 }
 
 export interface Targets {
@@ -54,7 +56,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const { paths, cluster, namespace } = options;
   if (paths.length === 0 && !cluster)
     throw new InputError('give files or folders, `-` for standard input, or --context');
-  if (paths.length > 0 && cluster)
+  if (paths.length > 0 && cluster && !cluster.isOnlyContext)
     throw new InputError('--context reads the objects of the cluster: give either that or files');
   requireTargetOptions(options);
   const user = userOf(options.user, options.groups);
@@ -66,12 +68,13 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   return {
     user,
     async *subjects() {
-      const all = cluster ? (cluster.subjects ?? subjectsInCluster(cluster, namespace, sets, io)) : repository();
+      const judged = cluster?.isOnlyContext ? undefined : cluster;
+      const all = judged ? (judged.subjects ?? subjectsInCluster(judged, namespace, sets, io)) : repository();
       for await (const one of all) {
         const oldObject = isSkipped(one) ? undefined : before.get(identityOf(one));
         yield oldObject ? { ...one, oldObject } : one;
       }
-      if (!cluster?.subjects) yield* unread.values();
+      if (!judged?.subjects) yield* unread.values();
       else for (const { name, reason } of unread.values()) io.err(`${name}: ${reason}\n`);
     },
     async namespaces() {

@@ -340,7 +340,7 @@ describe('--explain', () => {
   it('finds the object of a line of the log', async () => {
     const { code, out } = await check([join(folder, 'web.yaml'), '--decision', LINE]);
     expect(code).toBe(0);
-    expect(out).toMatch(/^allowed {4}Pod shop\/job /);
+    expect(out).toMatch(/^allowed {4}Pod shop\/job /m);
     expect(out).not.toContain('Deployment');
   });
 

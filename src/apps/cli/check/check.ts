@@ -6,13 +6,14 @@ import {
   draftExceptions,
   explainObjects,
   type LoggedReview,
+  loggedLines,
   type PolicySet,
   printManifests,
   REPORTS,
   readLogLine,
   readPolicies,
-  subjectsOfLine,
-  targetOfLine,
+  storedSubjectsOfLine,
+  subjectOfLine,
   withoutObject,
 } from '#authoring/check';
 import type { ExitCode, Io } from '#authoring/output';
@@ -55,7 +56,7 @@ export const check: Verb = defineVerb({
     verbose: VERBOSE_FLAG,
     decision: {
       value: 'line',
-      help: 'explain this line of the log, by the bundle that decided; the line itself or its file',
+      help: 'show this line of the log, and judge its object again by the bundle that decided; the line itself or its file',
     },
     'draft-exceptions': {
       value: 'date',
@@ -81,7 +82,7 @@ export const check: Verb = defineVerb({
     ['postern check --all', 'the same in all clusters of postern.yaml'],
     ['postern check --context prod --outage', 'what would stop there while the function is down?'],
     ['postern check --explain pod.yaml -f policies/latest-tag', 'why does this policy deny it, or why not?'],
-    ['postern check --decision \'{"event":"review",…}\' --context prod', 'the same for a line of the log'],
+    ['postern check --decision line.json web.yaml --context prod', 'the same for a line of the log'],
     ['postern check deploy/ --old main/deploy/', 'would the changes be admitted?'],
     ['postern check deploy/ -o yaml | kubectl apply -f -', 'apply them with the mutations'],
     ['postern check deploy/ -o github', 'in GitHub Actions'],
@@ -108,13 +109,18 @@ export const check: Verb = defineVerb({
       const compiling = { kubernetes: args.text('kubernetes'), declared: project.clusters };
       return checkFleet(args, project, names, await policiesFrom(args, undefined, compiling, io), io);
     }
-    const judging = await judgingCluster(args, io);
-    const found = await policiesFrom(args, line, judging, io);
     const expires = args.text('draft-exceptions');
+    // Before anything that can fail. Other formats have one document on standard output.
+    if (line) (format === 'text' && expires === undefined ? io.out : io.err)(`${loggedLines(line).join('\n')}\n\n`);
+
+    const judging = await judgingCluster(args, io, line);
+    const found = await policiesFrom(args, line, judging, io);
+    const isOnlyContext = line !== undefined && args.paths.length > 0;
     const cluster = options.cluster && {
       ...options.cluster,
       withWorkloads: expires !== undefined || args.given('outage'),
-      subjects: line && (await subjectsOfLine(line, options.cluster.context, io)),
+      isOnlyContext,
+      subjects: line && !isOnlyContext ? await storedSubjectsOfLine(line, options.cluster.context, io) : undefined,
     };
     const { targets, policies, draftOptions, outageOptions } = await openCheck(args, found, judging, cluster, io);
     if (expires !== undefined)
@@ -123,8 +129,15 @@ export const check: Verb = defineVerb({
       return checkOutage(targets, policies, { options: await outageOptions(), isJson: format === 'json' }, io);
     if (format === 'yaml') return printManifests(targets, policies, io);
     if (!line && !args.given('explain')) return checkObjects(targets, policies, format, io);
-    const chosen = line ? await targetOfLine(line, targets, options.user, io) : targets;
-    return explainObjects(chosen, policies, { format, isWhole: args.given('verbose') }, io);
+
+    const has = {
+      user: options.user !== undefined,
+      facts: cluster !== undefined,
+      cluster: judging.view.cluster !== undefined,
+      bundle: Boolean(line?.digest) && !args.given('policies') && !args.given('bundle'),
+    };
+    const replay = line && { line, has, subject: await subjectOfLine(line, targets, io) };
+    return explainObjects(targets, policies, { format, isWhole: args.given('verbose'), replay }, io);
   },
 });
 

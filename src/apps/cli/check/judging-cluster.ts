@@ -1,6 +1,6 @@
 /** What `check` and `diff` take from the cluster of `--cluster`, so that they say what it would say. */
 
-import type { OutageOptions } from '#authoring/check';
+import type { LoggedReview, OutageOptions } from '#authoring/check';
 import type { Io } from '#authoring/output';
 import { parseCluster, type ViewRequest, withoutNamespaces } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
@@ -24,12 +24,14 @@ export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   enforced(compiled: CompiledPolicies): CompiledPolicies;
 }
 
-/** Throws `InputError`. */
+/** With a `line` of the log, its cluster is the default, and the exceptions of its time hold. Throws `InputError`. */
 export async function judgingCluster(
   args: Arguments<'cluster' | 'context' | 'kubernetes' | 'project'>,
   io: Io,
+  line?: LoggedReview,
 ): Promise<JudgingCluster> {
-  const request = await viewRequest(args, io, args.text('context'));
+  const ofFlags = await viewRequest(args, io, args.text('context'));
+  const request = line ? viewOfLine(ofFlags, line) : ofFlags;
   const given = await versionFor(args, io);
   const { cluster: name = '' } = parseCluster(request);
   const project = isName(name) && (await findProject(args.text('project'))) ? await readProject(args) : undefined;
@@ -42,6 +44,15 @@ export async function judgingCluster(
     io.err(`the version of ${name} is not known, so the default decides: set its \`kubernetes\` in postern.yaml\n`);
   const view = settings ? { ...request, declared: { ...request.declared, [name]: settings } } : request;
   return { ...judgingLike(view, settings, kubernetes, project, io), declared: request.declared };
+}
+
+function viewOfLine(request: ViewRequest, line: LoggedReview): ViewRequest {
+  const isDeclared = Object.hasOwn(request.declared ?? {}, line.cluster);
+  return {
+    ...request,
+    cluster: request.cluster ?? (isDeclared ? line.cluster : undefined),
+    now: Date.parse(line.time) || request.now,
+  };
 }
 
 /** The same for a cluster whose settings and version are known. */

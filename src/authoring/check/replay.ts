@@ -1,0 +1,122 @@
+/** Compares a line of the log with its replay. The log has no objects, so the two can differ, and must never be taken for each other. */
+import { oneLine } from '#authoring/output';
+import type { Admission } from '#authoring/simulate';
+import type { Outcome } from '#engine/policy';
+import { stringAt } from '#engine/values';
+import { policyPatches } from '#runtime/review';
+import type { LoggedReview } from './log-line.ts';
+import type { ObjectToJudge } from './results.ts';
+
+export interface Replay {
+  readonly line: LoggedReview;
+  readonly subject: ObjectToJudge;
+  /** Which of the request's circumstances the flags, the cluster and the store have supplied. */
+  readonly has: Readonly<Record<'user' | 'facts' | 'cluster' | 'bundle', boolean>>;
+}
+
+/** A request that the replay has made. `admission` is absent if it is undecided. */
+interface Replayed {
+  readonly dependent: string | undefined;
+  readonly admission: Admission | undefined;
+}
+
+export interface Comparison {
+  readonly logged: Pick<LoggedReview, 'result' | 'time' | 'cluster' | 'revision' | 'phase' | 'reasons'>;
+  /** Empty if the replay agrees. */
+  readonly differences: readonly string[];
+  /** What the function had, and the replay had not. */
+  readonly lacked: readonly string[];
+}
+
+/** `requests` are those of the subject and of the objects that it would create, in order. */
+export function compareReplay(replay: Replay, requests: readonly Replayed[]): Comparison {
+  const { result, time, cluster, revision, phase, reasons } = replay.line;
+  const request = requests.find(({ dependent }) => dependent === (isOfWorkload(replay) ? 'Pod' : undefined));
+  return {
+    logged: { result, time, cluster, ...(revision !== undefined && { revision }), phase, reasons },
+    differences: differencesOf(replay.line, request),
+    lacked: lackedBy(replay),
+  };
+}
+
+/** For a terminal, between the logged verdict and the story of the replay. */
+export function comparisonLines({ logged, differences, lacked }: Comparison): readonly string[] {
+  if (differences.length === 0)
+    return [`Judged now, with the same result${logged.phase === 'mutate' ? ' of the mutations' : ''}:`];
+
+  const listed = (texts: readonly string[]): string[] => texts.map((text) => `  ${oneLine(text)}`);
+  return [
+    'The replay differs from the log:',
+    ...listed(differences),
+    'It lacked:',
+    ...listed(lacked),
+    '',
+    'Judged now:',
+  ];
+}
+
+function isOfWorkload({ line, subject }: Replay): boolean {
+  return line.resource === 'pods' && stringAt(subject.object, 'kind') !== 'Pod';
+}
+
+function differencesOf(line: LoggedReview, request: Replayed | undefined): readonly string[] {
+  if (!request) return ['the request was not made again: the object was skipped, or no policy matches it'];
+  if (!request.admission) return line.result === 'unavailable' ? [] : ['it cannot be decided now'];
+
+  const { mutated, outcome: last } = request.admission;
+  const outcome = line.phase === 'mutate' ? (mutated ?? last) : last;
+  const result = outcome.verdict.allowed ? 'allowed' : 'denied';
+
+  return [
+    ...(line.result === '' || line.result === result ? [] : [`it was ${line.result}, and is ${result} now`]),
+    ...missingDecisions(line, outcome),
+    ...(line.phase === 'mutate' ? otherPatches(line, outcome) : []),
+  ];
+}
+
+/** Messages are not compared: they can quote a generated name, and the log cuts them. */
+function missingDecisions(line: LoggedReview, { decisions }: Outcome): readonly string[] {
+  const isRepeated = ({ policy, check, action }: LoggedReview['decisions'][number]): boolean =>
+    decisions.some((one) => one.policy === policy && one.action === action && (check === '' || one.check === check));
+
+  const texts = line.decisions
+    .filter((logged) => !isRepeated(logged))
+    .map(
+      ({ policy, check, action }) => `${policy}${check && ` [${check}]`} had the action ${action}, and does not now`,
+    );
+  return [...new Set(texts)];
+}
+
+function otherPatches({ isPatched, patchedBy }: LoggedReview, outcome: Outcome): readonly string[] {
+  const now = policyPatches(outcome).map(({ policy }) => policy);
+  // The line of an older function names no policies.
+  if (isPatched && patchedBy.length === 0) return now.length === 0 ? ['it was patched, and is not now'] : [];
+
+  return [
+    ...patchedBy.filter((policy) => !now.includes(policy)).map((policy) => `${policy} changed it, and does not now`),
+    ...now
+      .filter((policy) => !patchedBy.includes(policy))
+      .map((policy) => `${policy} changes it now, and did not in this call`),
+  ];
+}
+
+function lackedBy(replay: Replay): readonly string[] {
+  const { line, subject, has } = replay;
+  const isUpdate = line.operation === 'UPDATE';
+  const source = subject.place ? 'your manifest' : "the cluster's object as it is now";
+
+  return [
+    isOfWorkload(replay)
+      ? `the Pod that was sent: this one is made from ${source}, without the changes of other webhooks`
+      : `the object that was sent: this is ${source}${subject.place ? '' : ', which a denied change never reached. Give the manifest too'}`,
+    isUpdate && !subject.oldObject && 'the object before the update: give a manifest with --context, or with --old',
+    !has.user && 'the user: give --as and --as-group',
+    has.facts
+      ? 'the namespaces, params and rights of that time: these are the present ones'
+      : "the cluster's namespaces, params and rights: give --context",
+    !has.cluster && "the cluster's own bindings and exceptions: give --cluster",
+    !has.bundle && 'the revision that decided: these policies can be others',
+    line.result === 'allowed' && 'the lines of other webhooks: one request can have several, each for some policies',
+    line.result === 'unavailable' && 'the failure that kept the function from deciding',
+  ].filter((text) => text !== false);
+}
