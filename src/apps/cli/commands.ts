@@ -10,7 +10,6 @@ export const TASKS: Readonly<Record<string, Commands>> = {
     catalog: async () => (await import('./library/catalog.ts')).catalog,
     add: async () => (await import('./library/add.ts')).add,
     import: async () => (await import('./migrate/import.ts')).importPolicies,
-    playground: async () => (await import('./pages/playground.ts')).playground,
   },
   'try them': {
     test: async () => (await import('./test.ts')).test,
@@ -26,6 +25,7 @@ export const TASKS: Readonly<Record<string, Commands>> = {
   'see what holds': {
     status: async () => (await import('./fleet/status.ts')).status,
     doctor: async () => (await import('./connect/doctor.ts')).doctor,
+    why: async () => (await import('./why/why.ts')).why,
     report: async () => (await import('./report/report.ts')).report,
     history: async () => (await import('./fleet/history.ts')).history,
     console: async () => (await import('./pages/console.ts')).openConsole,
@@ -45,6 +45,7 @@ export const HIDDEN: Readonly<Record<string, Commands>> = {
     facts: async () => (await import('./connect/facts.ts')).facts,
   },
   'rarely needed': {
+    playground: async () => (await import('./pages/playground.ts')).playground,
     diff: async () => (await import('./check/diff.ts')).diff,
     'upgrade-check': async () => (await import('./check/upgrade-check.ts')).upgradeCheck,
     export: async () => (await import('./migrate/export.ts')).exportPolicies,

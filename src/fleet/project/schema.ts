@@ -227,6 +227,9 @@ export const PROJECT_SCHEMA = v.strictObject({
   prefilter: v.exactOptional(
     described('API servers call the function only for requests that a policy may object to or change.', v.boolean()),
   ),
+  keepRecords: v.exactOptional(
+    described('`postern serve` records violations and patches in the store, for `why` and `report`.', v.boolean()),
+  ),
   timeoutSeconds: v.exactOptional(
     described('How long API servers wait for each call of the function. By default 5.', TIMEOUT_SECONDS),
   ),

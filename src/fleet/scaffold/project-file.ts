@@ -44,6 +44,8 @@ sealingKey: ${sealingKey}`,
     fields.prefilter &&
       `# Compliant requests stay in the cluster. While the function is down, they are admitted and violators are refused.
 prefilter: true`,
+    `# \`postern serve\` records violations and patches in the store, for \`postern why\` and \`postern report\`.
+keepRecords: true`,
     fields.out &&
       `# \`postern sync\` writes each cluster's manifests into this folder, for Flux or Argo CD.
 out: ${inline(fields.out)}`,

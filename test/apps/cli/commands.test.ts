@@ -37,7 +37,7 @@ it('the former name of a flag is only in the whole help', async () => {
 
 it('only the messages of hidden commands name a hidden command', () => {
   const ofHidden =
-    /apps\/cli\/((connect\/(connect|rotate|facts|clusters|explain|write-files|flags)|fleet\/(publish|pull|reserve|verify)|check\/(diff|upgrade-check)|migrate\/export|editor\/lsp|compile|inspect|eval|completion))\.ts|sync\/by-hand\.ts|scaffold\/files\.ts/;
+    /apps\/cli\/((connect\/(connect|rotate|facts|clusters|explain|write-files|flags)|fleet\/(publish|pull|reserve|verify)|check\/(diff|upgrade-check)|migrate\/export|editor\/lsp|pages\/playground|compile|inspect|eval|completion))\.ts|sync\/by-hand\.ts|scaffold\/files\.ts/;
   const hint = new RegExp(`postern (${namesIn(HIDDEN).join('|')})\\b(?!-)`);
   const files = readdirSync('src', { recursive: true }).filter((name) => /\.tsx?$/.test(name) && !ofHidden.test(name));
   const code = (name) => readFileSync(`src/${name}`, 'utf8').replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm, '');

@@ -234,6 +234,7 @@ const DOCUMENTS = {
       sealingKey: 'key',
       signingKey: 'key.pem',
       prefilter: true,
+      keepRecords: true,
       timeoutSeconds: 5,
       out: 'clusters',
       name: 'staging',

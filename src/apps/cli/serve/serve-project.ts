@@ -34,6 +34,7 @@ export async function servedProject(args: Arguments<'host' | 'port' | 'project'>
     store: await openProjectStore(project, io),
     path: ANY_CLUSTER_PATH,
     url,
+    keepsRecords: project.keepRecords === true,
     statusTokens: token === '' ? [] : [await digestOf(toBytes(token))],
     ...(unsealingKey !== '' && { unsealingKey }),
     ...(certificate && { readTls: () => readPair(certificate, certificate.replace(/\.crt$/, '.key')) }),

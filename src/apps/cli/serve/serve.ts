@@ -74,6 +74,7 @@ export const serve: Verb = defineVerb({
       unsealingKey,
       credentials: readRegistryAuth(io.env),
     });
+    const keepsRecords = io.env['POSTERN_VIOLATIONS'] ? settings.keepsViolations : served.keepsRecords;
     const app = createApp({
       store,
       decider: pool,
@@ -82,7 +83,7 @@ export const serve: Verb = defineVerb({
       now: io.now,
       platform: NODE_SERVER,
       // Nobody could read what is written to a store in memory.
-      keepsViolations: settings.keepsViolations === true && clusters === undefined,
+      keepsViolations: keepsRecords === true && clusters === undefined,
       clusters: clusters ?? settings.clusters ?? [],
       statusTokens: [...statusTokens, ...(settings.statusTokens ?? [])],
     });

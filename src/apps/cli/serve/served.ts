@@ -21,6 +21,8 @@ export interface Served {
   readonly statusTokens?: readonly string[];
   readonly unsealingKey?: string;
   readonly refreshSeconds?: number;
+  /** It counts unless POSTERN_VIOLATIONS is set. */
+  readonly keepsRecords?: boolean;
   /** Follows the user's files once the server listens. Resolves to how to stop, or rejects with `InputError`. */
   follow?(listeners: Listeners, tls: Tls | undefined): Promise<() => Promise<void>>;
 }

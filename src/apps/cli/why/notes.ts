@@ -1,0 +1,52 @@
+/** What `postern why` cannot know, as sentences. */
+import { someOf } from '#authoring/output';
+import type { AskedObject, ClusterViolations, ObjectEvent } from '#fleet/report';
+
+interface Search {
+  readonly asked: AskedObject;
+  /** All that were asked about. */
+  readonly clusters: readonly string[];
+  /** Those with any record in the period. */
+  readonly found: readonly ClusterViolations[];
+  /** The events of such an object in other namespaces. */
+  readonly elsewhere: readonly ObjectEvent[];
+}
+
+const TURN_ON =
+  'Set POSTERN_VIOLATIONS=true in the environment of the function, or for `postern serve`, `keepRecords: true` in postern.yaml.';
+
+/** Why an object can have no record, the likely reasons first. */
+export function reasonsForNothing({ asked, clusters, found, elsewhere }: Search): readonly string[] {
+  if (clusters.length === 0) return ['The store has no cluster yet: `postern sync` adds those of postern.yaml.'];
+
+  const namespaces = [...new Set(elsewhere.flatMap(({ namespace }) => namespace ?? []))].sort();
+  const silent = clusters.filter((name) => !found.some(({ cluster }) => cluster === name));
+  const isKnownKind = asked.builtin !== undefined || elsewhere.length > 0;
+
+  return [
+    namespaces.length > 0 &&
+      `It is in another namespace: there are records of this name in ${someOf(namespaces, 'namespaces')}.`,
+    !isKnownKind &&
+      `\`${asked.kind}\` is no built-in kind or short name. For a custom resource, write its kind or its plural.`,
+    silent.length > 0
+      ? `Records may be off: there is none at all of ${someOf(silent, 'clusters')} in this time. ${TURN_ON}`
+      : 'Records were off at that moment. Other requests are recorded, so this is unlikely.',
+    'The request was compliant. That leaves no record, and with a prefilter it makes no call to the function.',
+    'The function was down, so the fail mode decided. `postern status` says whether it answers now.',
+    "It was a dry run, or is not stored yet. That takes up to 20 seconds; on Lambda, a patch waits for the instance's next write.",
+  ].filter((reason) => reason !== false);
+}
+
+/** What can be missing from any answer. `native` are the policies that API servers run too. */
+export function notesOnGaps(found: readonly ClusterViolations[], native: readonly string[]): readonly string[] {
+  const hasGaps = ({ batch, unreadable }: ClusterViolations): boolean =>
+    batch.dropped + (batch.droppedPatches ?? 0) + (batch.throttled ?? 0) + unreadable > 0;
+  const incomplete = found.filter(hasGaps).map(({ cluster }) => cluster);
+
+  return [
+    incomplete.length > 0 &&
+      `Some records of ${someOf(incomplete, 'clusters')} were not kept or cannot be read. \`postern report\` counts them.`,
+    native.length > 0 &&
+      `A native copy of ${someOf(native, 'policies')} denies before the function is called. Only the API server's audit log has that.`,
+  ].filter((note) => note !== false);
+}
