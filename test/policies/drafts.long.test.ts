@@ -122,7 +122,7 @@ it('a draft admits its violator, and nothing worse than it says', async () => {
       const drafts = draftsOfViolators(found, { expires: '2099-03-31', view: { now: 0 }, taken: [] });
       const { exceptions, diagnostics } = compileExceptions(
         drafts.flatMap((one) => manifestOf(one).documents),
-        [policy],
+        { validating: [policy], mutating: [] },
         '1.36',
       );
       const [strict, drafted] = [[], exceptions].map((some) => {

@@ -110,7 +110,7 @@ function documentOf(need: Need, name: string, expires: string): DraftedException
     ...(checks && { checks }),
     ...(containers && { containers }),
     ...(images && { images }),
-    ...valueFields(need),
+    ...narrowingFields(need),
     ...(clusters.length > 0 && { clusters }),
     ...(namespace !== '' && { namespaces: [namespace] }),
     objects,
@@ -122,14 +122,13 @@ function documentOf(need: Need, name: string, expires: string): DraftedException
 }
 
 /** `allow` excuses only its values. Where a check fails for more, a condition keeps today's values from growing. */
-function valueFields({ allow, containers, hasOtherCauses }: Need): object {
-  if (!allow) return {};
-  if (!hasOtherCauses) return { allow };
-  return {
-    matchConditions: [
-      { name: 'values', expression: conditionAllowing(allow, { ...(containers && { containers }) }, false) },
-    ],
-  };
+function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: Need): object {
+  const values = allow && hasOtherCauses && conditionAllowing(allow, { ...(containers && { containers }) }, false);
+  const matchConditions = [
+    ...(nameCondition ? [{ name: 'exact-name', expression: nameCondition }] : []),
+    ...(values ? [{ name: 'values', expression: values }] : []),
+  ];
+  return { ...(allow && !values && { allow }), ...(matchConditions.length > 0 && { matchConditions }) };
 }
 
 /** Most drafts get the same text, so that a file needs it once. */
@@ -144,8 +143,14 @@ function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Need
   ].join(' ');
 }
 
+/** A name has at most 253 characters, and `freeName` can add a number. */
+const LONGEST_STEM = 240;
+
 function stemOf({ policies, clusters, namespace }: Need): string {
-  return [policies[0], clusters.length === 1 && clusters[0], namespace].filter(Boolean).join('.');
+  return [policies[0], clusters.length === 1 && clusters[0], namespace]
+    .filter(Boolean)
+    .join('.')
+    .slice(0, LONGEST_STEM);
 }
 
 /** Adds the name to `taken`. */

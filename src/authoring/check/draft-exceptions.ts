@@ -3,11 +3,13 @@
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import type { ViewRequest } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
-import type { NamedObject } from '#engine/policy';
+import { isPattern, type NamedObject } from '#engine/policy';
 import { stringAt } from '#engine/values';
 import type { Violation } from '#runtime/bundle';
 import { assumptionNote } from './assumed-namespace.ts';
 import { type Draft, exceptionsOf } from './draft-documents.ts';
+import { whyNotWritable } from './draft-faults.ts';
+import { canExist, exactName } from './draft-names.ts';
 import { type DraftFiles, writeDrafts } from './draft-output.ts';
 import { draftScopes } from './draft-scopes.ts';
 import { forNextRuns } from './generated-violators.ts';
@@ -17,6 +19,7 @@ import { type Existing, goneViolators } from './recorded-violators.ts';
 import { ofAdmittedObjects, withoutRefused } from './refused-violators.ts';
 import { exitCodeFor, isSkipped, type Judged, type Status, statusOf, type Violator } from './results.ts';
 import type { Targets } from './targets.ts';
+import { workloadText } from './workloads.ts';
 
 export interface DraftOptions {
   /** The last day: `2027-03-31`. */
@@ -66,6 +69,8 @@ export async function draftsFor(
   const recorded = goneViolators(ofAdmittedObjects(records), existing, policies.compiled, note);
   const violators = await forNextRuns(withoutRefused(found, records, existing, note), targets, note);
   const gone = withoutRefused(recorded, records, existing, note);
+  for (const one of [...violators, ...gone].filter(({ name, nameCondition }) => isPattern(name) && !nameCondition))
+    note(`its name is generated, so its exception has a pattern, which covers other names too: ${workloadText(one)}`);
   const today = todayOf(options);
   const reasons = [
     [violators, `These objects broke the policy on ${today}.`],
@@ -111,8 +116,14 @@ async function ownersIn(
 export function draftsOfViolators(violators: readonly Violator[], options: DraftOptions): readonly object[] {
   const { view, owner } = options;
   const reason = `These objects broke the policy on ${todayOf(options)}.`;
+  const possible = violators.filter((one) => canExist(one) && whyNotWritable(one) === undefined);
   return exceptionsOf(
-    draftScopes(violators).map((scope) => ({ ...scope, reason, view, owner })),
+    draftScopes(possible.map((one) => ({ ...one, ...exactName(one) }))).map((scope) => ({
+      ...scope,
+      reason,
+      view,
+      owner,
+    })),
     options,
   );
 }
@@ -165,9 +176,11 @@ function exceptable(
   return violators.filter((violator) => {
     const policy = compiled.validating.find((one) => one.name === violator.policy);
     if (!policy) return false;
+    const fault = whyNotWritable(violator);
     // An exception would let anybody who may edit such a role give it any right.
     if (isBootstrapped) note(`Kubernetes' own roles and bindings get no exception from ${policy.name}`);
     else if (violator.name === '') note(`without a name, so it gets no exception from ${policy.name}: ${name}`);
+    else if (fault !== undefined) note(`${fault}, so it gets no exception from ${policy.name}: ${name}`);
     else if (violator.check === undefined && policy.validations.length > 1)
       note(`${policy.name} fails with an error outside of its checks, so it gets no exception: ${name}`);
     else return true;

@@ -25,11 +25,13 @@ export interface DraftScope extends Limits {
   readonly allChecks: readonly string[] | undefined;
   readonly opensAllContainers: boolean;
   readonly objects: readonly NamedObject[];
+  /** As in `DraftName`. */
+  readonly nameCondition?: string;
 }
 
 /** Each for one object, in an order that does not depend on that of the violators. */
 export function draftScopes(violators: readonly Violator[]): readonly DraftScope[] {
-  const ofObjects = grouped(violators, ({ policy, namespace, kind, name }) => [policy, namespace, kind, name]);
+  const ofObjects = grouped(violators, (one) => [one.policy, one.namespace, one.kind, one.name, one.nameCondition]);
   return grouped(ofObjects.flatMap(needsOf), ({ policy, namespace, checks, containers }) => [
     policy,
     namespace,
@@ -40,7 +42,7 @@ export function draftScopes(violators: readonly Violator[]): readonly DraftScope
 
 /** What one object needs of one policy: a scope for each set of containers and values. A workload fails once itself, and again in each of its Pods. */
 function needsOf(failures: Group<Violator>): readonly DraftScope[] {
-  const { policy, namespace, kind, name, allChecks } = failures[0];
+  const { policy, namespace, kind, name, nameCondition, allChecks } = failures[0];
   const ofChecks = grouped(failures, ({ check }) => [check]).flatMap((ofCheck) =>
     limitsOfCheck(ofCheck).map((limits) => ({ check: ofCheck[0].check, limits })),
   );
@@ -57,6 +59,7 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
         (one) => one.opensAllContainers && group.some(({ check }) => check === one.check),
       ),
       objects: [{ kind, name }],
+      ...(nameCondition !== undefined && { nameCondition }),
     };
   });
 }

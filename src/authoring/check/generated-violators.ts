@@ -5,8 +5,10 @@
 import { InputError } from '#engine/diagnostics';
 import { isPattern } from '#engine/policy';
 import { groupsOf, objectsAt, stringAt } from '#engine/values';
+import { canExist } from './draft-names.ts';
 import type { Violator } from './results.ts';
 import type { Targets } from './targets.ts';
+import { generateNameOf } from './violators.ts';
 import { controllerOf, type Workload, workloadText } from './workloads.ts';
 
 /** k8s: the API server appends five of these characters to a `generateName` (apimachinery/pkg/util/rand). */
@@ -58,13 +60,13 @@ async function lastingName(
   });
   if (!object) return undefined;
 
-  const prefix = stringAt(object, 'metadata', 'generateName');
+  const prefix = generateNameOf(object);
   const name = prefix ? `${prefix}*` : workload.name;
   const reference = controllerOf(object) ?? objectsAt(object, 'metadata', 'ownerReferences')[0];
   if (!reference || ownersLeft === 0) return name;
 
   const owner = { ...workload, kind: stringAt(reference, 'kind'), name: stringAt(reference, 'name') };
-  if (!name.includes(owner.name)) return prefix ? name : undefined;
+  if (!canExist(owner) || !name.includes(owner.name)) return prefix ? name : undefined;
 
   const ownerName = await lastingName(owner, targets, ownersLeft - 1);
   if (ownerName === undefined && GENERATED.test(owner.name)) return undefined;

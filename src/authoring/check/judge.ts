@@ -52,7 +52,7 @@ import {
 import { matchesRestart, restartOf } from './stored-requests.ts';
 import type { Targets } from './targets.ts';
 import { isRecordOf, type Said, skippedFinding, undecidedFindings } from './undecided-findings.ts';
-import { isBootstrapped, namesToExcept } from './violators.ts';
+import { isBootstrapped, namesToExcept, withGeneratedName } from './violators.ts';
 import { dependsOnWriter, isExceptedForSomebody, knownWriter } from './writers.ts';
 
 export interface PolicySet {
@@ -194,7 +194,6 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   }
   const findings = strongest(answers.flatMap((answer) => answer.findings));
   const { name = '', namespace = '', uid = '' } = objectAt(object, 'metadata') ?? {};
-  const prefix = stringAt(object, 'metadata', 'generateName');
   const reference = {
     apiVersion: stringAt(object, 'apiVersion'),
     kind: stringAt(object, 'kind'),
@@ -211,12 +210,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     subject,
     result: resultOf(findings),
     findings,
-    violators: answers
-      .flatMap(({ violators = [] }) => violators)
-      // The next object of this kind gets another generated name.
-      .map((one) =>
-        one.kind === reference.kind && (prefix || !name) ? { ...one, name: prefix && `${prefix}*` } : one,
-      ),
+    violators: answers.flatMap(({ violators = [] }) => violators).map((one) => withGeneratedName(one, object)),
     ...(isBootstrapped(object) ? { isBootstrapped: true } : {}),
     ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
     ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),

@@ -14,6 +14,7 @@ import {
   workloadByName,
 } from '#engine/policy';
 import type { Violation } from '#runtime/bundle';
+import { canExist, exactName, impossibleName } from './draft-names.ts';
 import type { Violator } from './results.ts';
 import { dependsOnWriter } from './writers.ts';
 
@@ -29,9 +30,9 @@ export function goneViolators(
 ): readonly Violator[] {
   const { validating, customResources, activeExceptions = [] } = compiled;
   const kinds = new Map(
-    [...BUILTIN_RESOURCES, ...customResources].map(({ resource, group, kind }) => [
-      group === '' ? resource : `${resource}.${group}`,
-      kind,
+    [...BUILTIN_RESOURCES, ...customResources].map((row) => [
+      row.group === '' ? row.resource : `${row.resource}.${row.group}`,
+      row,
     ]),
   );
   const gone = records.filter(wasStored).flatMap((record) => {
@@ -44,13 +45,18 @@ export function goneViolators(
       exemptsByName(one, { policy: policy.name, check, namespace, resource, name }),
     );
     if (isExcepted || (check !== undefined && !checksOf(policy).includes(check))) return [];
-    const [kind, subject] = [kinds.get(record.resource), `${record.resource} ${namespace && `${namespace}/`}${name}`];
+    const [served, subject] = [kinds.get(record.resource), `${record.resource} ${namespace && `${namespace}/`}${name}`];
     if (dependsOnWriter(compiled, { policy: policy.name, ...(check && { check }) })) {
       note(`recorded, but ${policy.name} depends on the writer, so it gets no exception: ${subject}`);
       return [];
     }
-    if (kind === undefined || name === '') {
+    if (served === undefined || name === '') {
       note(`recorded, but its kind or name is not known, so it gets no exception from ${policy.name}: ${subject}`);
+      return [];
+    }
+    const { kind } = served;
+    if (!couldBeSent(served, namespace, name)) {
+      note(`recorded, but no API server would have sent it, so it gets no exception from ${policy.name}: ${subject}`);
       return [];
     }
     if (check === undefined && policy.validations.length > 1)
@@ -65,8 +71,23 @@ export function goneViolators(
         one.kind !== violator.kind &&
         isNamedAfter([one], resource, violator.name),
     );
-    return { ...violator, ...workloadByName(owner ?? violator) };
+    const exact = exactName(owner ?? violator);
+    return { ...violator, ...exact, ...workloadByName(exact) };
   });
+}
+
+/**
+ * A cluster's users know its token, so they can send any review. A ConfigMap without a namespace would get an exception for
+ * all namespaces. k8s: the request for a Namespace has its own name as the namespace.
+ */
+function couldBeSent(
+  { kind, namespaced }: { readonly kind: string; readonly namespaced: boolean },
+  namespace: string,
+  name: string,
+): boolean {
+  if (!canExist({ kind, name })) return false;
+  if (namespaced) return impossibleName('namespace', [namespace]) === undefined;
+  return namespace === '' || (kind === 'Namespace' && namespace === name);
 }
 
 /** A denied request stays denied, and `exec` or a deletion is nothing that a release repeats. */

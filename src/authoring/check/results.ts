@@ -2,8 +2,9 @@
 
 import type { ExitCode } from '#authoring/output';
 import type { DiffOperation } from '#engine/jsonpatch';
-import type { Decision, NamedObject } from '#engine/policy';
+import type { Decision } from '#engine/policy';
 import { type JsonObject, stringAt, withBareNumbers } from '#engine/values';
+import type { DraftName } from './draft-names.ts';
 import type { Values } from './draft-values.ts';
 
 export interface FileLine {
@@ -51,7 +52,7 @@ export interface DependentPatch {
   readonly patch: readonly DiffOperation[];
 }
 
-export interface Violator extends NamedObject {
+export interface Violator extends DraftName {
   readonly policy: string;
   /** Empty for a cluster-scoped object. */
   readonly namespace: string;

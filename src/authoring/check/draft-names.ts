@@ -1,0 +1,38 @@
+/**
+ * The names in a draft are chosen by users of the cluster. In an exception `*` is a wildcard and white space is an error,
+ * but a Role can have both in its name, and an owner reference or a record can say anything.
+ */
+import { literalText } from '#compiler/cel-text';
+import { ofName } from '#compiler/compile/name-faults.ts';
+import type { NamedObject } from '#engine/policy';
+
+export interface DraftName extends NamedObject {
+  /** CEL that holds only for the name that was seen, where `name` had to become a pattern. */
+  readonly nameCondition?: string;
+}
+
+/** From the first character that an exception cannot have as itself. */
+const UNWRITABLE = /[*\s].*/s;
+
+/** Covers this name and no other. */
+export function exactName({ kind, name }: NamedObject): DraftName {
+  if (!UNWRITABLE.test(name)) return { kind, name };
+  return { kind, name: name.replace(UNWRITABLE, '*'), nameCondition: `object.metadata.name == ${literalText(name)}` };
+}
+
+/** Covers the names that the API server generates from a `generateName`. */
+export function generatedNames(kind: string, prefix: string): DraftName {
+  const name = `${prefix}*`.replace(UNWRITABLE, '*');
+  if (!UNWRITABLE.test(prefix)) return { kind, name };
+  return { kind, name, nameCondition: `object.metadata.name.startsWith(${literalText(prefix)})` };
+}
+
+/** Whether an API server could store an object of this kind and name. */
+export function canExist({ kind, name }: NamedObject): boolean {
+  return /^[A-Z][\w-]*$/.test(kind) && name !== '' && ofName(kind, name, []).length === 0;
+}
+
+/** The first of the names that no namespace or container can have. */
+export function impossibleName(what: 'namespace' | 'container', names: readonly string[]): string | undefined {
+  return names.find((name) => ofName(what, name, []).length > 0);
+}
