@@ -57,6 +57,19 @@ it.each([
   expect(named(messages('immutable-update', text))).toBe(field);
 });
 
+const EITHER = "(object == null ? oldObject : object).metadata.name != 'a'";
+it.each([
+  ['either object', check(rule('pods', '"*"'), EITHER), true],
+  ['a whole kind', check(rule('things', 'CREATE, DELETE', 'example.com'), 'false'), true],
+  ['no DELETE', check(rule('pods'), EITHER), false],
+  ['a protection', check(rule('pods', 'UPDATE, DELETE'), EITHER), false],
+  ['a look at the operation', check(rule('pods', '"*"'), `request.operation == 'DELETE' || ${EITHER}`), false],
+  ['a rule about users', check(rule('pods', '"*"'), "request.userInfo.username == 'a'"), false],
+  ['a binding that warns', check(rule('pods', '"*"'), EITHER).replace('Deny', 'Warn'), false],
+])('blocks-deletion: %s', (_, text, isFound) => {
+  expect(messages('blocks-deletion', text) !== '').toBe(isFound);
+});
+
 const LABELS = 'has(object.metadata.labels)';
 it.each([
   ['Pods', check(rule('pods'), LABELS), true],

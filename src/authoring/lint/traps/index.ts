@@ -16,6 +16,7 @@ import { BUILTIN_RESOURCES, fieldText, linkNative, POLICY_GROUP } from '#engine/
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { absentFields } from './absent-fields.ts';
 import { foughtController } from './controllers.ts';
+import { blockedDeletion } from './deletions.ts';
 import { nameBeforeGeneration } from './generated-names.ts';
 import { expressionInMessage } from './message-texts.ts';
 import { missingParent, replacedMap } from './mutations.ts';
@@ -46,6 +47,7 @@ export const TRAPS: readonly Trap[] = [
   immutableUpdate,
   foughtController,
   blockedFinalizers,
+  blockedDeletion,
   paramBlocksDeletion,
   subresourceGaps,
   nameBeforeGeneration,
