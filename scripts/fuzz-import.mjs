@@ -1,4 +1,4 @@
-/** `npm run fuzz -- import [--kyverno <command>] [--seed N] [--count M] [--show K]`: random policies of Kyverno, see test/fuzz/kyverno.ts. */
+/** `npm run fuzz -- import [--kyverno <command>] [--seed N] [--count M] [--show K]`: random policies of Kyverno, a third of them from test/fuzz/kyverno-cel.ts. */
 import { parseArgs } from 'node:util';
 import { importSource } from './bundle-module.mjs';
 
@@ -11,12 +11,13 @@ const { values } = parseArgs({
   },
 });
 const { fuzzKyverno, kyvernoCommand } = await importSource('test/fuzz/kyverno.ts');
-const count = Number(values.count);
-const { findings, skipped } = await fuzzKyverno(
-  Number(values.seed),
-  count,
-  values.kyverno ?? (await kyvernoCommand()) ?? 'kyverno',
-);
+const { fuzzKyvernoCel } = await importSource('test/fuzz/kyverno-cel.ts');
+const [seed, count] = [Number(values.seed), Number(values.count)];
+const kyverno = values.kyverno ?? (await kyvernoCommand()) ?? 'kyverno';
+
+const celCount = Math.floor(count / 3);
+const { findings: classic, skipped } = await fuzzKyverno(seed, count - celCount, kyverno);
+const findings = [...classic, ...(await fuzzKyvernoCel(seed, celCount, kyverno))];
 for (const { expression, what } of findings.slice(0, Number(values.show))) console.log(`${expression}\n  ${what}`);
 console.log(`${count - findings.length - skipped} passed, ${findings.length} failed, ${skipped} skipped`);
 process.exit(findings.length === 0 ? 0 : 1);

@@ -26,6 +26,8 @@ export interface Inventory {
   /** The definitions are all that a cluster has. */
   readonly isComplete: boolean;
   readonly settings: Settings;
+  /** The time of the import, in milliseconds since the epoch. */
+  readonly now: number;
 }
 
 /** `kyverno.io/ClusterPolicy`. */
@@ -64,9 +66,18 @@ export function entryOf(source: Input, translate: (note: Note) => readonly Draft
     () => {
       const drafts = source.within(() => translate((text) => notes.push(text)));
       const policies = source.within(() => drafts.map(nativePolicy));
+      notes.push(...drafts.flatMap(endingNotes));
       return { source, policies, notes: unique(drafts.some(isCostly) ? [...notes, COST_NOTE] : notes) };
     },
     (refusal) => ({ source, policies: [], notes: [], refusal }),
+  );
+}
+
+function endingNotes({ conditions = [] }: Draft): readonly string[] {
+  return conditions.flatMap(({ ending }) =>
+    ending
+      ? `the exception ${ending.source.manifest.name} ends at ${ending.expires}, so it becomes a document of kind Exception`
+      : [],
   );
 }
 

@@ -4,12 +4,13 @@ import { NAMESPACE_NAME, POLICY_GROUP } from '#engine/kubernetes';
 import { isList, type Json, type JsonObject, stringAt } from '#engine/values';
 import { withLookUpsByValue } from './ir/by-value.ts';
 import { exceedsCostLimit } from './ir/cost.ts';
-import { EMPTY, mapOf, named } from './ir/expr.ts';
+import { EMPTY, identifier, literal, mapOf, named, node, typed } from './ir/expr.ts';
 import { and, choose, implies } from './ir/logic.ts';
 import { freeName, hoist, printCel } from './ir/print.ts';
 import { simplify } from './ir/simplify.ts';
-import type { Expr } from './ir/types.ts';
+import { BOOL, DYN, type Expr } from './ir/types.ts';
 import { NAMESPACE_OBJECT } from './request.ts';
+import { type Ending, timedException } from './timed-exceptions.ts';
 
 /** Fields of a manifest. Absent, null and empty lists are not written. */
 export type Fields = Readonly<Record<string, Json | undefined>>;
@@ -17,6 +18,8 @@ export type Fields = Readonly<Record<string, Json | undefined>>;
 export interface Condition {
   readonly name: string;
   readonly expression: Expr;
+  /** Set if it stands for an exception that ends. */
+  readonly ending?: Ending | undefined;
 }
 
 export interface Check {
@@ -67,6 +70,8 @@ export interface NativePolicy {
   readonly bindings: readonly JsonObject[];
   /** The documents of kind `Attestor` that it names. */
   readonly attestors: readonly JsonObject[];
+  /** The documents of kind `Exception` that name it. */
+  readonly exceptions?: readonly JsonObject[];
   /** The params that its bindings name, if they were copied. */
   readonly params?: readonly JsonObject[];
   /** The comments to write into the YAML of `policy`. */
@@ -74,8 +79,14 @@ export interface NativePolicy {
 }
 
 /** All documents of a policy. */
-export function documentsIn({ policy, bindings, attestors, params = [] }: NativePolicy): readonly JsonObject[] {
-  return [policy, ...bindings, ...attestors, ...params];
+export function documentsIn({
+  policy,
+  bindings,
+  attestors,
+  exceptions = [],
+  params = [],
+}: NativePolicy): readonly JsonObject[] {
+  return [policy, ...bindings, ...attestors, ...exceptions, ...params];
 }
 
 export function nativePolicy(draft: Draft): NativePolicy {
@@ -86,6 +97,7 @@ export function nativePolicy(draft: Draft): NativePolicy {
   return {
     name,
     attestors: draft.attestors ?? [],
+    exceptions: exceptionsOf(draft, name),
     comments: draft.comments ?? [],
     policy: {
       apiVersion,
@@ -102,18 +114,44 @@ export function nativePolicy(draft: Draft): NativePolicy {
   };
 }
 
+/** A validating and a mutating policy can have one name, and so can PolicyExceptions of two namespaces. */
+function exceptionsOf({ conditions = [], mutations }: Draft, name: string): readonly JsonObject[] {
+  const policy = { name, isMutating: mutations !== undefined };
+  return conditions.flatMap(({ expression, ending }) => {
+    if (!ending || simplify(expression).value === true) return [];
+    const { manifest } = ending.source;
+    const words = [manifest.namespace, manifest.name, name, policy.isMutating && 'mutation'].filter(Boolean);
+    return [timedException(slug(words.join('.'), 253), policy, expression, ending)];
+  });
+}
+
 function logicFields(logic: Logic): Fields {
   const variables = new Map(logic.variables?.map(({ name, expression }) => [name, expression]));
   const cel = (expr: Expr): string => printCel(hoist(withLookUpsByValue(simplify(expr)), variables));
   const conditions = (logic.conditions ?? [])
+    .filter(({ ending }) => !ending)
     .map(({ name, expression }) => ({ name, expression: simplify(expression) }))
     .filter(({ expression }) => expression.value !== true);
   // The API server gives match conditions no `namespaceObject`.
   const late = conditions.filter(({ expression }) => needsNamespace(expression));
   const applies = named('applies', and(...late.map(({ expression }) => expression)));
+  // `||` would hide an error of an author's condition behind a validation that passes. `choose` makes that of a literal.
+  const ifApplies = late.some(({ expression }) => isAuthored(expression))
+    ? (expression: Expr): Expr => choose(applies, typed(expression, BOOL), identifier('true', BOOL))
+    : (expression: Expr): Expr => implies(applies, expression);
+  /** A choice between an author's CEL and a value must have the type of that value, not `dyn`. */
+  const orElse = (expression: Expr, idle: Expr): string =>
+    cel(
+      choose(
+        applies,
+        expression.type.kind === 'dyn' && late.length > 0 ? typed(expression, idle.type) : expression,
+        idle,
+      ),
+    );
+
   const validations = logic.validations?.map(({ name, expression, messageExpression, fields }) =>
     compact({
-      expression: (name ? `// check: ${name}\n` : '') + cel(implies(applies, expression)),
+      expression: (name ? `// check: ${name}\n` : '') + cel(ifApplies(expression)),
       messageExpression: messageExpression && cel(messageExpression),
       ...fields,
     }),
@@ -121,14 +159,19 @@ function logicFields(logic: Logic): Fields {
   const mutations = logic.mutations?.map(
     ({ patchType, expression }): JsonObject =>
       patchType === 'JSONPatch'
-        ? { patchType, jsonPatch: { expression: cel(choose(applies, expression, EMPTY)) } }
-        : { patchType, applyConfiguration: { expression: cel(choose(applies, expression, mapOf([], 'Object'))) } },
+        ? { patchType, jsonPatch: { expression: orElse(expression, EMPTY) } }
+        : { patchType, applyConfiguration: { expression: orElse(expression, mapOf([], 'Object')) } },
   );
+  // k8s: an empty value gives no annotation.
+  const auditAnnotations = logic.auditAnnotations?.map((one) => {
+    const value = node('source', stringAt(one, 'valueExpression').trim(), [], DYN);
+    return late.length === 0 ? one : { ...one, valueExpression: orElse(value, literal('')) };
+  });
   return {
     matchConditions: matchConditions(conditions.filter((one) => !late.includes(one))),
     variables: [...variables].map(([name, value]) => ({ name, expression: printCel(value) })),
     validations,
-    auditAnnotations: logic.auditAnnotations,
+    auditAnnotations,
     mutations,
   };
 }
@@ -141,6 +184,10 @@ export function isCostly({ variables = [], validations = [] }: Logic): boolean {
 
 function needsNamespace({ kind, name, args }: Expr): boolean {
   return ((kind === 'name' || kind === 'source') && name.includes(NAMESPACE_OBJECT.name)) || args.some(needsNamespace);
+}
+
+function isAuthored({ kind, args }: Expr): boolean {
+  return kind === 'source' || args.some(isAuthored);
 }
 
 const MAX_CONDITIONS = 64;

@@ -1,14 +1,15 @@
 /** What an import tells its user: what was taken, what differs, and what must stay with the old engine. */
 
-import { relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { type Package, renderCommand } from '#authoring/files';
-import { type Io, paint, placeOf, wrap } from '#authoring/output';
+import { type Io, paint, placeOf, shellCommand, wrap } from '#authoring/output';
 import { fieldText } from '#engine/kubernetes';
 import { groupsOf } from '#engine/values';
 import type { Entry } from './entry.ts';
 import { isNativePolicy } from './from-native.ts';
 import type { Input } from './input.ts';
 import { unique } from './kinds.ts';
+import { REMAINING_FOLDER, type Remaining } from './kyverno/remaining.ts';
 import type { Settings } from './kyverno/settings.ts';
 
 /** `isCluster`: the entries are all that a cluster has, so the report can say whether its engines can go. */
@@ -71,6 +72,26 @@ export function printGaps(gaps: readonly string[], io: Io): void {
   if (gaps.length === 0) return;
   io.err('What Gatekeeper covers by default, and postern does not\n');
   printIndented(gaps, io);
+}
+
+/** `out` is the folder of the import, if it has one. */
+export function printRemaining(remaining: readonly Remaining[], out: string | undefined, io: Io): void {
+  if (remaining.length === 0) return;
+  const subject = `${remaining.length === 1 ? '1 policy generates, cleans up or mutates' : `${remaining.length} policies generate, clean up or mutate`} existing objects`;
+  io.err('What stays in Kyverno\n');
+  if (out === undefined) {
+    printIndented([`${subject}: with --out, each is written with only those rules`], io);
+    return;
+  }
+
+  printIndented([`${subject}. When postern enforces the other rules, replace the originals:`], io);
+  io.err(`  ${shellCommand(['kubectl', 'apply', '-f', join(out, REMAINING_FOLDER)])}\n`);
+  const losses = remaining.flatMap(({ source: { kind, name }, lostRules }) =>
+    lostRules.map(
+      (rule) => `that also removes the rule ${rule} of the ${kind} ${name}, which was left out: rewrite it first`,
+    ),
+  );
+  printIndented(losses, io);
 }
 
 export function printUnrendered(packages: readonly Package[], io: Io): void {

@@ -9,9 +9,10 @@ import { readCluster, readSettings } from './cluster.ts';
 import type { Entry } from './entry.ts';
 import { coverageGaps } from './gatekeeper/coverage.ts';
 import { imageTimeoutOf } from './kyverno/image-timeout.ts';
+import { remainingPolicies } from './kyverno/remaining.ts';
 import { isSettings, settingsAmong } from './kyverno/settings.ts';
 import { documentsIn, isMutatingPolicy } from './native.ts';
-import { printGaps, printReport, printSettings, printTimeout, printUnrendered } from './report.ts';
+import { printGaps, printRemaining, printReport, printSettings, printTimeout, printUnrendered } from './report.ts';
 import { withLostDocument, withPlaceholderNote } from './source-faults.ts';
 import { convertSuites, isSuite } from './suites/convert.ts';
 import { translate } from './translate.ts';
@@ -49,7 +50,7 @@ export async function runImport({ paths, context, out, warn, keepTimeout }: Impo
   const hasKyverno = manifests.some(({ apiVersion }) => apiVersion.includes('kyverno.io/'));
   if (context !== undefined && hasKyverno && !documents.some(isSettings))
     manifests.push(...(await readSettings(io, context)));
-  const entries = translate(manifests, isCluster)
+  const entries = translate(manifests, isCluster, io.now())
     .map(withPlaceholderNote)
     .map((entry) => (warn ? forTrial(entry) : entry));
   if (entries.length === 0) throw new InputError('found no policy of Kyverno or Gatekeeper, and no native one');
@@ -62,6 +63,7 @@ export async function runImport({ paths, context, out, warn, keepTimeout }: Impo
   const seconds = imageTimeoutOf(entries);
   if (seconds !== undefined) printTimeout(seconds, out === undefined ? undefined : await keepTimeout(out, seconds), io);
   printGaps(coverageGaps(entries), io);
+  printRemaining(remainingPolicies(entries), out, io);
   printReport([...entries, ...remarks], unread, isCluster, io);
   return unread === 0 && entries.every(({ refusal }) => !refusal);
 }

@@ -13,6 +13,7 @@ import { withLibraries } from './kyverno/cel-libraries.ts';
 import { fromMutatingPolicy, fromValidatingPolicy } from './kyverno/cel-policy.ts';
 import { fromClusterPolicy } from './kyverno/cluster-policy.ts';
 import { withDefaultingChecked } from './kyverno/defaulting.ts';
+import { notesOnEnd } from './kyverno/exception-ends.ts';
 import { exceptedPolicies } from './kyverno/exceptions.ts';
 import { withExemptions } from './kyverno/exemptions.ts';
 import { fromImageValidatingPolicy } from './kyverno/image-policy.ts';
@@ -56,7 +57,7 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
   [/\/(Cluster)?Policy$/, fromClusterPolicy],
   [/\/(Namespaced)?ValidatingPolicy$/, whole(exempting(withLibraries(fromValidatingPolicy)))],
   [/\/(Namespaced)?MutatingPolicy$/, mutatingPolicy],
-  [/\/PolicyException$/, unusedException],
+  [/\/PolicyException$/, exceptionRemarks],
   [/GeneratingPolicy$/, stays(STAYS.generate)],
   [/(Cleanup|Deleting)Policy$/, stays(STAYS.cleanup)],
   [/ImageValidatingPolicy$/, whole(exempting(fromImageValidatingPolicy))],
@@ -64,7 +65,7 @@ const TRANSLATORS: readonly (readonly [RegExp, Translator])[] = [
 ];
 
 /** `isComplete`: the manifests include all CustomResourceDefinitions of the cluster. */
-export function translate(manifests: readonly Manifest[], isComplete = false): readonly Entry[] {
+export function translate(manifests: readonly Manifest[], isComplete = false, now = Date.now()): readonly Entry[] {
   const documents = manifests.map((manifest) => new Input(manifest));
   const definitions = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ object }) => object);
   const settings = settingsAmong(manifests);
@@ -73,14 +74,29 @@ export function translate(manifests: readonly Manifest[], isComplete = false): r
     .flatMap((document) => {
       const [, translator = stays('its kind is not known')] =
         TRANSLATORS.find(([kinds]) => kinds.test(groupKind(document))) ?? [];
-      return attempt(
-        () => translator(document, { documents, definitions, isComplete, settings }),
-        (refusal) => [leftOut(refusal.input ?? document, refusal.message)],
-      );
+      return withoutFaultyExceptions(translator, document, { documents, definitions, isComplete, settings, now });
     });
   const native = documents.filter(isNativePolicy).flatMap((policy) => fromNativePolicy(policy, documents));
   const checked = withInterplayChecked(withDefaultingChecked(entries));
   return verified([...checked.map(withPatchesChecked), ...native, ...documents.flatMap(wrapper)], manifests);
+}
+
+/** An exception without a translation is left out by itself. Leaving out its policy would admit far more than the exception does. */
+function withoutFaultyExceptions(translator: Translator, document: Input, inventory: Inventory): readonly Entry[] {
+  const entries = attempt(
+    () => translator(document, inventory),
+    (refusal) => [leftOut(refusal.input ?? document, refusal.message)],
+  );
+  const { input, message } =
+    entries.find(({ refusal }) => refusal?.input?.manifest.kind === 'PolicyException')?.refusal ?? {};
+  if (!input || input.manifest === document.manifest) return entries;
+
+  const documents = inventory.documents.filter(({ manifest }) => manifest !== input.manifest);
+  const reason = `${message}. ${document.manifest.name} is imported without this exception`;
+  return [
+    ...withoutFaultyExceptions(translator, document, { ...inventory, documents }),
+    entryOf(new Input(input.manifest), () => input.refuse(reason)),
+  ];
 }
 
 /** A wrapper can hold templates and parts of objects, and says by other objects where it applies. Only a managed cluster has the result. */
@@ -120,6 +136,15 @@ function unusedTemplate(template: Input, inventory: Inventory): readonly Entry[]
   if (documentsOf(inventory, `constraints.gatekeeper.sh/${kind}`).length > 0) return [];
   if (inventory.isComplete) return remark(template, `it has no effect: no ${kind} uses it`);
   return [leftOut(template, `no ${kind} uses it`)];
+}
+
+/** The exception itself goes into its policies, and so does a fault in its end. */
+function exceptionRemarks(exception: Input, inventory: Inventory): readonly Entry[] {
+  const notes = attempt(
+    () => notesOnEnd(exception, inventory.now),
+    () => [],
+  );
+  return [...notes.flatMap((text) => remark(exception, text)), ...unusedException(exception, inventory)];
 }
 
 function unusedException(exception: Input, { documents, isComplete }: Inventory): readonly Entry[] {

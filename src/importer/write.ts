@@ -7,21 +7,31 @@ import { dirname, join, resolve } from 'node:path';
 import type { Io } from '#authoring/output';
 import { type Commented, type Manifest, writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { groupsOf, type JsonObject, objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
+import {
+  groupsOf,
+  type JsonObject,
+  objectAt,
+  objectsAt,
+  stringAt,
+  stringifyJson,
+  withBareNumbers,
+} from '#engine/values';
 import type { Entry } from './entry.ts';
 import { unique } from './kinds.ts';
+import { remainingFile, remainingPolicies } from './kyverno/remaining.ts';
 import { compact, isMutatingPolicy, type NativePolicy } from './native.ts';
 import type { ImportedCase } from './suites/cases.ts';
 import { definitionsFor } from './verify.ts';
 
 /** Tests expect denials, whatever the binding does today. The name of this file keeps it from being published. */
 const TEST_BINDING = 'tests.binding';
+const EXCEPTIONS = 'exceptions.yaml';
 
 /** An object that is the `policy` of one of `policies` gets its comments. */
 export function yamlOf(objects: readonly JsonObject[], policies: readonly NativePolicy[] = []): string {
   const comments = new Map(policies.map((one) => [one.policy, placedComments(one)]));
   return writeYaml(
-    objects.map((object) => ({ object: JSON.parse(stringifyJson(object)), comments: comments.get(object) ?? [] })),
+    objects.map((object) => ({ object: withBareNumbers(object), comments: comments.get(object) ?? [] })),
   );
 }
 
@@ -61,11 +71,13 @@ export function filesOf(
     files.set(`${folderOf(one)}/policy.yaml`, yamlOf([one.policy], [one]));
     files.set(`${folderOf(one)}/binding.yaml`, yamlOf(one.bindings));
     if (one.attestors.length > 0) files.set(`${folderOf(one)}/attestor.yaml`, yamlOf(one.attestors));
+    if (one.exceptions?.length) files.set(`${folderOf(one)}/${EXCEPTIONS}`, yamlOf(one.exceptions));
     // Two policies can share a param, and a project must have it once.
     const params = (one.params ?? []).filter((param) => !writtenParams.has(stringifyJson(param)));
     for (const param of params) writtenParams.add(stringifyJson(param));
     if (params.length > 0) files.set(`${folderOf(one)}/params.yaml`, yamlOf(params));
   }
+  for (const one of remainingPolicies(entries)) files.set(remainingFile(one), yamlOf([one.object]));
   for (const { name, object } of definitionsFor(all, manifests))
     files.set(definitionFile(name), yamlOf([compact({ ...object, metadata: { name }, status: undefined })]));
   for (const entry of entries) {
@@ -73,12 +85,17 @@ export function filesOf(
     const [first] = entry.policies;
     if (!first || tests.length === 0) continue;
     const definitions = definitionsFor(entry.policies, manifests).map(({ name }) => `../${definitionFile(name)}`);
+    const time = timeOfTests(testedPolicies(entry, entries));
     if (isMutatingPolicy(first)) {
       const folders = testedPolicies(entry, entries).map((one) => (one === first ? '.' : `../${folderOf(one)}`));
-      files.set(`${folderOf(first)}/tests.yaml`, yamlOf([{ policies: [...folders, ...definitions], tests }]));
+      files.set(`${folderOf(first)}/tests.yaml`, yamlOf([{ policies: [...folders, ...definitions], ...time, tests }]));
       continue;
     }
-    const policies = entry.policies.map((one) => (one === first ? 'policy.yaml' : `../${folderOf(one)}/policy.yaml`));
+    const policies = entry.policies.flatMap((one) =>
+      ['policy.yaml', ...(one.exceptions?.length ? [EXCEPTIONS] : [])].map((file) =>
+        one === first ? file : `../${folderOf(one)}/${file}`,
+      ),
+    );
     const bindings = entry.policies.flatMap((one) => one.bindings).map((binding) => withActions(binding, ['Deny']));
     files.set(
       `${folderOf(first)}/${TEST_BINDING}`,
@@ -86,10 +103,18 @@ export function filesOf(
     );
     files.set(
       `${folderOf(first)}/tests.yaml`,
-      yamlOf([{ policies: [...policies, TEST_BINDING, ...definitions], tests }]),
+      yamlOf([{ policies: [...policies, TEST_BINDING, ...definitions], ...time, tests }]),
     );
   }
   return files;
+}
+
+/** Just before the first exception ends. Otherwise its tests would begin to fail on that day, and stop every sync. */
+export function timeOfTests(policies: readonly NativePolicy[]): { readonly time?: string } {
+  const ends = policies
+    .flatMap(({ exceptions = [] }) => exceptions)
+    .map((one) => Date.parse(stringAt(one, 'spec', 'expires')));
+  return ends.length === 0 ? {} : { time: new Date(Math.min(...ends) - 1_000).toISOString().replace('.000', '') };
 }
 
 /** The policies that the tests of an entry run. Kyverno's patched objects are the result of all rules of a policy. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parseAllDocuments, stringify } from 'yaml';
 import { diff } from '#engine/jsonpatch';
-import { isList, isObject, type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
+import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { settings } from '../importer/documents.ts';
 import { engineFor, normalised } from '../importer/imported-engine.ts';
 import { condaPrograms } from '../support/conda.ts';
@@ -111,7 +111,7 @@ function changeOf(object: JsonObject, oldLabels: JsonObject | undefined) {
   return oldLabels ? { object, oldObject: { ...object, metadata } } : { object };
 }
 
-function firstDifference(
+export function firstDifference(
   documents: readonly JsonObject[],
   objects: readonly JsonObject[],
   compare: (engine: ReturnType<typeof engineFor>, object: JsonObject) => string | undefined,
@@ -133,12 +133,12 @@ function firstDifference(
   }
 }
 
-function nameOf(object: Json): string {
+export function nameOf(object: Json): string {
   return stringAt(object, 'metadata', 'name');
 }
 
 /** Kyverno moves the items that it patches to the front of their list. */
-function sorted(object: JsonObject): JsonObject {
+export function sorted(object: JsonObject): JsonObject {
   const byName = (a: Json, b: Json): number => stringAt(a, 'name').localeCompare(stringAt(b, 'name'));
   return JSON.parse(
     JSON.stringify(object, (key, value: Json) =>
@@ -153,6 +153,8 @@ interface Applied {
   /** The policies that Kyverno finds invalid. */
   readonly skipped: readonly (string | undefined)[];
   readonly patched: readonly JsonObject[];
+  /** By `<policy> <object>`, for each rule that fails: the properties of its result, among them audit annotations. */
+  readonly annotations: ReadonlyMap<string, JsonObject>;
 }
 
 export async function apply(
@@ -160,6 +162,7 @@ export async function apply(
   documents: readonly JsonObject[],
   objects: readonly JsonObject[],
   oldLabels?: JsonObject,
+  labelsByNamespace: Readonly<Record<string, JsonObject>> = {},
 ): Promise<Applied> {
   const cwd = await mkdtemp(join(tmpdir(), 'postern-kyverno-'));
   const file = async (name: string, content: readonly JsonObject[]): Promise<string> => {
@@ -173,6 +176,11 @@ export async function apply(
     const exceptions = documents.filter(({ kind }) => kind === 'PolicyException');
     const update = oldLabels && { 'request.operation': 'UPDATE', 'request.oldObject.metadata.labels': oldLabels };
     const globalValues = { settings: { data: CONFIG_MAP }, ...update };
+    const namespaces = Object.entries(labelsByNamespace).map(([name, labels]) => ({
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, labels },
+    }));
     const args = [
       [
         'apply',
@@ -184,7 +192,9 @@ export async function apply(
       ['--resource', await file('objects.yaml', objects)],
       [
         '--values-file',
-        await file('values.yaml', [{ apiVersion: 'cli.kyverno.io/v1alpha1', kind: 'Values', globalValues }]),
+        await file('values.yaml', [
+          { apiVersion: 'cli.kyverno.io/v1alpha1', kind: 'Values', globalValues, namespaces },
+        ]),
       ],
       exceptions.length > 0 ? ['--exceptions', await file('exceptions.yaml', exceptions)] : [],
       ['--output', cwd, '--policy-report', '--output-format', 'json'],
@@ -204,6 +214,16 @@ export async function apply(
       skipped: [...String(stdout).matchAll(/^\d+\. (p\d+)$/gm)].map(([, name]) => name),
       denied: new Set(
         failures.flatMap((one) => objectsAt(one, 'resources').map(({ name }) => `${one['policy']} ${name}`)),
+      ),
+      annotations: new Map(
+        failures
+          .filter(({ result }) => result === 'fail')
+          .flatMap((one) =>
+            objectsAt(one, 'resources').map(({ name }) => [
+              `${one['policy']} ${name}`,
+              objectAt(one, 'properties') ?? {},
+            ]),
+          ),
       ),
       patched: parseAllDocuments(texts.join(''))
         .map((one): Json => one.toJS())

@@ -42,6 +42,21 @@ it.each<[string, Record<string, readonly object[]>, number]>([
     2,
   ],
   [
+    'an exception that ends',
+    {
+      policy: [clusterPolicy(NEEDS_TEAM)],
+      exception: [
+        yaml(`apiVersion: kyverno.io/v2, kind: PolicyException, metadata: {name: e, labels: {cleanup.kyverno.io/ttl: 1s}},
+          spec: {exceptions: [{policyName: p, ruleNames: [r]}], match: {any: [{resources: {names: [a]}}]}}`),
+      ],
+      pods: [pod(), pod('name: b')],
+      'kyverno-test': [
+        { ...kyvernoTest(`${result('a', 'skip')}, ${result('b', 'fail')}`), exceptions: ['exception.yaml'] },
+      ],
+    },
+    2,
+  ],
+  [
     'a mutation',
     {
       policy: [clusterPolicy('mutate: {patchStrategicMerge: {metadata: {labels: {a: b}}}}')],

@@ -4,7 +4,7 @@ import { compilePolicies } from '#compiler/compile';
 import { manifestOf } from '#compiler/manifest';
 import { linkNative, type Operation, parseApiVersion, roundTrip, withApiDefaults } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
-import { admit, loadPolicies, NO_FACTS, type Outcome, type Phase } from '#engine/policy';
+import { admit, loadPolicies, NO_FACTS, type Outcome, type Phase, viewOf } from '#engine/policy';
 import { type JsonObject, stringAt, Work } from '#engine/values';
 import { translate } from '#importer/translate.ts';
 import { answerFrom, mergeFacts, readSnapshot } from '#runtime/facts';
@@ -21,13 +21,22 @@ export interface Situation {
 const isIngress = ({ kind }: JsonObject): boolean => kind === 'Ingress';
 
 /** Throws if anything is left out. */
-export function engineFor(documents: readonly JsonObject[]): (phase: Phase, situation: Situation) => Outcome {
-  const entries = translate(documents.flatMap((one) => manifestOf(one).documents));
+export function engineFor(
+  documents: readonly JsonObject[],
+  { importedAt = 0, now = 0 } = {},
+): (phase: Phase, situation: Situation) => Outcome {
+  const entries = translate(
+    documents.flatMap((one) => manifestOf(one).documents),
+    false,
+    importedAt,
+  );
   for (const { refusal } of entries) if (refusal) throw refusal;
-  const native = entries.flatMap(({ policies }) => policies).flatMap(({ policy, bindings }) => [policy, ...bindings]);
+  const native = entries
+    .flatMap(({ policies }) => policies)
+    .flatMap(({ policy, bindings, exceptions = [] }) => [policy, ...bindings, ...exceptions]);
   const definitions = documents.filter(({ kind }) => kind === 'CustomResourceDefinition');
   const { compiled } = compilePolicies([...native, ...definitions].flatMap((one) => manifestOf(one).documents));
-  const set = compiled && loadPolicies(compiled);
+  const set = compiled && loadPolicies(viewOf(compiled, { now }));
   if (!set || 'error' in set) throw new Error('the policies do not load');
   return (
     phase,

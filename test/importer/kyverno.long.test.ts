@@ -3,6 +3,7 @@ import { manifestOf } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject } from '#engine/values';
 import { translate } from '#importer/translate.ts';
 import { apply, fuzzKyverno, kyvernoCommand } from '../fuzz/kyverno.ts';
+import { fuzzKyvernoCel } from '../fuzz/kyverno-cel.ts';
 import {
   clusterPolicy,
   constraint,
@@ -34,6 +35,36 @@ it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async
   const { findings, skipped } = await fuzzKyverno(1, 150, kyverno ?? skip());
   expect(findings).toEqual([]);
   expect(skipped).toBeLessThan(15);
+});
+
+it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {
+  expect(await fuzzKyvernoCel(1, 60, (await kyvernoCommand()) ?? skip())).toEqual([]);
+});
+
+it.each([
+  ['a.c', 'x', 'must begin with ^'],
+  ['^a|b', 'x', 'must begin with ^'],
+  ['(?m)^a$', 'x', 'have no flags'],
+  ['^(a+)(b+)c', '$2', 'do not follow from the whole match'],
+  ['^(a|b)+', '$1', 'do not follow from the whole match'],
+  ['^(a', 'x', 'not a regular expression'],
+])('a replacement of %s by %s is left out', (pattern, replacement, reason) => {
+  const label = `"{{ regex_replace_all('${pattern}', request.namespace, '${replacement}') }}"`;
+  const policy = clusterPolicy(`mutate: {patchStrategicMerge: {metadata: {labels: {a: ${label}}}}}`);
+
+  expect(entriesOf(policy)[0]?.refusal?.message).toContain(reason);
+});
+
+it.each([
+  [`validate: {${deny("request.object.spec.hostname || ''", 'Equals', 'a')}}`, true],
+  [`validate: {allowExistingViolations: false, ${deny("request.object.spec.hostname || ''", 'Equals', 'a')}}`, true],
+  ['validate: {deny: {}}', true],
+  [`match: ${only('operations: [CREATE, UPDATE]')}, validate: {deny: {}}`, false],
+  [`match: ${only('operations: [DELETE]')}, validate: {deny: {}}`, false],
+  [`validate: {${deny('request.operation', 'Equals', 'DELETE')}}`, false],
+  [NEEDS_TEAM, false],
+])('the import of %s warns that it blocks deletion: %s', (rule, isWarned) => {
+  expect(entriesOf(clusterPolicy(rule))[0]?.notes.some((note) => note.includes('[blocks-deletion]'))).toBe(isWarned);
 });
 
 it.each<[string, string, Situation, boolean]>([
@@ -306,8 +337,12 @@ it.each<[string, readonly JsonObject[]]>([
     [mutator('Assign', 'spec.priority', 'assign: {value: 1}, pathTests: [{subPath: spec, condition: MustExist}]')],
   ],
 ])('an unknown field anywhere in %s leaves it out', (_, documents) => {
-  const isImported = (all: Json) =>
-    entriesOf(...(all as readonly JsonObject[])).some(({ policies }) => policies.length > 0);
+  // An exception is left out without its policy.
+  const isImported = (all: Json) => {
+    const entries = entriesOf(...(all as readonly JsonObject[]));
+    const lacksException = entries.some(({ source, refusal }) => refusal && source.manifest.kind === 'PolicyException');
+    return entries.some(({ policies }) => policies.length > 0) && !lacksException;
+  };
   expect(isImported(documents)).toBe(true);
   expect(withUnknownField(documents).filter(isImported)).toEqual([]);
 });

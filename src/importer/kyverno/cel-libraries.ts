@@ -18,6 +18,19 @@ const NAMESPACE =
   /\bresource\.Get\(\s*["']v1["'],\s*["']namespaces["'],\s*["']{2},\s*(?:request|object\.metadata)\.namespace\s*\)/g;
 const ACCOUNT = /\bparseServiceAccount\(\s*request\.userInfo\.username\s*\)/g;
 
+/** `image(c.image).registry()`. The first alternative skips strings, and the argument can have one level of parentheses. */
+const REGISTRY =
+  /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/.*|(?<![\w.])(?:image|parseImageReference)\(((?:[^()]|\([^()]*\))+)\)\s*\.registry\(\)/g;
+
+/** As go-containerregistry: the first part names a registry if it has a dot or a port. Docker Hub is `index.docker.io`. */
+function withRegistries(cel: string): string {
+  return cel.replace(REGISTRY, (whole, argument?: string) => {
+    if (argument === undefined) return whole;
+    const image = /^[\w.]+$/.test(argument) ? argument : `(${argument})`;
+    return `(${image}.matches('^[^/]*[.:][^/]*/') && !${image}.startsWith('docker.io/') ? ${image}.split('/')[0] : 'index.docker.io')`;
+  });
+}
+
 export function withLibraries(frontEnd: FrontEnd): FrontEnd {
   return (policy, inventory, note) => {
     const configMaps = new Map<string, JsonObject>();
@@ -35,7 +48,7 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
         ]),
       );
     const value = rewriteExpressions(withDeclaredNames(policy.value), (written) => {
-      const cel = withVariableNames(withParsedConstants(withExceptionLists(written), policy.value));
+      const cel = withVariableNames(withParsedConstants(withExceptionLists(withRegistries(written)), policy.value));
       return replaceInCode(
         cel.replace(CONFIG_MAP, asParams).replace(NAMESPACE, 'dyn(namespaceObject)'),
         ACCOUNT,

@@ -3,7 +3,7 @@
 import { objectAt, objectsAt, stringAt, stringifyJson } from '#engine/values';
 import { authored, authoredList, replaceInCode } from '../authored.ts';
 import { documentsOf, type Inventory, specOf } from '../entry.ts';
-import type { Input, Note } from '../input.ts';
+import { Input, type Note } from '../input.ts';
 import { literal, TRUE } from '../ir/expr.ts';
 import { and, choose, not } from '../ir/logic.ts';
 import { printCel } from '../ir/print.ts';
@@ -11,8 +11,10 @@ import { globMatches } from '../ir/strings.ts';
 import type { Expr } from '../ir/types.ts';
 import type { Condition } from '../native.ts';
 import { kindIsOneOf } from '../request.ts';
+import type { Ending } from '../timed-exceptions.ts';
 import type { View } from './autogen.ts';
 import { conditionsOf } from './conditions.ts';
+import { endOf, hasEnded } from './exception-ends.ts';
 import { filtersMatch, filtersOf } from './match.ts';
 import { namespacesOf } from './policy-metadata.ts';
 import { allHold, type Rule, scopeOf } from './rule.ts';
@@ -28,7 +30,7 @@ export function exceptionsFor({ policy, fields, inventory }: Rule): readonly Exc
   const policyName = [...namespacesOf(policy), policy.manifest.name].join('/');
   const rules = [rule, `autogen-${rule}`.slice(0, 63), `autogen-cronjob-${rule}`.slice(0, 63)];
   return documentsOf(inventory, 'kyverno.io/PolicyException').flatMap((document) => {
-    if (!exceptedPolicies(document).includes(policyName)) return [];
+    if (!exceptedPolicies(document).includes(policyName) || hasEnded(document, inventory.now)) return [];
     const entries = document
       .at('spec', 'exceptions')
       .items()
@@ -39,6 +41,18 @@ export function exceptionsFor({ policy, fields, inventory }: Rule): readonly Exc
     const names = rules.map((name) => globs.some((glob) => globMatches(glob, name)));
     return names.includes(true) ? [{ document, names }] : [];
   });
+}
+
+function endingOf(source: Input, { now }: Inventory): Ending | undefined {
+  const expires = endOf(source, now);
+  return expires === undefined ? undefined : { source, expires };
+}
+
+/** For the parts of an exception that are written into the policy, where nothing can end them. Throws `Unsupported`. */
+export function requireNoEnd(part: Input, { now }: Inventory): void {
+  const expires = endOf(new Input(part.manifest), now);
+  if (expires !== undefined && !part.isEmpty)
+    part.refuse(`it ends at ${expires}, and only an exception from a whole rule can keep that: write an Exception`);
 }
 
 /** The names of the policies that an exception of either API group is for. */
@@ -57,7 +71,7 @@ export function exceptionApplies(
 ): Expr {
   const { match, conditions } = specOf(document).fields(
     ['match', 'conditions', 'exceptions', 'podSecurity'],
-    ['background'],
+    ['background', 'expiresAt'],
   );
   const kinds = [
     ...(direct ? ['Pod'] : []),
@@ -88,7 +102,8 @@ export function exceptionConditions(rule: Rule, view: View): readonly Condition[
     .filter(({ document }) => !hasControls || document.at('spec', 'podSecurity').isEmpty)
     .map((one) => ({
       name: `except-${one.document.manifest.name}`,
-      expression: not(exceptionApplies(one, rule, view)),
+      expression: not(one.document.within(() => exceptionApplies(one, rule, view))),
+      ending: endingOf(one.document, rule.inventory),
     }));
 }
 
@@ -100,18 +115,29 @@ interface CelException {
   readonly name: string;
   readonly spec: Input;
   readonly matches: Expr;
+  readonly ending: Ending | undefined;
 }
 
 function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly CelException[] {
   // What these lists do for an ImageValidatingPolicy is not translated.
   const lists = manifest.kind.includes('Image') ? [] : Object.values(LISTS);
   return documentsOf(inventory, 'policies.kyverno.io/PolicyException').flatMap((document) => {
-    if (!exceptedPolicies(document).includes(manifest.name)) return [];
+    if (!exceptedPolicies(document).includes(manifest.name) || hasEnded(document, inventory.now)) return [];
     const spec = specOf(document);
-    const { policyRefs, matchConditions } = spec.fields(['policyRefs', 'matchConditions', ...lists], ['reportResult']);
-    const references = policyRefs.items().map((item) => item.fields(['name', 'kind']));
+    const references = spec
+      .at('policyRefs')
+      .items()
+      .map((item) => item.fields(['name', 'kind']));
     if (!references.some(({ name, kind }) => name.value === manifest.name && kind.value === manifest.kind)) return [];
-    return [{ name: document.manifest.name, spec, matches: allHold(authoredList(matchConditions)) }];
+
+    const { matchConditions, evaluationMode } = spec.fields(
+      ['policyRefs', 'matchConditions', 'evaluationMode', 'expiresAt', ...lists],
+      ['reportResult', 'properties'],
+    );
+    evaluationMode.choice(['Kubernetes'], 'Kubernetes');
+    for (const field of lists) requireNoEnd(spec.at(field), inventory);
+    const matches = allHold(authoredList(matchConditions));
+    return [{ name: document.manifest.name, spec, matches, ending: endingOf(document, inventory) }];
   });
 }
 
@@ -119,7 +145,7 @@ function celExceptionsOf({ manifest }: Input, inventory: Inventory): readonly Ce
 export function celExceptionConditions(policy: Input, inventory: Inventory): readonly Condition[] {
   return celExceptionsOf(policy, inventory)
     .filter(({ spec }) => Object.values(LISTS).every((field) => spec.at(field).isEmpty))
-    .map(({ name, matches }) => ({ name: `except-${name}`, expression: not(matches) }));
+    .map(({ name, matches, ending }) => ({ name: `except-${name}`, expression: not(matches), ending }));
 }
 
 const variableOf = (list: string): string => `${list}OfExceptions`;

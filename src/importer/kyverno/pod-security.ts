@@ -11,7 +11,7 @@ import { fieldOf, itemAt, known, orElse, satisfies } from '../ir/value.ts';
 import { unique } from '../kinds.ts';
 import { isOneOf } from '../request.ts';
 import { newAndOld, podIn, type View } from './autogen.ts';
-import { exceptionApplies, exceptionsFor } from './exceptions.ts';
+import { exceptionApplies, exceptionsFor, requireNoEnd } from './exceptions.ts';
 import { CONTAINER_LISTS } from './images.ts';
 import { baselineControls, type Control, checkOfControl, restrictedControls } from './pod-security-controls.ts';
 import { type Rule, viewOf } from './rule.ts';
@@ -46,6 +46,7 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
     ...baselineControls(minor),
     ...(level.choice(['baseline', 'restricted']) === 'restricted' ? restrictedControls(minor) : []),
   ];
+  for (const { document } of exceptionsFor(rule)) requireNoEnd(document.at('spec', 'podSecurity'), rule.inventory);
   const exclusions = [
     ...exclusionsOf(exclude, TRUE),
     ...exceptionsFor(rule).flatMap((one) =>

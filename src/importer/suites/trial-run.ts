@@ -1,6 +1,6 @@
 /** Runs the converted cases once, so that the report can say which of them `postern test` cannot run, or will fail. */
 
-import { combined, simulate } from '#authoring/simulate';
+import { clusterView, combined, simulate } from '#authoring/simulate';
 import { admissionOf, readTestCase, readTestFile, runTest, violationsOf } from '#authoring/testing';
 import { compilePolicies } from '#compiler/compile';
 import { type Manifest, manifestOf } from '#compiler/manifest';
@@ -11,7 +11,7 @@ import type { Entry } from '../entry.ts';
 import type { Note } from '../input.ts';
 import { isMutatingPolicy } from '../native.ts';
 import { definitionsFor } from '../verify.ts';
-import { testedPolicies, withActions } from '../write.ts';
+import { testedPolicies, timeOfTests, withActions } from '../write.ts';
 import type { ImportedCase } from './cases.ts';
 import { expectedViolations } from './messages.ts';
 import { withoutPlugins } from './without-plugins.ts';
@@ -24,12 +24,14 @@ export function trialRunFor(entry: Entry, entries: readonly Entry[], manifests: 
   const policies = testedPolicies(entry, entries);
   const objects = policies.flatMap((one) => [
     one.policy,
+    ...(one.exceptions ?? []),
     ...one.bindings.map((binding) => (isMutatingPolicy(one) ? binding : withActions(binding, ['Deny']))),
   ]);
   const documents = [...objects.flatMap((one) => manifestOf(one).documents), ...definitionsFor(policies, manifests)];
   const { compiled } = compilePolicies(documents);
   if (!compiled) return async (one) => one;
-  const engine = loadEngine(compiled);
+  const { time } = timeOfTests(policies);
+  const engine = loadEngine(time === undefined ? compiled : clusterView(compiled, { now: Date.parse(time) }));
   const simulation = simulate(
     compiled,
     documents.map(({ object }) => object),

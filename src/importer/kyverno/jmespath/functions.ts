@@ -24,6 +24,7 @@ import { like, numberIn, stringOf } from '../../ir/strings.ts';
 import { BOOL, DYN, type Expr, listType, NUMBER, PLAIN, STRING, type Type, type Value } from '../../ir/types.ts';
 import { ABSENT, asList, fieldOf, hasType, known, orElse, perBranch, satisfies } from '../../ir/value.ts';
 import { parsedConstant } from '../parsed-constants.ts';
+import { regexReplaced } from './regex-replace.ts';
 import { deepEqual, either, type Result, resultOf } from './result.ts';
 
 /** The types that each parameter takes, and the translation. A null argument makes the call fail. */
@@ -69,6 +70,14 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
         choose(compare(sizeOf(text), '>', length), method(text, 'substring', textType(text), 0, length), text),
     ],
     regex_match: ['string string|number|scalar', (regex, text) => method(stringOf(text), 'matches', BOOL, regex)],
+    regex_replace_all: [
+      'string string|number|scalar string|number|scalar',
+      (regex, text, to) => regexReplaced(regex, stringOf(text), stringOf(to), false),
+    ],
+    regex_replace_all_literal: [
+      'string string|number|scalar string|number|scalar',
+      (regex, text, to) => regexReplaced(regex, stringOf(text), stringOf(to), true),
+    ],
     pattern_match: ['string string|number|scalar', (glob, text) => like(stringOf(text), glob)],
     label_match: [
       'map map',

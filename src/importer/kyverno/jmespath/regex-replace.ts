@@ -1,0 +1,125 @@
+/**
+ * `regex_replace_all`, for a pattern that is anchored at one end and so matches at most once, as those that rewrite the
+ * registry of an image are. CEL finds only whole matches, so a group must follow from the match: it has single characters
+ * beside it, or it is the rest of the string, as in `^(docker\.io|quay\.io)/(.*)$`.
+ */
+import { RE2JS } from 're2js';
+import { refuse } from '../../input.ts';
+import { constant, literal, method } from '../../ir/expr.ts';
+import { choose, concat, termsOf } from '../../ir/logic.ts';
+import { BOOL, type Expr, STRING } from '../../ir/types.ts';
+import { submatches } from '../../rego/builtins/regex-parts.ts';
+import { lengthOf, offset, stringMethod } from '../../rego/builtins/strings.ts';
+
+/** One character or one group at the top level of a pattern, with its quantifier. */
+interface Item {
+  readonly source: string;
+  readonly isOneCharacter: boolean;
+  /** The number of its group, if that is all of its match. */
+  readonly group?: number;
+}
+
+/** A class, an escape, the start of a group, a quantifier or any other character. */
+const TOKEN = /\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\.|\((?:\?:)?|(?:[*+?]|\{\d+(?:,\d*)?\})\??|./gsu;
+const QUANTIFIER = /^(?:[*+?]|\{\d)/;
+/** Flags, named groups, and escapes that match no character or take several. */
+const UNREAD = /\(\?(?!:)|\\[AbBCpPQxz\d]/;
+
+/** `undefined` for a pattern with `|` at its top level. */
+function itemsOf(pattern: string): readonly Item[] | undefined {
+  const items: Item[] = [];
+  let [depth, groups] = [0, 0];
+  for (const token of pattern.match(TOKEN) ?? []) {
+    if (depth === 0 && token === '|') return undefined;
+    if (token === '(') groups++;
+
+    const { source = '', group } = (depth > 0 || QUANTIFIER.test(token) ? items.pop() : undefined) ?? {};
+    const own = source === '' && token === '(' ? groups : group;
+    // A repeated group keeps only its last match.
+    const isRepeated = depth === 0 && QUANTIFIER.test(token) && !token.startsWith('?');
+    const isOneCharacter = source === '' && !/^[($^]/.test(token);
+    items.push({ source: source + token, isOneCharacter, ...(own !== undefined && !isRepeated && { group: own }) });
+
+    depth += Number(token.startsWith('(')) - Number(token === ')');
+  }
+  return items;
+}
+
+/** With `isLiteral`, a `$` in the replacement is a plain character. Throws `Unsupported`. */
+export function regexReplaced(regex: Expr, text: Expr, replacement: Expr, isLiteral: boolean): Expr {
+  const pattern = constant(regex) ?? refuse('a replacement by a regular expression needs a constant pattern');
+  const all = UNREAD.test(pattern) ? undefined : itemsOf(pattern);
+  const [isAtStart, isAtEnd] = [all?.[0]?.source === '^', all?.at(-1)?.source === '$'];
+  if (!all || !(isAtStart || isAtEnd))
+    refuse(`a replacement by \`${pattern}\` has no translation: it must begin with ^ or end with $, and have no flags`);
+
+  const groupCount = groupsIn(pattern);
+  const match = stringMethod(text, 'find', STRING, pattern);
+  const items = all.slice(Number(isAtStart), all.length - Number(isAtEnd));
+  const groupOf = (number: number): Expr => {
+    if (number === 0) return match;
+    if (number > groupCount) return literal('');
+    return groupIn(match, items, number) ?? submatches(text, pattern)[number] ?? literal('');
+  };
+
+  const before = isAtStart ? '' : cut(text, literal(0), lengthOf(match));
+  const after = isAtEnd ? '' : stringMethod(text, 'substring', STRING, lengthOf(match));
+  const replaced = concat(before, isLiteral ? replacement : expanded(replacement, groupOf), after);
+  return choose(method(text, 'matches', BOOL, pattern), replaced, text);
+}
+
+function groupsIn(pattern: string): number {
+  try {
+    return RE2JS.compile(pattern).groupCount();
+  } catch {
+    return refuse(`\`${pattern}\` is not a regular expression`);
+  }
+}
+
+/** Without so many characters at its start and at its end. */
+function cut(text: Expr, start: Expr, end: Expr): Expr {
+  if (end.value === 0) return start.value === 0 ? text : stringMethod(text, 'substring', STRING, start);
+  return stringMethod(text, 'substring', STRING, start, offset(lengthOf(text), '-', end));
+}
+
+/** The text of a group, in the string that all `items` have matched. `undefined` if that does not show it. */
+function groupIn(match: Expr, items: readonly Item[], number: number): Expr | undefined {
+  const index = items.findIndex(({ group }) => group === number);
+  const [before, after] = [items.slice(0, index), items.slice(index + 1)];
+  if (index < 0) return undefined;
+  if ([...before, ...after].every(({ isOneCharacter }) => isOneCharacter))
+    return cut(match, literal(before.length), literal(after.length));
+
+  const [, repeat] = /^\(?\.([*+])\)?$/.exec(items.at(-1)?.source ?? '') ?? [];
+  if (repeat === undefined) return undefined;
+
+  // The rest takes anything, so the items before it match as they would alone. `.+` only needs one character left.
+  const first = items.slice(0, -1);
+  const sources = first.map(({ source }) => source).join('');
+  const found = stringMethod(match, 'find', STRING, `^${sources}${repeat === '+' ? '.' : ''}`);
+  const head = cut(found, literal(0), literal(Number(repeat === '+')));
+  return after.length === 0 ? cut(match, lengthOf(head), literal(0)) : groupIn(head, first, number);
+}
+
+/** Go's `Regexp.Expand`: a name is as long as possible, so `$1x` is the empty group `1x`. */
+const REFERENCE = /(\$\$|\$\w+|\$\{\w+\})/;
+
+function expanded(replacement: Expr, groupOf: (number: number) => Expr): Expr {
+  const parts = termsOf(replacement, '+');
+  const expand = (piece: string, index: number): Expr => {
+    if (index % 2 === 0) return literal(piece);
+    if (piece === '$$') return literal('$');
+    const name = piece.replace(/[${}]/g, '');
+    return /^(?:0|[1-9]\d*)$/.test(name) ? groupOf(Number(name)) : literal('');
+  };
+
+  return concat(
+    ...parts.flatMap((part, index) => {
+      const text = constant(part);
+      if (text === undefined) return [part];
+      if (index < parts.length - 1 && /\$\{?\w*$/.test(text))
+        refuse('a variable directly after a `$` in a replacement has no translation');
+      return text.split(REFERENCE).map(expand);
+    }),
+  );
+}

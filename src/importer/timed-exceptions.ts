@@ -1,0 +1,45 @@
+/** A match condition has no clock. So an exception that ends becomes a document of kind `Exception`. */
+import { compilePolicies } from '#compiler/compile';
+import { manifestOf } from '#compiler/manifest';
+import type { JsonObject } from '#engine/values';
+import type { Input } from './input.ts';
+import { not } from './ir/logic.ts';
+import { printCel } from './ir/print.ts';
+import { simplify } from './ir/simplify.ts';
+import type { Expr } from './ir/types.ts';
+
+/** The exception that a condition stands for. */
+export interface Ending {
+  readonly source: Input;
+  /** RFC 3339. */
+  readonly expires: string;
+}
+
+export interface ExceptedPolicy {
+  readonly name: string;
+  readonly isMutating: boolean;
+}
+
+/** `condition` holds for the requests that the policy judges. Throws `Unsupported`, at the source. */
+export function timedException(
+  name: string,
+  policy: ExceptedPolicy,
+  condition: Expr,
+  { source, expires }: Ending,
+): JsonObject {
+  const { kind, namespace } = source.manifest;
+  const applies = simplify(not(condition));
+  const spec = {
+    [policy.isMutating ? 'mutations' : 'policies']: [policy.name],
+    ...(applies.value !== true && { matchConditions: [{ name: 'imported', expression: printCel(applies) }] }),
+    reason: `Imported from the ${kind} ${namespace ? `${namespace}/` : ''}${source.manifest.name}.`,
+    owner: namespace || 'cluster administrators',
+    expires,
+  };
+  const exception = { apiVersion: 'postern.dev/v1', kind: 'Exception', metadata: { name }, spec };
+
+  const fault = compilePolicies(manifestOf(exception).documents).diagnostics.find(
+    ({ severity }) => severity === 'error',
+  );
+  return fault ? source.refuse(`it ends at ${expires}, which needs an Exception, and ${fault.message}`) : exception;
+}
