@@ -169,7 +169,8 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
     serviceAccountName: account,
     volumes: [
       { name: 'project', configMap: { name: NAME } },
-      { name: 'tmp', emptyDir: { sizeLimit: '64Mi' } },
+      // The cluster autoscaler removes no node that has a Pod with an `emptyDir` on disk.
+      { name: 'tmp', emptyDir: { medium: 'Memory', sizeLimit: '64Mi' } },
       ...volumes,
     ],
   };
@@ -183,10 +184,32 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
         // A rolling update keeps the old Pod while a new one cannot start. And server-side apply cannot change it to `Recreate`.
         replicas: 1,
         selector: { matchLabels: LABELS },
-        template: podTemplate({ labels: LABELS, annotations, spec, container }, pod),
+        template: podTemplate(
+          { labels: LABELS, annotations, spec, container },
+          { ...pod, tolerations: tolerationsOf(pod) },
+        ),
       },
     },
   ];
+}
+
+/** Kubernetes puts these on a node about 50 seconds after its last heartbeat, and by default lets a Pod stay five more minutes. */
+const DEAD_NODE_TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+const DEAD_NODE_SECONDS = 5;
+
+/** The user's tolerations, and a short one for each taint of a dead node that these do not cover. */
+function tolerationsOf({ tolerations = [] }: PodSettings = {}): NonNullable<PodSettings['tolerations']> {
+  // A toleration without a key covers all keys, and one without an effect all effects.
+  const isCovered = (taint: string): boolean =>
+    tolerations.some(({ key, effect }) => (key || taint) === taint && (effect || 'NoExecute') === 'NoExecute');
+
+  const own = DEAD_NODE_TAINTS.filter((taint) => !isCovered(taint)).map((key) => ({
+    key,
+    operator: 'Exists' as const,
+    effect: 'NoExecute' as const,
+    tolerationSeconds: DEAD_NODE_SECONDS,
+  }));
+  return [...tolerations, ...own];
 }
 
 /** The Secret with the key that the sender signs with, and during a rotation the key before it. Both are PEM. */
