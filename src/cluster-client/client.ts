@@ -6,6 +6,8 @@ import type { ClusterInfo } from './cluster-info.ts';
 export interface ClusterClient extends ClusterLister {
   info(): Promise<ClusterInfo>;
   list(query: Query): Promise<readonly JsonObject[]>;
+  /** The same objects a page at a time and with all their fields, so that a caller need not hold them all. */
+  readonly pages?: ((query: Query) => AsyncIterable<readonly JsonObject[]>) | undefined;
   /** Those of the objects that exist. */
   get(references: readonly ObjectReference[]): Promise<readonly JsonObject[]>;
   /** Server-side apply, in order. Fields that others have added to an object are removed in the same step. A `resourceVersion` is a precondition. */

@@ -18,6 +18,9 @@ export class ClusterError extends InputError {
   }
 }
 
+/** The API server has begun a response that is longer than the caller would hold. */
+export class ResponseTooLong extends ClusterError {}
+
 /** Whether an error is a `ClusterError` with one of these codes. */
 export function hasCode(error: unknown, ...codes: readonly ClusterErrorCode[]): boolean {
   return error instanceof ClusterError && codes.includes(error.code);

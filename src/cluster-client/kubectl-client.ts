@@ -10,7 +10,7 @@ import { toolEnvironment } from './environment.ts';
 import { FIELD_MANAGER, ownershipPatch, withLastApplied } from './field-ownership.ts';
 import type { ClientIo } from './io.ts';
 import { getObjects, inContext, kubectl, runKubectl } from './kubectl.ts';
-import { discover, keptObjects, nameSelector, rawReader, readPage } from './listing.ts';
+import { discover, keptObjects, nameSelector, pagesOf, rawReader, readPage } from './listing.ts';
 
 /**
  * To validate a List, kubectl downloads and parses the cluster's whole OpenAPI document, which is two thirds of its CPU time. A server-side
@@ -32,6 +32,7 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
     get,
     info: () => clusterInfo(io, context),
     list: (query) => list(io, context, query),
+    pages: (query) => pages(io, context, query),
     resources: () => discover(io, context),
     page: (request) => readPage(io, context, request),
     endpoint: () => endpointOf(io, context),
@@ -92,12 +93,28 @@ export function kubectlClient(io: ClientIo, context: string): ClusterClient {
 
 /** `kubectl get` holds all objects in memory, so a look-up is read in pages. Only `kubectl get` can say why a path is unknown. */
 async function list(io: ClientIo, context: string, query: Query): Promise<readonly JsonObject[]> {
-  const whole = (): Promise<readonly JsonObject[]> =>
-    getObjects(io, context, ...queryArguments(query), '--show-managed-fields');
-  if (!query.lookup || query.name !== undefined) return whole();
+  if (!query.lookup || query.name !== undefined) return getWhole(io, context, query);
   return keptObjects(rawReader(io, context), `${collectionPath(query.lookup)}?`, query).catch((error: unknown) =>
-    isUnknownPath(error) ? whole() : Promise.reject(error),
+    isUnknownPath(error) ? getWhole(io, context, query) : Promise.reject(error),
   );
+}
+
+/** Reads as `list` does. */
+async function* pages(io: ClientIo, context: string, query: Query): AsyncGenerator<readonly JsonObject[]> {
+  if (query.lookup && query.name === undefined) {
+    try {
+      for await (const { objects } of pagesOf(rawReader(io, context), `${collectionPath(query.lookup)}?`))
+        yield objects;
+      return;
+    } catch (error) {
+      if (!isUnknownPath(error)) throw error;
+    }
+  }
+  yield await getWhole(io, context, query);
+}
+
+function getWhole(io: ClientIo, context: string, query: Query): Promise<readonly JsonObject[]> {
+  return getObjects(io, context, ...queryArguments(query), '--show-managed-fields');
 }
 
 function queryArguments({ resource, namespace, name, selector }: Query): readonly string[] {

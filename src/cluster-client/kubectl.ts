@@ -1,6 +1,16 @@
 /** Reads clusters with kubectl: it has the user's kubeconfig, and the login plugins of all providers (docs/adr/0006-kubectl.md). */
 import { execFile } from 'node:child_process';
-import { isList, isObject, type Json, type JsonObject, objectsAt, own, parseJson, stringAt } from '#engine/values';
+import {
+  isList,
+  isObject,
+  type Json,
+  type JsonObject,
+  objectsAt,
+  own,
+  parseDeepJson,
+  parseJson,
+  stringAt,
+} from '#engine/values';
 import { ClusterError, errorOfKubectl, withoutTokens } from './cluster-error.ts';
 import { toolEnvironment } from './environment.ts';
 import type { ClientIo } from './io.ts';
@@ -67,7 +77,7 @@ export async function getObjects(
   context: string,
   ...args: readonly string[]
 ): Promise<readonly JsonObject[]> {
-  const found: Json = parseJson(await kubectl(io, context, ['get', ...args, '--output=json']));
+  const found: Json = parseDeepJson(await kubectl(io, context, ['get', ...args, '--output=json']));
   const items = isObject(found) ? own(found, 'items') : undefined;
   return isList(items) ? items.filter(isObject) : [];
 }

@@ -7,6 +7,7 @@ import {
   type JsonObject,
   objectAt,
   objectsAt,
+  parseDeepJson,
   parseJson,
   stringAt,
   stringifyJson,
@@ -14,7 +15,7 @@ import {
 } from '#engine/values';
 import { collectionPath, matchesAnySelector, projection } from '#runtime/facts';
 import type { Discovery, Page, PageRequest, Query, ServedResource } from './client.ts';
-import { ClusterError, unavailableApisIn } from './cluster-error.ts';
+import { ClusterError, ResponseTooLong, unavailableApisIn } from './cluster-error.ts';
 import type { ClientIo } from './io.ts';
 import { getObjects, kubectl } from './kubectl.ts';
 
@@ -88,28 +89,25 @@ export function resourceText({ resource, group }: Pick<ServedResource, 'resource
  */
 export async function readPage(io: ClientIo, context: string, request: PageRequest): Promise<Page> {
   const { served, namespace } = request;
-  if (served.version !== undefined) return pageAt(rawReader(io, context), pagePath(request));
+  if (served.version !== undefined) return pageOf(rawReader(io, context), request);
   const place = namespace ? `--namespace=${namespace}` : '--all-namespaces';
   return { objects: await getObjects(io, context, resourceText(served), place), size: 0 };
 }
 
-/** The body of a GET to the API server. Throws `ClusterError`. */
-export type ReadText = (path: string) => Promise<string>;
+/** The body of a GET to the API server. Throws `ClusterError`. Beyond `maxBytes` it may throw `ResponseTooLong`. */
+export type ReadText = (path: string, maxBytes?: number) => Promise<string>;
 
 export function rawReader(io: ClientIo, context: string): ReadText {
   return (path) => kubectl(io, context, ['get', '--raw', path]);
 }
 
-/** The API's path for one page of a listing. `served` must have a version. */
-export function pagePath({ served, namespace, limit, token }: PageRequest): string {
+/** One page of a listing. `served` must have a version. */
+export async function pageOf(read: ReadText, { served, namespace, ...position }: PageRequest): Promise<Page> {
   const { resource, group, version = '', namespaced } = served;
   const place = namespaced && namespace ? { namespace } : {};
   const path = collectionPath({ apiVersion: apiVersionOf({ group, version }), resource, ...place });
-  return `${path}?${pageParameters(limit, token)}`;
-}
 
-export async function pageAt(read: ReadText, path: string): Promise<Page> {
-  const { objects, size, token } = await wholePageAt(read, path);
+  const { objects, size, token } = await boundedPage(read, `${path}?`, position.limit, position.token);
   return {
     objects: objects.map((one) => (isRbac(one) ? one : withoutManagedFields(one))),
     size,
@@ -145,7 +143,7 @@ export async function* pagesOf(read: ReadText, path: string): AsyncGenerator<Who
   let limit = FIRST_PAGE;
   let token: string | undefined;
   do {
-    const page = await wholePageAt(read, `${path}${path.endsWith('?') ? '' : '&'}${pageParameters(limit, token)}`);
+    const page = await boundedPage(read, path, limit, token);
     [limit, token] = [limitAfter(page), page.token];
     yield page;
   } while (token !== undefined);
@@ -178,12 +176,28 @@ export function nameSelector(name: string): string {
   return `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`;
 }
 
+/** The page before cannot tell how large the next objects are, and 500 of them can have 750 MB. */
+const MAX_PAGE_BYTES = 4 * PAGE_SIZE;
+/** For a page of one object. Go writes six characters for each `<`, and an aggregated API may ignore the limit. */
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+
+/** A page of `limit` objects, or of fewer if these take too many bytes. `path` has a `?`, and any selectors after it. */
+async function boundedPage(read: ReadText, path: string, limit: number, token: string | undefined): Promise<WholePage> {
+  const pagePath = `${path}${path.endsWith('?') ? '' : '&'}${pageParameters(limit, token)}`;
+  try {
+    return await wholePageAt(read, pagePath, limit === 1 ? MAX_RESPONSE_BYTES : MAX_PAGE_BYTES);
+  } catch (error) {
+    if (!(error instanceof ResponseTooLong) || limit === 1) throw error;
+    return boundedPage(read, path, Math.ceil(limit / 8), token);
+  }
+}
+
 function pageParameters(limit: number, token: string | undefined): URLSearchParams {
   return new URLSearchParams({ limit: String(limit), ...(token && { continue: token }) });
 }
 
-async function wholePageAt(read: ReadText, path: string): Promise<WholePage> {
-  const text = await read(path);
+async function wholePageAt(read: ReadText, path: string, maxBytes: number): Promise<WholePage> {
+  const text = await read(path, maxBytes);
   const list = listIn(text, path.replace(/\?.*/, ''));
   // The items of a built-in list have no type of their own.
   const type = { apiVersion: stringAt(list, 'apiVersion'), kind: stringAt(list, 'kind').replace(/List$/, '') };
@@ -199,7 +213,7 @@ async function wholePageAt(read: ReadText, path: string): Promise<WholePage> {
 /** A proxy can answer with a page of its own, which must not read as an empty list. */
 function listIn(text: string, path: string): JsonObject {
   try {
-    const list = objectAt(parseJson(text));
+    const list = objectAt(parseDeepJson(text));
     const items = valueAt(list, 'items');
     if (list && (isList(items) || items === null)) return list;
   } catch (error) {

@@ -5,10 +5,10 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { JsonError, type JsonObject, objectAt, parseJson, stringAt } from '#engine/values';
+import { JsonError, type JsonObject, objectAt, parseDeepJson, stringAt } from '#engine/values';
 import { isBrokenConnection, parseRetryAfter, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 import { closeIdleConnections } from '#runtime/retry/node/idle-connections.ts';
-import { ClusterError } from './cluster-error.ts';
+import { ClusterError, ResponseTooLong } from './cluster-error.ts';
 import type { ClientIo } from './io.ts';
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -21,6 +21,8 @@ export interface ApiRequest {
   /** The time until the whole answer must have arrived, not only its headers. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
+  /** For `exchange`: a longer body is a `ResponseTooLong`. */
+  readonly maxBytes?: number | undefined;
 }
 
 /** Resolves when the headers of the answer have come, whatever its status. Rejects with `ClusterError`. */
@@ -82,9 +84,19 @@ export function throwUnreachable(error: Error): never {
   );
 }
 
-/** The whole body. Rejects with `ClusterError` when it is cut short. */
-async function textOf(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = await response.toArray().catch(throwUnreachable);
+/** The whole body. Rejects with `ClusterError` when it is cut short, or too long. */
+async function textOf(response: IncomingMessage, maxBytes = Number.POSITIVE_INFINITY): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.byteLength;
+      if (bytes > maxBytes) throw new ResponseTooLong('other', `a response has more than ${maxBytes / 2 ** 20} MiB`);
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    throwUnreachable(error as Error);
+  }
   return Buffer.concat(chunks).toString('utf8');
 }
 
@@ -107,7 +119,7 @@ interface Exchange {
 export function exchange(api: PodApi, path: string, options: ApiRequest = {}): Promise<Exchange> {
   const send = async (): Promise<Exchange> => {
     const response = await api(path, options);
-    return { response, text: await textOf(response) };
+    return { response, text: await textOf(response, options.maxBytes) };
   };
 
   return withRetries(send, {
@@ -119,8 +131,8 @@ export function exchange(api: PodApi, path: string, options: ApiRequest = {}): P
 }
 
 /** The body of a GET that succeeds, with the retries of `exchange`. Rejects with `ClusterError`. */
-export async function readBody(api: PodApi, path: string, signal?: AbortSignal): Promise<string> {
-  const result = await exchange(api, path, { signal });
+export async function readBody(api: PodApi, path: string, options?: ApiRequest): Promise<string> {
+  const result = await exchange(api, path, options);
   if (result.response.statusCode !== 200) throw statusError(path, result);
   return result.text;
 }
@@ -133,7 +145,7 @@ function statusError(path: string, { response, text }: Exchange): StatusError {
 /** `undefined` for anything but a JSON object. */
 export function objectIn(text: string): JsonObject | undefined {
   try {
-    return objectAt(parseJson(text));
+    return objectAt(parseDeepJson(text));
   } catch (error) {
     if (error instanceof JsonError) return undefined;
     throw error;

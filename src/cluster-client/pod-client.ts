@@ -5,7 +5,7 @@ import { collectionPath } from '#runtime/facts';
 import type { ClusterClient, Query } from './client.ts';
 import { ClusterError, withoutTokens } from './cluster-error.ts';
 import { infoOfVersion } from './cluster-info.ts';
-import { keptObjects, pageAt, pagePath, type ReadText } from './listing.ts';
+import { keptObjects, pageOf, pagesOf, type ReadText } from './listing.ts';
 import { exchange, objectIn, type PodApi, readBody } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
 import { eventsSince } from './pod-watch.ts';
@@ -33,7 +33,10 @@ export function podClient(api: PodApi): ClusterClient {
       return (await Promise.all(lists)).flat();
     },
     resources: () => discoverInPod(api),
-    page: (request) => pageAt(read, pagePath(request)),
+    page: (request) => pageOf(read, request),
+    async *pages(query) {
+      for await (const { objects } of pagesOf(read, await pathOf(api, query))) yield objects;
+    },
     dryRun: (object) => dryRun(api, object).catch(({ message }: Error) => ({ isAdmitted: false, text: message })),
     watch: (query, onChange, signal) => watch(api, query, onChange, signal),
     get: unsupported,
@@ -46,7 +49,7 @@ export function podClient(api: PodApi): ClusterClient {
 }
 
 export function readerOf(api: PodApi, signal?: AbortSignal): ReadText {
-  return (path) => readBody(api, path, signal);
+  return (path, maxBytes) => readBody(api, path, { signal, maxBytes });
 }
 
 /**

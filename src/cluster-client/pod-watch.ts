@@ -71,7 +71,9 @@ async function* eventsIn(chunks: AsyncIterable<string>, path: string): AsyncGene
   let rest = '';
   try {
     for await (const chunk of chunks) {
-      const lines = (rest + chunk).split('\n');
+      // Only the chunk is searched: an event can have megabytes, and comes in hundreds of chunks.
+      const lines = chunk.split('\n');
+      lines[0] = rest + lines[0];
       rest = lines.pop() ?? '';
       for (const line of lines) yield eventOf(line, path);
     }

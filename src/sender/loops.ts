@@ -10,7 +10,7 @@ import { queriesOf } from '#snapshots';
 import { keepWatching } from './keep-watching.ts';
 import { pausesAfter } from './pauses.ts';
 import { createProber, type ProberOptions } from './prober.ts';
-import { createAuditor } from './send-audit.ts';
+import { type AuditFailure, createAuditor } from './send-audit.ts';
 import type { SentProbe } from './send-probe.ts';
 import { type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
@@ -32,16 +32,20 @@ interface Watched {
 
 interface AuditOptions extends WatchOptions<Audit | undefined> {
   /** Called after each turn, with why the cluster is not being audited, if it is not. */
-  readonly onFailure?: (failure: string | undefined) => void;
+  readonly onFailure?: (failure: AuditFailure | undefined) => void;
+  /** As for `createAuditor`. */
+  readonly maxFactsBytes?: number | undefined;
 }
 
 const POLL_MS = 50;
 
 /** Runs until the signal. Never rejects. */
 export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent> & SnapshotOptions): Promise<void> {
-  return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope }) => ({
+  return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope, failures }) => ({
     context,
     queries: queriesOf(scope),
+    // Only a mirror says by itself when its list works again.
+    isUnsettled: failures.length > 0 && !options.mirrors,
   }));
 }
 
@@ -72,13 +76,13 @@ export function watchProbes(
 /** Audits until the signal. It watches nothing in the cluster: each turn asks the store for a new revision. */
 export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): Promise<void> {
   /** Why the last audit failed. It is still reported in the turns in which no audit is due. */
-  let failure: string | undefined;
-  const onOutcome = (outcome: string | undefined): void => {
+  let failure: AuditFailure | undefined;
+  const onOutcome = (outcome: AuditFailure | undefined): void => {
     failure = outcome;
   };
   const onResult: AuditOptions['onResult'] = (result) => {
     options.onResult(result);
-    options.onFailure?.(result instanceof Error ? result.message : failure);
+    options.onFailure?.(result instanceof Error ? { message: result.message } : failure);
   };
   let retryAt = Number.POSITIVE_INFINITY;
   const onRetry = (dueAt: number): void => {

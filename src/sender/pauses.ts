@@ -31,7 +31,7 @@ export function pausesAfter(turn: Turn): { readonly leastMs: number; readonly mo
     return { leastMs: LEAST_PAUSE_MS, mostMs };
   }
 
-  // The pause grows only after the second retry, which withdraws a snapshot that cannot be renewed.
+  // The pause grows only after the second retry, which stores a source that cannot be listed as old.
   const mostMs = backoffMs(AFTER_FAILURES, failures - 1, retryAfterOf(error));
   // A change shows that the API server is back, but says nothing about the store.
   const isStoreDown = error instanceof StoreError && error.code === 'unavailable';

@@ -35,7 +35,7 @@ export async function readTexts(
     withoutFreeText(object, { resource, fields, replace: tracerOf });
   const list = async (query: Query): Promise<readonly JsonObject[]> =>
     (await reader.list(query)).map((one) => (query.lookup ? one : traced(one, query.resource)));
-  const { facts, objects } = await readSurroundings({ ...reader, list }, sets, provider, '');
+  const { facts, objects } = await readSurroundings({ ...reader, list, pages: undefined }, sets, provider, '');
   const setup = { facts, objects, user: undefined, isDraft: false, withoutDetails: true };
   const judges = sets.map((compiled) =>
     judgeFor({ ...setup, compiled }, () => undefined, { engine: recordingEngine(compiled, read) }),

@@ -4,9 +4,11 @@ import type { Io } from '#authoring/output';
 import type { Audit } from '#fleet/operations/audit/document.ts';
 import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
-import { mirroredClient } from '#snapshots';
+import { startMirrors } from '#snapshots';
 import { startHeartbeat } from './heartbeat.ts';
 import { watchAudits, watchFacts, watchProbes } from './loops.ts';
+import { factsBudget } from './memory.ts';
+import { watchReaders } from './readers.ts';
 import { createReadiness, type Readiness } from './readiness.ts';
 import type { SentProbe } from './send-probe.ts';
 import { readSenderSettings, type SenderSettings, type SenderTarget } from './settings.ts';
@@ -66,15 +68,18 @@ async function nextSession(
 async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, readiness: Readiness): Promise<void> {
   const { name, context, everyMs, signal } = run;
   const options = { context, everyMs, signal };
-  const mirrored = api && mirroredClient(api, fleet.cluster(''), { signal, now: fleet.now });
+  const mirrors = api && startMirrors(api, fleet.cluster(''), { signal, now: fleet.now, maxBytes: factsBudget() });
+  const readerWatch = watchReaders(fleet, name);
+
   await Promise.all([
-    watchFacts(mirrored ? { ...fleet, cluster: () => mirrored.client } : fleet, name, {
+    watchFacts(mirrors ? { ...fleet, cluster: () => mirrors.client } : fleet, name, {
       ...options,
-      confirmedAt: mirrored?.confirmedAt,
+      mirrors,
+      readerWatch,
       onResult(result) {
         run.onSnapshot(result);
         readiness.note('snapshot', result instanceof Error ? result.message : result.failures.join('; ') || undefined);
-        if (!(result instanceof Error)) mirrored?.dropUnused();
+        if (!(result instanceof Error)) mirrors?.dropUnused();
       },
     }),
     watchProbes(fleet, name, {
@@ -82,14 +87,17 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       failures: readiness.failures,
       onResult(result) {
         run.onProbe(result);
+        const probed = result instanceof Error ? undefined : result?.proof.probed;
+        if (probed?.kind === 'answered') readerWatch.onProbe(probed.report.format);
         // A probe that found a fault was still reported, so the sender itself works.
         readiness.note('probe', result instanceof Error ? result.message : result?.sender?.failures.probe);
       },
     }),
     watchAudits(fleet, name, {
       ...options,
+      maxFactsBytes: api && factsBudget(),
       onResult: run.onAudit,
-      onFailure: (failure) => readiness.note('audit', failure),
+      onFailure: (failure) => readiness.note('audit', failure?.message, failure?.lacksOnlyRights),
     }),
   ]);
 }

@@ -4,9 +4,10 @@ import { storedRules } from '#authoring/check';
 import { timeSince } from '#engine/values';
 import { auditViews, type EnforcedView, policiesIn } from '#fleet/operations/audit/audit-views.ts';
 import { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from '#fleet/operations/audit/document.ts';
-import { firstEndOfExceptions } from '#fleet/operations/audit/findings.ts';
+import { firstEndOfExceptions, type Gap } from '#fleet/operations/audit/findings.ts';
 import { nextHistory } from '#fleet/operations/audit/history.ts';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
+import { isInAuditRole } from '#fleet/operations/audit/rights.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';
 import { readSurroundings, withShadowGaps } from '#fleet/operations/audit/surroundings.ts';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
@@ -22,7 +23,7 @@ import { sendInventory } from './send-inventory.ts';
 
 /**
  * From the end of an audit with a gap that may pass, and doubled with each further one. A new revision often reaches the sender a moment
- * before GitOps applies its rights, and the Pod is not ready until the retry.
+ * before GitOps applies its rights, and `doctor` fails until the retry.
  */
 const FIRST_RETRY_MS = 10_000;
 /** Half of the interval, so that the API server has pauses. */
@@ -30,11 +31,19 @@ const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
 /** Keeps the memory of the sender bounded: see docs/maintainers/benchmarks.md. */
 const MOST_FINDINGS = 50_000;
 
+export interface AuditFailure {
+  readonly message: string;
+  /** It has audited all that it may list. */
+  readonly lacksOnlyRights?: true;
+}
+
 interface AuditorOptions {
   readonly context?: string | undefined;
   readonly signal?: AbortSignal;
+  /** The most bytes of JSON that the facts of an audit may have. */
+  readonly maxFactsBytes?: number | undefined;
   /** Called after each audit with why it failed or lacked a right, if it did, and without that for a cluster that is not audited. */
-  readonly onOutcome?: (failure: string | undefined) => void;
+  readonly onOutcome?: (failure: AuditFailure | undefined) => void;
   /** Called after an audit that needs a retry, with the time from which that is due. */
   readonly onRetry?: (dueAt: number) => void;
 }
@@ -47,7 +56,7 @@ interface AuditorOptions {
 export function createAuditor(
   fleet: Fleet,
   name: string,
-  { context, signal, onOutcome, onRetry }: AuditorOptions = {},
+  { context, signal, maxFactsBytes, onOutcome, onRetry }: AuditorOptions = {},
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
   let exceptedUntil = Number.POSITIVE_INFINITY;
@@ -81,22 +90,19 @@ export function createAuditor(
     last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
     // An archive of its own, or the sender would keep every bundle that it has ever read.
     const own = { ...fleet, archive: createArchive(fleet.store) };
-    const audit = await sendAudit(
-      own,
-      name,
-      cluster,
-      channel,
-      context ?? contextOf(fleet.project, name, cluster),
+    const audit = await sendAudit(own, name, cluster, channel, context ?? contextOf(fleet.project, name, cluster), {
       signal,
-    ).catch((error: Error) => {
-      onOutcome?.(error.message);
+      maxFactsBytes,
+    }).catch((error: Error) => {
+      onOutcome?.({ message: error.message });
       planRetry();
       throw error;
     });
     const forbidden = audit?.gaps
       .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
       .map(({ reason }) => reason);
-    if (forbidden) onOutcome?.(forbidden.join('; ') || undefined);
+    if (forbidden)
+      onOutcome?.(forbidden.length > 0 ? { message: forbidden.join('; '), lacksOnlyRights: true } : undefined);
     if (audit?.gaps.some(({ code }) => code === 'forbidden' || code === 'failed')) planRetry();
     else last = { ...last, failures: 0 };
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
@@ -110,7 +116,7 @@ async function sendAudit(
   cluster: Cluster,
   channel: Channel,
   context: string,
-  signal: AbortSignal | undefined,
+  { signal, maxFactsBytes }: { readonly signal: AbortSignal | undefined; readonly maxFactsBytes: number | undefined },
 ): Promise<Audit | undefined> {
   const { store, now } = fleet;
   await requireOwnCluster(fleet, name, cluster, fleet.cluster(context));
@@ -131,12 +137,12 @@ async function sendAudit(
   const present = await policiesOf(views.present);
   const next = views.shadow && (await policiesOf(views.shadow));
   const sets = next ? [present, next] : [present];
-  const reader = auditReader(fleet, context);
+  const reader = auditReader(fleet, context, maxFactsBytes);
   const read = (some: typeof sets) =>
     readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
   const all = await read(sets);
   const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
-  const { changes, ...scan } = await scanCluster(reader, around, {
+  const { changes, ...found } = await scanCluster(reader, around, {
     present,
     next,
     rules: sets.flatMap(storedRules),
@@ -150,6 +156,12 @@ async function sendAudit(
     },
   });
   if (signal?.aborted) return undefined;
+
+  // A rule for all resources also matches those of any operator. No role can grant them without the Secrets.
+  const isPromised = ({ code, what }: Gap): boolean =>
+    code !== 'forbidden' || what === 'facts' || isInAuditRole(sets, what);
+  const scan = { ...found, gaps: found.gaps.filter(isPromised) };
+
   const time = iso(started);
   const trend = nextHistory(history, { time, ...scan });
   // The trend of a team includes its namespaces that are gone.

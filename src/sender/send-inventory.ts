@@ -98,6 +98,7 @@ function listingOnce(reader: AuditReader): AuditReader {
   const lists = new Map<string, ReturnType<AuditReader['list']>>();
   return {
     ...reader,
+    pages: undefined,
     list(query) {
       const listed = lists.get(canonicalJson(query)) ?? reader.list(query);
       lists.set(canonicalJson(query), listed);

@@ -1,5 +1,16 @@
-/** Makes the snapshots of a cluster's facts, for the sender and for commands. `#runtime/facts` reads them. */
-export { mirroredClient } from './mirrored-client.ts';
+/**
+ * Makes the snapshots of a cluster's facts, for the sender and for commands. `#runtime/facts` reads them.
+ *
+ * A scope names `lists`. A `listing` or a `mirror` fills a `table` for each part of a list, within the `budget`. `send` adds
+ * the last state of what fails, and the `writer` stores the `document`.
+ */
+export { isServed } from './contents.ts';
+export { directReader } from './listing.ts';
+export { type Mirrors, startMirrors } from './mirrors.ts';
 export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces.ts';
-export { cutterFor, isServed, listsNamespaces, queriesOf, RBAC_GROUP, RBAC_RESOURCES, readFacts } from './read.ts';
-export { isTooLarge } from './read-lookups.ts';
+export { cutterFor, listsNamespaces, queriesOf, RBAC_GROUP } from './queries.ts';
+export { readFacts } from './read.ts';
+export { createSendSnapshot, type SendSnapshot } from './send.ts';
+export { MAX_CAUSE } from './source-states.ts';
+export { putFacts, readHead, readStored } from './stored.ts';
+export type { Readers } from './target.ts';

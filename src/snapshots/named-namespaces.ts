@@ -14,15 +14,20 @@ export function namedNamespaces({ params, lookups = [] }: FactsScope): readonly 
   return [...new Set([...params, ...lookups].map(({ namespace }) => namespace).filter(mayBeAbsent))];
 }
 
-/** Whether the cluster has each namespace. `undefined` if this account may not list it. Rejects with `ClusterError`. */
+/**
+ * Whether the cluster has each namespace. `undefined` if this account may not list it, and with `isLenient` after any
+ * failure. Rejects with `ClusterError`.
+ */
 export async function findNamespaces(
   client: Pick<ClusterClient, 'list'>,
   names: readonly string[],
+  isLenient = false,
 ): Promise<ReadonlyMap<string, boolean | undefined>> {
   const searches = names.map((name) =>
     client.list({ resource: 'namespaces', name }).then(
       (found) => [name, found.some(isLive)] as const,
-      (error: unknown) => (hasCode(error, 'forbidden') ? ([name, undefined] as const) : Promise.reject(error)),
+      (error: unknown) =>
+        isLenient || hasCode(error, 'forbidden') ? ([name, undefined] as const) : Promise.reject(error),
     ),
   );
   return new Map<string, boolean | undefined>(await Promise.all(searches));
@@ -31,21 +36,4 @@ export async function findNamespaces(
 /** A namespace that is being deleted loses its Roles, and takes no new ones. */
 function isLive(namespace: JsonObject): boolean {
   return stringAt(namespace, 'metadata', 'deletionTimestamp') === '';
-}
-
-/**
- * A client that finds nothing where it may not list because the namespace is gone, and its Role with it. As a failure
- * that would leave bindings undecided, and admit what `parameterNotFoundAction: Deny` denies.
- */
-export function withAbsentNamespaces(
-  client: Pick<ClusterClient, 'list'>,
-  named: ReadonlyMap<string, boolean | undefined>,
-): Pick<ClusterClient, 'list'> {
-  return {
-    list: (query) =>
-      client.list(query).catch((error: unknown) => {
-        if (hasCode(error, 'forbidden') && named.get(query.namespace ?? '') === false) return [];
-        throw error;
-      }),
-  };
 }

@@ -9,9 +9,10 @@ import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } fro
 import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { senderManifests } from '#fleet/operations/pods/sender.ts';
-import { mirroredClient, readFacts } from '#snapshots';
+import { type Mirrors, readFacts, startMirrors } from '#snapshots';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { namespace, object } from '../fleet/operations/manifests.ts';
+import { documentOf } from '../snapshots/mirrored.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { listOf } from './project.ts';
 
@@ -139,17 +140,18 @@ it('a watch reports what exists, and then a change', async () => {
 
 describe('snapshots', { shuffle: false }, () => {
   const stop = new AbortController();
-  let client: ClusterClient;
+  let mirrors: Mirrors;
   beforeAll(() => {
-    const times = { watchSeconds: 4, retryMs: 500, tooLargeRetryMs: 500 };
-    ({ client } = mirroredClient(api, podClient(api), { signal: stop.signal, now: Date.now, times }));
+    const times = { watchSeconds: 4, retryMs: 500, graceMs: 0, tooLargeRetryMs: 500, firstListingMs: 60_000 };
+    mirrors = startMirrors(api, podClient(api), { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times });
   });
   afterAll(() => stop.abort());
 
-  /** The document, or why there is none. */
-  const snapshot = async (reader = client) => {
-    const { document, failures } = await readFacts(reader, SCOPE, 'self-managed');
-    return failures[0]?.message ?? document;
+  /** The document, or why it is old or absent. With a client it is listed directly. */
+  const snapshot = async (client = undefined) => {
+    if (client) return (await readFacts(client, SCOPE, 'self-managed')).document;
+    const { document, contents } = await documentOf(mirrors, SCOPE);
+    return contents.find(({ error }) => error)?.error.message ?? document;
   };
   const create = (...objects) => cluster.kubectl(['create', '-f', '-'], listOf(objects));
   /** The names in the lists of the look-ups. */

@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { carriedAccess, policiesOfEntry } from '#engine/webhook';
-import { putFacts, readCluster } from '#fleet/operations';
+import { readCluster } from '#fleet/operations';
 import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { observeSnapshot } from '#fleet/operations/observe/snapshot.ts';
 import { decodeViolations, encodeCluster, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
+import { putFacts } from '#snapshots';
 import { compile, object, policy, requestOf } from '../fleet/operations/manifests.ts';
 import { createWorld } from '../fleet/operations/world.ts';
 

@@ -267,7 +267,7 @@ const MISHAPS = [
   {
     mishap: 'the same, ten minutes later',
     steps: [drill, wait(600), drill],
-    gets: 'warned',
+    gets: 'denied',
     says: REBUILT,
     fix: [declareNewUid],
   },
@@ -280,7 +280,7 @@ const MISHAPS = [
     ],
     violator: 'late',
     gets: 'denied',
-    says: /more than the 4 MiB/,
+    says: /serviceaccounts \(v1\)" \(read by taken\) is too large.* in default \(`default\/big`\)/,
     fix: [({ prod }) => prod.objects.delete('ServiceAccount default/big')],
   },
   {
@@ -298,7 +298,7 @@ const MISHAPS = [
     steps: [failingLists(new ClusterError('other', 'Unauthorized'))],
     violator,
     gets,
-    says: /its sender cannot renew its facts: Unauthorized/,
+    says: /serviceaccounts \(v1\)" \(read by taken\) is \d+ s old, because it cannot be listed: Unauthorized/,
     fix: [restoreAccess],
   })),
   {
@@ -419,7 +419,7 @@ const MISHAPS = [
   {
     mishap: 'the namespace postern is deleted',
     steps: [deleteNamespace, wait(600)],
-    gets: 'warned',
+    gets: 'denied',
     says: /namespace was deleted, run `postern join prod`, and sync/,
     fix: [({ join }) => join(), syncWith(POLICIES)],
   },
@@ -573,14 +573,14 @@ it('a small report that unpacks to more than the limit is not read', async () =>
 /** These need a real API server, a kubelet or another tool. */
 const ELSEWHERE = [
   ['fleet/operations/owner.test.ts', "a sync leaves the team's cluster alone"],
-  ['fleet/scaffold/setup-guards.test.ts', 'a second project is set up in the same repository'],
-  ['fleet/scaffold/setup-guards.test.ts', "a cluster's Flux has a deploy key that may write"],
-  ['fleet/scaffold/init.test.ts', 'the default branch is `master`'],
+  ['fleet/scaffold/setup-guards.long.test.ts', 'a second project is set up in the same repository'],
+  ['fleet/scaffold/setup-guards.long.test.ts', "a cluster's Flux has a deploy key that may write"],
+  ['fleet/scaffold/init.long.test.ts', 'the default branch is `master`'],
   ['cluster/production.cluster.ts', 'the default branch is renamed'],
   ['cluster/production.cluster.ts', 'an old run of the workflow is run again'],
   ['cluster/gitops.cluster.ts', "the ApplicationSet is deleted, or a cluster's label is lost"],
   ['cluster/gitops.cluster.ts', '`postern suspend` under Argo CD'],
-  ['fleet/operations/chart-token.test.ts', 'a suspension through Git during a rotation'],
+  ['fleet/operations/chart-token.long.test.ts', 'a suspension through Git during a rotation'],
   ['fleet/operations/join.test.ts', 'the Kustomization is deleted'],
   ['cluster/pod-client.cluster.ts', 'etcd is restored while the sender runs'],
   ['cluster/pod-client.cluster.ts', 'a watch stalls in silence'],

@@ -3,11 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { podApi, podClient } from '#cluster-client';
-import { mirroredClient, readFacts } from '#snapshots';
+import { startMirrors } from '#snapshots';
 import { object } from '../fleet/operations/manifests.ts';
 import { startApiServer, status } from '../sender/api-server.ts';
+import { documentOf } from './mirrored.ts';
 
-const TIMES = { watchSeconds: 600, retryMs: 20, tooLargeRetryMs: 60_000 };
+const TIMES = { watchSeconds: 600, retryMs: 20, graceMs: 0, tooLargeRetryMs: 60_000, firstListingMs: 60_000 };
 const lookupOf = (fields, more = {}) => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -30,23 +31,26 @@ async function start(pods = [pod('a'), pod('b')], times = {}) {
   api.put(...pods);
   const [stop, onChange] = [new AbortController(), vi.fn()];
   onTestFinished(() => stop.abort());
-  const options = { signal: stop.signal, now: Date.now, times: { ...TIMES, ...times } };
-  const { client, dropUnused, confirmedAt } = mirroredClient(podApi(api.env), podClient(podApi(api.env)), options);
+  const options = { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times: { ...TIMES, ...times } };
+  const mirrors = startMirrors(podApi(api.env), podClient(podApi(api.env)), options);
+  const { client, dropUnused } = mirrors;
   void client.watch({}, onChange, stop.signal);
-  const read = (...lookups) => readFacts(client, { namespaces: false, access: false, params: [], lookups }, 'gke');
-  /** The names in a snapshot, or why it has none. */
+  const scopeOf = (lookups, narrowing) => ({ namespaces: false, access: false, params: [], lookups, narrowing });
+  const read = (lookups = [LABELS], narrowing = undefined) => documentOf(mirrors, scopeOf(lookups, narrowing));
+  /** The names in a snapshot, or why they are old or absent. */
   const names = async (lookup = LABELS) => {
-    const { document, failures } = await read(lookup);
-    return failures[0]?.message ?? document.objects[0].map(({ metadata }) => metadata.name).join();
+    const { document, contents } = await read([lookup]);
+    return contents[0].error?.message ?? document.objects[0].map(({ metadata }) => metadata.name).join();
   };
+  const confirmedAt = async () => (await read()).contents[0].confirmedAt;
   const watched = () => soon(() => api.watches().length).toBe(1);
-  return { api, client, onChange, dropUnused, confirmedAt, read, names, watched };
+  return { api, onChange, dropUnused, confirmedAt, read, names, watched };
 }
 
 it('lists once, in pages, and keeps only the fields that policies read', async () => {
-  const { api, client, names, onChange, watched } = await start(Array.from({ length: 600 }, (_, at) => pod(`p${at}`)));
+  const { api, read, names, onChange, watched } = await start(Array.from({ length: 600 }, (_, at) => pod(`p${at}`)));
   expect((await names()).split(',')).toHaveLength(600);
-  const [first] = await client.list({ resource: 'pods', lookup: LABELS });
+  const [first] = (await read()).document.objects[0];
   expect(first).toEqual({ metadata: { name: 'p0', namespace: 'default', labels: {} } });
   await watched();
   onChange.mockClear();
@@ -89,7 +93,7 @@ it.each([
 it('only a watch that lasts its time confirms the copy, and one that stalls ends it', async () => {
   const { api, names, confirmedAt, watched } = await start(undefined, { watchSeconds: 1 });
   await names();
-  const listedAt = confirmedAt();
+  const listedAt = await confirmedAt();
   await soon(confirmedAt).toBeGreaterThan(listedAt + 900);
   await watched();
   api.isStalled = true;
@@ -98,7 +102,7 @@ it('only a watch that lasts its time confirms the copy, and one that stalls ends
   api.put(pod('c'));
   // A copy that lacks the Pod never claims a later time.
   await soon(async () => {
-    const [time, seen] = [confirmedAt(), await names()];
+    const [time, seen] = [await confirmedAt(), await names()];
     return seen === 'a,b' && time > stalledAt ? 'wrong' : seen;
   }).not.toBe('a,b');
   expect(await names()).toMatch(/has stalled|503/);
@@ -185,8 +189,8 @@ it.each([
 });
 
 it('with selectors, other Pods are no change, and a Pod that loses its label leaves the copy', async () => {
-  const { api, client, onChange, watched } = await start([pod('a', { exec: 'false' }), pod('b')]);
-  const list = () => client.list({ resource: 'pods', lookup: LABELS, anySelector: ['exec=false', 'tier=db'] });
+  const { api, read, onChange, watched } = await start([pod('a', { exec: 'false' }), pod('b')]);
+  const list = async () => (await read([LABELS], { 'v1/pods': ['exec=false', 'tier=db'] })).document.objects[0];
   expect(await list()).toMatchObject([{ metadata: { name: 'a' } }]);
   await watched();
   onChange.mockClear();
@@ -205,16 +209,63 @@ it('only discovery can say that a resource is not served', async () => {
   expect(await names(lookup('gadgets'))).toContain('404');
 });
 
-it('look-ups share a listing, and one that is too large leaves the other', async () => {
+it('look-ups share a listing, and one that is too large leaves the other, until it fits again', async () => {
   const spec = { nodeName: 'x'.repeat(1_000_000) };
-  const { api, read, watched } = await start([pod('a', {}, spec)]);
-  const wide = lookupOf([['spec', '**']]);
-  expect([(await read(LABELS, wide)).read.lookups, api.listings]).toEqual([[LABELS, wide], ['pods']]);
+  const { api, read, watched } = await start([pod('a', {}, spec)], { watchSeconds: 1, tooLargeRetryMs: 0 });
+  const lookups = [LABELS, lookupOf([['spec', '**']])];
+  const counts = async () => (await read(lookups)).document.objects.map(({ length }) => length);
+  expect([await counts(), api.listings[0]]).toEqual([[1, 1], 'pods']);
   await watched();
-  api.put(...Array.from({ length: 12 }, (_, at) => pod(`p${at}`, {}, spec)));
-  await soon(async () => (await read(LABELS, wide)).read.lookups).toEqual([LABELS]);
-  // Each has then tried a listing of its own.
-  expect(api.listings).toEqual(['pods', 'pods', 'pods']);
+
+  const large = Array.from({ length: 12 }, (_, at) => pod(`p${at}`, {}, spec));
+  api.put(...large);
+  await soon(counts).toEqual([13, 0]);
+
+  for (const one of large) api.delete(one);
+  await soon(counts).toEqual([1, 1]);
+});
+
+it('a list that fails keeps its last state, and counts as failing only after the grace period', async () => {
+  const { api, read, onChange, watched } = await start(undefined, { graceMs: 3_000 });
+  await read();
+  await watched();
+
+  api.fault = vi.fn(() => status(500, 'conversion webhook failed'));
+  api.watches()[0].end();
+  await soon(() => api.fault.mock.calls.length).toBeGreaterThan(1);
+  expect((await read()).contents[0].error).toBeUndefined();
+
+  onChange.mockClear();
+  await soon(() => onChange.mock.calls.length).toBe(1);
+  const { document, contents } = await read();
+  expect([document.objects[0].length, contents[0].error.message]).toEqual([2, expect.stringContaining('conversion')]);
+});
+
+it('a list is not failing while it is read again after a lost connection', async () => {
+  const { api, names, watched } = await start(Array.from({ length: 30 }, (_, at) => pod(`p${at}`)));
+  const all = await names();
+  await watched();
+
+  api.fault = (_, response) => response.destroy();
+  api.watches()[0].destroy();
+  await soon(names).toContain('cannot reach');
+
+  // The second page never comes.
+  api.fault = ({ search }, response) =>
+    search.includes('continue') ? Object.assign(response, { destroyed: true }) : undefined;
+  await soon(names).toBe(all);
+  expect(api.watches()).toEqual([]);
+});
+
+it('a page is asked for again with fewer objects when it has too many bytes', async () => {
+  const { api, names } = await start(
+    Array.from({ length: 10 }, (_, at) => pod(`p${at}`, {}, { nodeName: 'x'.repeat(1e6) })),
+  );
+  const limits = [];
+  api.fault = ({ searchParams }) => void (searchParams.has('limit') && limits.push(searchParams.get('limit')));
+
+  expect((await names()).split(',')).toHaveLength(10);
+  expect(limits.slice(0, 2)).toEqual(['25', '4']);
 });
 
 it('stops watching what snapshots no longer need', async () => {

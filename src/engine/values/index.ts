@@ -1,6 +1,7 @@
 /** The base of all layers: exact numbers, JSON data, and texts as Go writes them. */
 export { canonicalBase64, encodeBase64 } from './base64.ts';
 export { dateTimeText, isCalendarDate } from './calendar.ts';
+export { parseDeepJson } from './deep-json.ts';
 export { editAt, editItems, filled, isAbsent, withMember } from './edit.ts';
 export { goJson, goJsonString, goJsonType, goQuote, goTimeQuote, goTrim, SHORT_ESCAPES } from './go-text.ts';
 export { type Group, groupBy, groupsOf } from './group.ts';
@@ -22,7 +23,7 @@ export {
 } from './json.ts';
 export { countJson, JsonError, parseJson, stringifyJson, withBareNumbers } from './json-text.ts';
 export { memo, memoFor } from './memo.ts';
-export { checkNesting, MAX_NESTING } from './nesting.ts';
+export { checkNesting, isNestedWithin, MAX_NESTING } from './nesting.ts';
 export {
   Boxed,
   Double,

@@ -1,6 +1,6 @@
 /** Bounds how deep data nests, so that no recursive walk reaches the end of the stack. */
 import { isList, type PlainObject } from './json.ts';
-import { OutOfWork, type Work } from './work.ts';
+import { OutOfWork, unbounded, type Work } from './work.ts';
 
 /**
  * The most levels of lists and maps. The largest CustomResourceDefinitions have fewer than 100. The walks of this code base have
@@ -24,4 +24,15 @@ export function checkNesting(value: unknown, work: Work, levels: number = MAX_NE
     if (typeof item === 'object') checkNesting(item, work, levels - 1);
   }
   work.visitMap(entries);
+}
+
+/** Whether `checkNesting` passes. */
+export function isNestedWithin(value: unknown, levels: number = MAX_NESTING): boolean {
+  try {
+    checkNesting(value, unbounded(), levels);
+    return true;
+  } catch (error) {
+    if (error instanceof OutOfWork) return false;
+    throw error;
+  }
 }

@@ -16,7 +16,7 @@ export { changeCluster, clusterNames, readCluster } from './documents/clusters.t
 export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { withLease } from './documents/lease.ts';
-export { FACTS_MAX_AGE_SECONDS, putFacts, type Sent, sendFacts } from './facts/send.ts';
+export { FACTS_MAX_AGE_SECONDS, type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
 export type { Finding } from './health/checks.ts';

@@ -2,7 +2,7 @@
  * What a cluster may read and write in the store, through the function. This is the only such table: the function's store routes check
  * each request against it, and the function's own rights (its IAM role, the store Worker) follow from it.
  */
-import { FOLDERS, HEAD_KEY } from './keys.ts';
+import { FOLDERS, factsBaseKey, HEAD_KEY } from './keys.ts';
 
 /** `create` stores an object under a free key. `replace` overwrites one. */
 export type Access = 'read' | 'create' | 'replace';
@@ -35,6 +35,8 @@ export const CLUSTER_RIGHTS: readonly ClusterRight[] = [
   { kind: 'channel', key: `${FOLDERS.channels}{channel}.json`, access: ['read'] },
   { kind: 'bundle', key: `${FOLDERS.bundles}{bundle}.json.gz`, access: ['read'] },
   { kind: 'snapshot', key: `${FOLDERS.facts}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
+  { kind: 'snapshot', key: factsBaseKey('{cluster}', 0), access: ['read', 'create', 'replace'] },
+  { kind: 'snapshot', key: factsBaseKey('{cluster}', 1), access: ['read', 'create', 'replace'] },
   { kind: 'probe', key: `${FOLDERS.probes}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'copy', key: `${FOLDERS.probes}{cluster}/copy.json.gz`, access: ['read', 'create', 'replace'] },
   { kind: 'audit', key: `${FOLDERS.audits}{cluster}.json.gz`, access: ['read', 'create', 'replace'] },

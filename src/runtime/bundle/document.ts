@@ -14,7 +14,7 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
  * bundles of format 4, and the probes and audits of senders. Format 5 adds the keys that a cluster makes itself, its
  * inventory, and bundles of format 5. Format 6 adds the notice of a cluster's copy, and what a sender says about its snapshot.
  * Format 7 adds the narrowing of snapshots, and `throttled` in violations.
- * Format 8 adds bundles with exceptions from mutations, and patches in records.
+ * Format 8 adds bundles with exceptions from mutations, patches in records, the state of each source in a snapshot, and snapshots with a base.
  */
 export const DOCUMENT_FORMAT = 8;
 

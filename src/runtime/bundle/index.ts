@@ -51,6 +51,7 @@ export {
   clusterKey,
   copyNoticeKey,
   FOLDERS,
+  factsBaseKey,
   factsKey,
   HEAD_KEY,
   inventoryKey,

@@ -32,6 +32,8 @@ export const revisionKey = (name: string, revision: number): string => `${FOLDER
 export const clusterKey = (name: string): string => `${FOLDERS.clusters}${name}.json`;
 export const retiredKey = (cluster: string, routing: string): string => `${FOLDERS.retired}${cluster}/${routing}.json`;
 export const factsKey = (cluster: string): string => `${FOLDERS.facts}${cluster}.json.gz`;
+/** The base of a large snapshot. The function may delete nothing, so two keys take turns. */
+export const factsBaseKey = (cluster: string, slot: 0 | 1): string => `${FOLDERS.facts}${cluster}/base-${slot}.json.gz`;
 export const probeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}.json.gz`;
 /** In the folder of probes, so that the roles which may read and write those need no change. */
 export const copyNoticeKey = (cluster: string): string => `${FOLDERS.probes}${cluster}/copy.json.gz`;

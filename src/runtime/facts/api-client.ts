@@ -1,6 +1,6 @@
 /** Requests to the API server of a cluster: their retries, and what each kind of failure means. */
 import type { ParamNeed } from '#engine/policy';
-import { isList, isObject, type JsonObject, objectAt, own, parseJson, stringAt } from '#engine/values';
+import { isList, isObject, type JsonObject, objectAt, own, parseDeepJson, stringAt } from '#engine/values';
 import { isBrokenConnection, RETRIES, type RetryOptions, retryForStatus, withRetries } from '#runtime/retry';
 import { FactError } from './fact-source.ts';
 import { isTlsFailure } from './tls-failure.ts';
@@ -119,7 +119,7 @@ export function refused(status: number, what: string): FactError {
 /** `undefined` for anything but a JSON object. */
 export function decode(text: string): JsonObject | undefined {
   try {
-    const value = parseJson(text);
+    const value = parseDeepJson(text);
     return isObject(value) ? value : undefined;
   } catch {
     return undefined;

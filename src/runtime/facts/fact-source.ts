@@ -22,7 +22,7 @@ export interface ImageSource {
 
 /**
  * - `not-covered`: the source cannot know this fact.
- * - `stale`: the facts are older than the cluster allows.
+ * - `stale`: the source of this fact is old, and may not be used.
  * - `too-large`: the fact exceeds a size limit. Users of the cluster can cause that, so what depends on it is denied.
  * - `untrusted`: the certificate of the source is not trusted. That is no outage, so what depends on it is denied.
  * - `unavailable`: the source did not answer, or its answer cannot be read.
@@ -65,6 +65,17 @@ export function describeNeeds(needs: Needs): string {
   ];
   const shown = words.slice(0, 3).join(', ');
   return words.length > 3 ? `${shown} and ${words.length - 3} more` : shown;
+}
+
+/** The same needs one by one: a source answers all or none. */
+export function separateNeeds({ kind, namespaces, params, access, objects = [] }: Needs): readonly Needs[] {
+  const none: Needs = { kind, namespaces: [], params: [], access: [] };
+  return [
+    ...namespaces.map((name) => ({ ...none, namespaces: [name] })),
+    ...params.map((need) => ({ ...none, params: [need] })),
+    ...access.map((need) => ({ ...none, access: [need] })),
+    ...objects.map((need) => ({ ...none, objects: [need] })),
+  ];
 }
 
 /** Joins two sets of facts. Facts of the second one win. */

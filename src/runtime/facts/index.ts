@@ -1,14 +1,38 @@
 export { type ApiCall, type CallApi, collectionPath, ReplyTooLong, versionPath } from './api-client.ts';
 export { type Cache, createCache, type SingleFlight, singleFlight } from './cache.ts';
-export { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts, unknownFact } from './fact-source.ts';
+export {
+  type BaseReference,
+  isChangesDocument,
+  readChanges,
+  type SnapshotChanges,
+  snapshotWithChanges,
+} from './changes.ts';
+export { withCircuitBreaker } from './circuit-breaker.ts';
+export {
+  describeNeeds,
+  FactError,
+  type FactSource,
+  type ImageSource,
+  mergeFacts,
+  separateNeeds,
+  unknownFact,
+} from './fact-source.ts';
 export { createLiveCache, type LiveCache, liveSource } from './live.ts';
 export { LONG_LISTING_BYTES, listingKey, tooSlow } from './live-lookups.ts';
-export { matchesAnySelector, NARROWING_KEY, partOfLookup, withOnlyAnnotations } from './narrowing.ts';
+export {
+  matchesAnySelector,
+  NARROWING_KEY,
+  partOfLookup,
+  VOLATILE_FIELDS,
+  withOnlyAnnotations,
+  withoutVolatileFields,
+} from './narrowing.ts';
 export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
-export { projection, tooLarge } from './projection.ts';
-export { readRbac } from './rbac.ts';
+export { fieldsOfLookup, projection, tooLarge } from './projection.ts';
+export { RBAC_RESOURCES, readRbac } from './rbac.ts';
 export {
   type FactsScope,
+  holdsLookup,
   holdsScope,
   isEmptyScope,
   isSecret,
@@ -20,10 +44,20 @@ export {
   scopeOf,
 } from './scope.ts';
 export { FACTS_SCOPE } from './scope-schema.ts';
-export { withSenderNote } from './sender-note.ts';
+export {
+  NAMESPACES_SECTION,
+  objectKey,
+  objectsSection,
+  overlay,
+  paramsSection,
+  rbacSection,
+  selectWithChanges,
+} from './sections.ts';
+export { type SenderNote, type SnapshotUsage, type SourceState, senderNoteEntry } from './sender-note.ts';
 export {
   answerFrom,
   atHandIn,
+  MAX_PACKED_FACTS_BYTES,
   type MissingParam,
   missingParamsIn,
   NotInSnapshot,
@@ -33,5 +67,14 @@ export {
   TOO_LARGE_SNAPSHOT,
 } from './snapshot.ts';
 export { OVERSIZED, oversizedEntry } from './snapshot-objects.ts';
+export {
+  lookupSource,
+  NAMESPACES_SOURCE,
+  paramSource,
+  RBAC_SOURCE,
+  sourcesInScope,
+  sourcesOf,
+  stateOfSource,
+} from './sources.ts';
 export { orAfter } from './time-limit.ts';
 export { isTlsFailure } from './tls-failure.ts';

@@ -5,6 +5,7 @@
  * | part | kept |
  * |---|---|
  * | `namespaces`, `params` | the annotations with these keys |
+ * | `namespaceFields`, `paramFields` (format 8) | of the `VOLATILE_FIELDS`, only these |
  * | a looked-up resource, such as `v1/pods` | the objects that match one of these selectors, such as `exec=false,tier=db` |
  *
  * Older releases refuse a scope with an unknown field. So snapshots and the documents of clusters store it apart, where
@@ -40,8 +41,8 @@ export function partOfLookup({ apiVersion, resource }: Resource): string {
 
 function partsOf({ namespaces, params, lookups = [] }: Scope): readonly string[] {
   return [
-    ...(namespaces ? ['namespaces'] : []),
-    ...(params.length > 0 ? ['params'] : []),
+    ...(namespaces ? ['namespaces', 'namespaceFields'] : []),
+    ...(params.length > 0 ? ['params', 'paramFields'] : []),
     ...lookups.map(partOfLookup),
   ];
 }
@@ -80,6 +81,23 @@ export function withOnlyAnnotations(object: JsonObject, keys: readonly string[] 
     ...object,
     metadata: { ...metadata, annotations: kept.length > 0 ? Object.fromEntries(kept) : ALL_LEFT_OUT },
   };
+}
+
+/**
+ * Fields of namespaces and params that policies hardly ever read. The first three change with each write, and controllers
+ * keep writing the last. Without them, a write that changes nothing else is no change of the snapshot.
+ */
+export const VOLATILE_FIELDS = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation', 'status'];
+
+/** Drops the `VOLATILE_FIELDS` that are not `kept`. Without `kept` it drops none. */
+export function withoutVolatileFields(object: JsonObject, kept: readonly string[] | undefined): JsonObject {
+  if (!kept) return object;
+
+  const without = (map: JsonObject, prefix: string): JsonObject => {
+    const isKept = (key: string): boolean => !VOLATILE_FIELDS.includes(prefix + key) || kept.includes(prefix + key);
+    return Object.fromEntries(Object.entries(map).filter(([key]) => key.includes('.') || isKept(key)));
+  };
+  return { ...without(object, ''), metadata: without(objectAt(object, 'metadata') ?? {}, 'metadata.') };
 }
 
 /** Whether an object has all labels of one of the selectors. Without `selectors`, each object counts. */

@@ -34,12 +34,10 @@ export function tooLarge({ resource }: Pick<CompiledLookup, 'resource'>, why: st
 
 /** Takes the objects of one look-up one by one. Throws `FactError` as soon as they exceed a limit. */
 export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (object: JsonObject) => JsonObject {
-  const { apiVersion, kind, fields } = lookup;
-  const project = projector([...IDENTITY, ...fields]);
+  const project = fieldsOfLookup(lookup);
   let [count, length] = [0, 0];
   return (object) => {
-    // The items of a list do not say what they are.
-    const kept = project({ apiVersion, kind, ...object }) as JsonObject;
+    const kept = project(object);
     try {
       checkNesting(kept, unbounded());
     } catch (error) {
@@ -51,6 +49,13 @@ export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (objec
       throw tooLarge(lookup, `the fields that policies read have more than ${limits.length / 1e6} MB`);
     return kept;
   };
+}
+
+/** Cuts an object down to the fields that a look-up reads. It has no limits. */
+export function fieldsOfLookup({ apiVersion, kind, fields }: CompiledLookup): (object: JsonObject) => JsonObject {
+  const project = projector([...IDENTITY, ...fields]);
+  // The items of a list do not say what they are.
+  return (object) => project({ apiVersion, kind, ...object }) as JsonObject;
 }
 
 /** At the end of a path a scalar stays, a list keeps its length, and a map is emptied. */

@@ -2,12 +2,17 @@
 import type { AccessAnswer, AccessNeed } from '#engine/policy';
 import { goQuote, groupBy, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
 import { FactError } from './fact-source.ts';
+import { type NameMap, objectKey, overlay, rbacSection, type SectionChanges, withChanges } from './sections.ts';
+
+export const RBAC_RESOURCES = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'];
 
 export interface Rbac {
+  /** The lists of the document, by resource. */
+  readonly lists: ReadonlyMap<string, readonly JsonObject[]>;
   /** By name; Roles by `<namespace>/<name>`. */
-  readonly roles: ReadonlyMap<string, JsonObject>;
+  readonly roles: NameMap<JsonObject>;
   /** By namespace; ClusterRoleBindings are in `''`. */
-  readonly bindings: ReadonlyMap<string, readonly JsonObject[]>;
+  readonly bindings: Pick<NameMap<readonly JsonObject[]>, 'get'>;
   /** The cluster also asks others, like the IAM of its provider. What RBAC does not allow is then not known. */
   readonly otherAuthorizers: boolean;
 }
@@ -19,19 +24,37 @@ export function readRbac(value: Json): Rbac {
     if (isList(found) && found.every(isObject)) return found as readonly JsonObject[];
     throw new FactError('unavailable', `invalid facts: \`rbac.${key}\` is not a list of objects`);
   };
+  const lists = new Map(RBAC_RESOURCES.map((resource) => [resource, list(resource)]));
   const bindings = groupBy([...list('clusterrolebindings'), ...list('rolebindings')], (binding) =>
     stringAt(binding, 'metadata', 'namespace'),
   );
   return {
-    roles: new Map([...list('clusterroles'), ...list('roles')].map((role) => [keyOf(role), role])),
+    lists,
+    roles: new Map([...list('clusterroles'), ...list('roles')].map((role) => [objectKey(role), role])),
     bindings,
     otherAuthorizers: isObject(value) && own(value, 'otherAuthorizers') === true,
   };
 }
 
-function keyOf(role: JsonObject): string {
-  const namespace = stringAt(role, 'metadata', 'namespace');
-  return `${namespace === '' ? '' : `${namespace}/`}${stringAt(role, 'metadata', 'name')}`;
+/** A view of `rbac` with the changes of a snapshot's sections. */
+export function rbacWithChanges(rbac: Rbac, sections: ReadonlyMap<string, SectionChanges>): Rbac {
+  const changesOf = (resource: string): SectionChanges | undefined => sections.get(rbacSection(resource));
+
+  const roles = ['clusterroles', 'roles'].reduce(
+    (map, resource) => overlay(map, changesOf(resource)?.byKey ?? new Map()),
+    rbac.roles,
+  );
+
+  const bindingsIn = (namespace: string): readonly JsonObject[] => {
+    const found = rbac.bindings.get(namespace) ?? [];
+    const changes = changesOf(namespace === '' ? 'clusterrolebindings' : 'rolebindings');
+    if (!changes) return found;
+
+    const here = changes.objects.filter((binding) => stringAt(binding, 'metadata', 'namespace') === namespace);
+    return withChanges(found, changes, here);
+  };
+
+  return { ...rbac, roles, bindings: { get: bindingsIn } };
 }
 
 /**

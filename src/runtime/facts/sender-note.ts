@@ -4,20 +4,45 @@
  */
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
-import { type JsonObject, objectAt } from '#engine/values';
+import type { JsonObject } from '#engine/values';
 
 export const SENDER_NOTE_KEY = 'postern.dev/v1/Sender';
+
+/** Store format 8: a source that is not current, or not whole. An object is named `<namespace>/<name>`, or by its name alone. */
+const SOURCE_STATE = v.object({
+  name: v.string(),
+  /** RFC 3339. The snapshot has the state of this time, which is before its own. */
+  confirmedAt: v.exactOptional(v.string()),
+  /** Why it cannot be listed. Without `confirmedAt`, the snapshot has no state of the list that fails. */
+  failure: v.exactOptional(v.string()),
+  /** The namespaces whose objects are missing for their size, each with the largest of them. */
+  leftOut: v.exactOptional(v.array(v.object({ namespace: v.string(), largest: v.string() }))),
+  /** The objects that nest too deeply to be judged by. */
+  tooDeep: v.exactOptional(v.array(v.string())),
+});
+export type SourceState = Read<typeof SOURCE_STATE>;
+
+/** How close a snapshot is to the nearest of its limits. */
+const USAGE = v.object({
+  percent: v.number(),
+  /** The limit in words, with what raises it. */
+  limit: v.string(),
+  largestSource: v.string(),
+});
+export type SnapshotUsage = Read<typeof USAGE>;
 
 export const SENDER_NOTE = v.object({
   /** It watches the cluster, and a change reaches the store within this time. So when no newer snapshot comes, nothing has changed. */
   delayMs: v.exactOptional(v.pipe(v.number(), v.minValue(0))),
-  /** It has withdrawn the snapshot, because it cannot make a newer one for this reason. */
+  /** All sources count as old, for this reason. Only a sender that cannot write `sources` says that. */
   failure: v.exactOptional(v.string()),
+  sources: v.exactOptional(v.array(SOURCE_STATE)),
+  /** Only when it is near a limit. */
+  usage: v.exactOptional(USAGE),
 });
 export type SenderNote = Read<typeof SENDER_NOTE>;
 
-/** The document of a snapshot, with this note in place of any other. */
-export function withSenderNote(document: JsonObject, note: SenderNote): JsonObject {
-  const entry = { metadata: { name: 'sender' }, ...note };
-  return { ...document, params: { ...objectAt(document, 'params'), [SENDER_NOTE_KEY]: [entry] } };
+/** The note as a member of `params`. */
+export function senderNoteEntry(note: SenderNote): JsonObject {
+  return { [SENDER_NOTE_KEY]: [{ metadata: { name: 'sender' }, ...note }] };
 }

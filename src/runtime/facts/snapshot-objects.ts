@@ -1,18 +1,23 @@
 /** Answers look-ups from a snapshot. */
 import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup, Fact, ObjectNeed } from '#engine/policy';
-import { type JsonObject, stringAt } from '#engine/values';
+import { type JsonObject, MAX_NESTING, stringAt } from '#engine/values';
 import { FactError } from './fact-source.ts';
 import { tooLarge } from './projection.ts';
 import { type FactsScope, holdsLookup } from './scope.ts';
+import { type NameMap, objectKey, objectsSection, type SectionChanges, selectWithChanges } from './sections.ts';
+import type { SenderNote } from './sender-note.ts';
+import { lookupSource, refuseLeftOut, stateOfSource } from './sources.ts';
 import { objectsWhere } from './value-index.ts';
 
 /** The sections of a `Snapshot` that hold objects. */
 interface Sections {
   readonly scope?: FactsScope;
   readonly objects?: readonly (readonly JsonObject[])[];
-  readonly namespaces?: ReadonlyMap<string, JsonObject>;
+  readonly namespaces?: NameMap<JsonObject>;
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
+  readonly changes?: ReadonlyMap<string, SectionChanges>;
+  readonly sender?: SenderNote;
 }
 
 /**
@@ -26,15 +31,18 @@ export function oversizedEntry({ apiVersion, resource }: CompiledLookup): JsonOb
   return { metadata: { name: `${apiVersion}/${resource}` } };
 }
 
-/** Throws `FactError` when the snapshot has not looked for them. */
+/** Throws `FactError` when the snapshot has not looked for them, or when they exceed a limit. */
 export function objectsIn(snapshot: Sections, need: ObjectNeed): Fact<readonly JsonObject[]> {
-  const lists = snapshot.scope ? listsInScope(snapshot, need) : writtenLists(snapshot, need);
-  if (lists.length === 0) throw notHeld(snapshot, need);
   const fits = (object: JsonObject, field: 'name' | 'namespace'): boolean =>
     need[field] === undefined || stringAt(object, 'metadata', field) === need[field];
-  const value = lists
-    .flatMap((list) => candidates(list, need))
-    .filter((object) => fits(object, 'name') && fits(object, 'namespace'));
+
+  const found = snapshot.scope ? candidatesInScope(snapshot, need) : writtenCandidates(snapshot, need);
+  const value = found.filter((object) => fits(object, 'name') && fits(object, 'namespace'));
+
+  const { tooDeep } = stateOfSource(snapshot.sender, lookupSource(need)) ?? {};
+  const deep = tooDeep && value.map(objectKey).find((key) => tooDeep.includes(key));
+  if (deep) throw tooLarge(need, `\`${deep}\` nests more than ${MAX_NESTING} levels deep`);
+
   return value.length > 0 ? { kind: 'found', value } : { kind: 'absent' };
 }
 
@@ -57,9 +65,19 @@ function notHeld({ params }: Sections, need: ObjectNeed): FactError {
 
 type Lists = readonly (readonly JsonObject[])[];
 
-function listsInScope({ scope, objects }: Sections, need: ObjectNeed): Lists {
-  const list = objects?.[scope?.lookups?.findIndex((one) => holdsLookup(one, need)) ?? -1];
-  return list ? [list] : [];
+function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
+  const index = snapshot.scope?.lookups?.findIndex((one) => holdsLookup(one, need)) ?? -1;
+  const list = snapshot.objects?.[index];
+  if (!list) throw notHeld(snapshot, need);
+
+  refuseLeftOut(snapshot.sender, lookupSource(need), need.namespace === undefined ? undefined : [need.namespace]);
+  return selectWithChanges(list, snapshot.changes?.get(objectsSection(index)), (objects) => candidates(objects, need));
+}
+
+function writtenCandidates(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
+  const lists = writtenLists(snapshot, need);
+  if (lists.length === 0) throw notHeld(snapshot, need);
+  return lists.flatMap((list) => candidates(list, need));
 }
 
 /** Each look-up of namespaces gets the same array, because the indexes of a list are cached by its identity. */

@@ -7,10 +7,19 @@
  *
  * Version 2 adds the `scope` that was read, `created` with the time of each namespace, and `secrets`, which are sealed. A param that
  * is in its scope and that it lacks is absent, unless its namespace is younger than the snapshot. Version 3 adds `objects`.
+ * Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers would overlook.
  */
 
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';
-import { type AccessNeed, type Fact, type Facts, type Needs, NO_FACTS, type ParamNeed } from '#engine/policy';
+import {
+  type AccessAnswer,
+  type AccessNeed,
+  type Fact,
+  type Facts,
+  type Needs,
+  NO_FACTS,
+  type ParamNeed,
+} from '#engine/policy';
 import { readBy } from '#engine/schema';
 import { isObject, type Json, type JsonObject, objectAt, objectsAt, own, stringAt } from '#engine/values';
 import { type AccessRules, decideAccess, readAccessRules } from './access-rules.ts';
@@ -20,13 +29,16 @@ import { fromNameList, UNSERVED_KINDS, unservedKind } from './presence.ts';
 import { decideByRbac, type Rbac, readRbac } from './rbac.ts';
 import { type FactsScope, type ParamScope, paramNeedOf, scopesFor } from './scope.ts';
 import { FACTS_SCOPE } from './scope-schema.ts';
+import { type NameMap, paramsSection, type SectionChanges, selectWithChanges } from './sections.ts';
 import { SENDER_NOTE, SENDER_NOTE_KEY, type SenderNote } from './sender-note.ts';
 import { objectsIn } from './snapshot-objects.ts';
+import { NAMESPACES_SOURCE, paramSource, RBAC_SOURCE, refuseLeftOut, stateOfSource } from './sources.ts';
+import { objectsWhere } from './value-index.ts';
 
 export interface Snapshot {
   /** When the facts were read, in milliseconds since the epoch. */
   readonly time?: number;
-  readonly namespaces?: ReadonlyMap<string, JsonObject>;
+  readonly namespaces?: NameMap<JsonObject>;
   /** By `<apiVersion>/<Kind>`. */
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
   /** A list for each look-up of the scope, in its order. */
@@ -36,21 +48,26 @@ export interface Snapshot {
   /** Absent: each kind in `params` was read whole. */
   readonly scope?: FactsScope;
   /** When each namespace was created, in milliseconds since the epoch. */
-  readonly created?: ReadonlyMap<string, number>;
+  readonly created?: NameMap<number>;
   readonly sender?: SenderNote;
+  /** By section: what has changed in `params` and `objects` (changes.ts). */
+  readonly changes?: ReadonlyMap<string, SectionChanges>;
 }
+
+/** No snapshot is read that has more bytes than this in the store. */
+export const MAX_PACKED_FACTS_BYTES = 16 * 1024 * 1024;
 
 /** Store format 5: with a `time`, it takes the place of a snapshot that the store routes cannot carry. */
 export const TOO_LARGE_SNAPSHOT = { facts: 5, isTooLarge: true } as const;
 export const TOO_LARGE_MESSAGE =
-  'the snapshot has more than the 4 MiB of gzip that a cluster may store: bind fewer params, or look up fewer fields';
+  'the snapshot is too large: bind fewer params, or look up fewer fields, and run `postern sync --forget-previous`';
 
 /** Reads a snapshot. Throws `FactError`. */
 export function readSnapshot(document: Json): Snapshot {
   if (!isObject(document)) throw malformed('it is not an object');
   const version = own(document, 'facts');
-  if (version !== 1 && version !== 2 && version !== 3)
-    throw malformed(`\`facts\` must be 1, 2 or 3, its version, not \`${String(version)}\``);
+  if (version !== 1 && version !== 2 && version !== 3 && version !== 8)
+    throw malformed(`\`facts\` must be 1, 2, 3 or 8, its version, not \`${String(version)}\``);
   const known = [
     'facts',
     'time',
@@ -92,7 +109,7 @@ export class NotInSnapshot extends FactError {
 
 /** The answers to everything that is asked for. Throws `FactError` when the snapshot cannot know one. */
 export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
-  const { namespaces, access, rbac, time } = snapshot;
+  const { namespaces, time, sender } = snapshot;
   const found = <T>(value: T | undefined, what: string, right?: AccessNeed): Fact<T> => {
     if (value !== undefined) return { kind: 'found', value };
     if (time === undefined) return { kind: 'absent' };
@@ -101,13 +118,14 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   };
   return {
     namespaces: new Map(
-      needs.namespaces.map((name) => [
-        name,
-        found(covered(namespaces, 'namespaces').get(name), `namespace \`${name}\``),
-      ]),
+      needs.namespaces.map((name) => {
+        refuseLeftOut(sender, NAMESPACES_SOURCE, [name, '']);
+        return [name, found(covered(namespaces, 'namespaces').get(name), `namespace \`${name}\``)];
+      }),
     ),
     params: new Map(
       needs.params.map((need) => {
+        refuseLeftOut(sender, paramSource(need), [need.namespace ?? '']);
         const params = paramsOf(snapshot, need);
         if ('error' in params) return [need.key, params.error];
         if (!params.objects && hasLookedFor(snapshot, need)) return [need.key, { kind: 'absent' }];
@@ -118,14 +136,19 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
     access: new Map(
       needs.access.map((need) => [
         need.key,
-        found(
-          rbac ? decideByRbac(rbac, need) : decideAccess(covered(access, 'access rules'), need),
-          `access to ${need.verb} ${need.resource?.resource ?? 'a URL path'}`,
-          need,
-        ),
+        found(accessIn(snapshot, need), `access to ${need.verb} ${need.resource?.resource ?? 'a URL path'}`, need),
       ]),
     ),
   };
+}
+
+function accessIn({ rbac, access, sender }: Snapshot, need: AccessNeed): AccessAnswer | undefined {
+  if (!rbac) return decideAccess(covered(access, 'access rules'), need);
+
+  // Roles only add rights, so what is missing cannot undo a "yes".
+  const answer = decideByRbac(rbac, need);
+  if (answer?.decision !== 'Allow') refuseLeftOut(sender, RBAC_SOURCE, ['', need.resource?.namespace ?? '']);
+  return answer;
 }
 
 export interface MissingParam {
@@ -136,8 +159,9 @@ export interface MissingParam {
 
 /** The params that were looked for, and found nowhere. Secrets that are still sealed are not among them. */
 export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
-  const readable = snapshot.scope?.params.filter(({ apiVersion, kind }) =>
-    snapshot.params.has(`${apiVersion}/${kind}`),
+  const isWhole = (scope: ParamScope): boolean => !stateOfSource(snapshot.sender, paramSource(scope))?.leftOut;
+  const readable = snapshot.scope?.params.filter(
+    (scope) => snapshot.params.has(`${scope.apiVersion}/${scope.kind}`) && isWhole(scope),
   );
 
   return (readable ?? []).flatMap((scope) => {
@@ -176,8 +200,11 @@ function paramsOf(
   if (fromNameList(snapshot.params.get(UNSERVED_KINDS))?.includes(`${apiVersion}/${kind}`))
     return { error: unservedKind(need) };
 
-  const here = covered(snapshot.params.get(`${apiVersion}/${kind}`), `\`${apiVersion}/${kind}\` objects`).filter(
-    (object) => namespace === undefined || stringAt(object, 'metadata', 'namespace') === namespace,
+  const type = `${apiVersion}/${kind}`;
+  const here = selectWithChanges(
+    covered(snapshot.params.get(type), `\`${type}\` objects`),
+    snapshot.changes?.get(paramsSection(type)),
+    (objects) => inNamespace(objects, namespace),
   );
   if (name !== undefined) {
     const named = here.find((object) => stringAt(object, 'metadata', 'name') === name);
@@ -187,6 +214,11 @@ function paramsOf(
   if ('error' in parsed) return { error: { kind: 'error', message: parsed.error } };
   const selected = here.filter((object) => selectorMatches(parsed, labelsOf(object)));
   return { objects: selected.length > 0 ? selected : undefined };
+}
+
+function inNamespace(objects: readonly JsonObject[], namespace: string | undefined): readonly JsonObject[] {
+  if (namespace === undefined) return objects;
+  return objectsWhere(objects, { path: ['metadata', 'namespace'], values: [namespace], match: 'equal' });
 }
 
 function readScope(document: JsonObject): Pick<Snapshot, 'scope' | 'created'> {
@@ -225,7 +257,8 @@ function readObjects(value: Json | undefined): readonly (readonly JsonObject[])[
   return value.map((list: Json, index) => objectsOf(list, `objects[${index}]`));
 }
 
-function objectsOf(value: Json | undefined, place: string): readonly JsonObject[] {
+/** A list of a document, whose items have metadata. Throws `FactError`. */
+export function objectsOf(value: Json | undefined, place: string): readonly JsonObject[] {
   if (!Array.isArray(value)) throw malformed(`\`${place}\` is not a list`);
   return value.map((item: Json, index) => {
     if (!isObject(item) || !objectAt(item, 'metadata'))

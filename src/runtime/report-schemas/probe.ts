@@ -69,6 +69,8 @@ const ANSWER = v.object({
   store: v.exactOptional(v.string()),
   /** Format 6: the revision that the function took from its reserve, if it lately started without its store. */
   reserve: v.exactOptional(v.number()),
+  /** Format 8: the newest store format that it reads. */
+  format: v.exactOptional(v.number()),
 });
 
 /** A native policy that postern did not make, and that denies or patches. Its expressions do not leave the cluster. */

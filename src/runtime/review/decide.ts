@@ -3,7 +3,15 @@
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type Fact, type Facts, type Needs, NO_FACTS, type Outcome, type Phase, type Undecided } from '#engine/policy';
 import { Work } from '#engine/values';
-import { describeNeeds, FactError, type FactSource, type ImageSource, mergeFacts, unknownFact } from '#runtime/facts';
+import {
+  describeNeeds,
+  FactError,
+  type FactSource,
+  type ImageSource,
+  mergeFacts,
+  separateNeeds,
+  unknownFact,
+} from '#runtime/facts';
 import type { Engine } from './engine.ts';
 import { reviewImages } from './review-images.ts';
 
@@ -80,7 +88,7 @@ export function isDenial(result: FinalOutcome | Undecided): boolean {
  */
 async function factsFor(needs: Needs, question: Question): Promise<Facts> {
   const { source, request } = question;
-  if (separate(needs).length === 0) return NO_FACTS;
+  if (separateNeeds(needs).length === 0) return NO_FACTS;
   if (!source)
     return forAll(needs, {
       kind: 'unknown',
@@ -93,22 +101,11 @@ async function factsFor(needs: Needs, question: Question): Promise<Facts> {
     if (!(error instanceof FactError)) throw error;
 
     // One need may be the cause, so each is asked for alone.
-    const each = error.code === 'not-covered' || error.code === 'too-large' ? separate(needs) : [];
+    const each = ['not-covered', 'too-large', 'stale'].includes(error.code) ? separateNeeds(needs) : [];
     if (each.length <= 1) return forAll(needs, unknownFact(error));
     const answers = await Promise.all(each.map((need) => factsFor(need, question)));
     return answers.reduce(mergeFacts);
   }
-}
-
-/** The same needs one by one: a source answers all or none. */
-function separate({ kind, namespaces, params, access, objects = [] }: Needs): readonly Needs[] {
-  const none: Needs = { kind, namespaces: [], params: [], access: [] };
-  return [
-    ...namespaces.map((name) => ({ ...none, namespaces: [name] })),
-    ...params.map((need) => ({ ...none, params: [need] })),
-    ...access.map((need) => ({ ...none, access: [need] })),
-    ...objects.map((need) => ({ ...none, objects: [need] })),
-  ];
 }
 
 function forAll({ namespaces, params, access, objects }: Needs, fact: Fact<never>): Facts {

@@ -16,6 +16,8 @@ export interface ProbeReport {
   readonly store?: string;
   /** The revision that it took from its reserve, if it has lately started without its store. */
   readonly reserve?: number;
+  /** The newest store format that it reads. Absent before format 8. */
+  readonly format?: number;
 }
 
 /**
@@ -36,7 +38,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   const fields = [...text.matchAll(/postern probe: (\w+)=(.*)$/gm)].map(
     ([, field = '', value]) => [field, value] as const,
   );
-  const { cluster, routing, revision, digest, facts, store, reserve } = Object.fromEntries(fields);
+  const { cluster, routing, revision, digest, facts, store, reserve, format } = Object.fromEntries(fields);
   if (!cluster || !routing || !revision || !digest) return undefined;
   return {
     cluster,
@@ -46,6 +48,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     ...(facts ? { facts } : {}),
     ...(store ? { store } : {}),
     ...(reserve ? { reserve: Number(reserve) } : {}),
+    ...(format ? { format: Number(format) } : {}),
   };
 }
 

@@ -23,7 +23,11 @@ it.each([
   const { compiled } = policies(validating({ spec: validation('has(namespaceObject.metadata.labels.env)') }));
   const snapshot = readSnapshot({ time: '2027-01-01T00:00:00Z', ...factsDocument(compiled, [], assumesNamespaces) });
 
-  const answering = snapshotSource({}, snapshot, 0).answer({ namespaces: ['shop'], params: [], access: [] });
+  const answering = snapshotSource({ reference: {}, snapshot, now: 0 }, () => false).answer({
+    namespaces: ['shop'],
+    params: [],
+    access: [],
+  });
   const labels = answering.then(({ namespaces }) => namespaces.get('shop').value.metadata.labels);
   expect(await labels.catch(({ code }) => code)).toEqual(expected);
 });

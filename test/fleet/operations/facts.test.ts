@@ -158,18 +158,15 @@ describe('while facts are stale', () => {
     expect(await world.verdict('prod', 'ConfigMap', 'bad')).toBe('denied');
     const result = await prod.create(object('ConfigMap', 'good'));
     expect(world.onLog).toHaveBeenLastCalledWith(
-      expect.objectContaining({ result: 'unavailable', undecided: expect.stringContaining("'frozen'") }),
+      expect.objectContaining({ result: 'unavailable', undecided: expect.stringContaining('"namespaces"') }),
     );
     return result;
   };
 
-  it('a cluster that fails open keeps denials and patches, and is told what was skipped', async () => {
+  it('a cluster that fails open keeps all denials and patches, and is told how old the facts are', async () => {
     const { allowed, object: stored, warnings } = await stale(false);
-    expect([allowed, stored.metadata.annotations]).toEqual([true, { m: 'x' }]);
-    expect(warnings).toEqual([
-      expect.stringContaining("binding 'n' was not decided"),
-      expect.stringContaining('older than'),
-    ]);
+    expect([allowed, stored.metadata.annotations]).toEqual([true, { m: 'x', n: 'default' }]);
+    expect(new Set(warnings)).toEqual(new Set([expect.stringContaining('"namespaces", which is 5 minutes old')]));
   });
 
   it('a cluster that fails closed keeps denials, and refuses the rest with the binding and the cause', async () => {
@@ -246,3 +243,35 @@ it('a looked-up resource that the cluster does not serve is named', async () => 
     'the cluster does not serve tenants.example.com, so look-ups of it find nothing',
   ]);
 });
+
+it.each([
+  ['a mutation of Pods', mutation('m', 'namespaceObject.metadata.name', { resources: ['pods'] }), true, true],
+  ['a denial of Pods', policy('p', "namespaceObject.metadata.name != ''", { resources: ['pods'] }), true, true],
+  [
+    'the same under fail-open',
+    policy('p', "namespaceObject.metadata.name != ''", { resources: ['pods'] }),
+    false,
+    false,
+  ],
+  [
+    'a warning about Pods',
+    policy('p', "namespaceObject.metadata.name != ''", {
+      resources: ['pods'],
+      binding: { validationActions: ['Warn'] },
+    }),
+    true,
+    false,
+  ],
+  ['a policy for ConfigMaps', FROZEN, true, false],
+])(
+  'where %s reads facts, the plan says once whether a cluster without nodes can start',
+  async (_, reader, failClosed, warns) => {
+    await world.publish([reader, policy('plain', 'true', { resources: ['pods'] })]);
+    const hasWarning = async () =>
+      (await world.connect('prod', { ...SNAPSHOT, failClosed })).plan.diagnostics.some(
+        ({ code }) => code === 'no-node',
+      );
+
+    expect([await hasWarning(), await hasWarning()]).toEqual([warns, false]);
+  },
+);

@@ -78,7 +78,10 @@ const verdictOf = async (expression, list) => {
 };
 
 it('a snapshot says which look-ups do not fit, and what needs them is denied', async () => {
-  const large = (count) => Array(count).fill(object('ConfigMap', 'x', 'a', { data: { k: 'v'.repeat(1_000_000) } }));
+  const large = (count) =>
+    Array.from({ length: count }, (_, at) =>
+      object('ConfigMap', `x${at}`, 'a', { data: { k: 'v'.repeat(1_000_000) } }),
+    );
   const reads = (resource) => `resource.List('v1', '${resource}', '').items.all(c, c.?data.k.hasValue())`;
   expect(await verdictOf(reads('configmaps'), async () => large(11))).toMatchObject({ allowed: true, failures: [] });
   expect(await verdictOf(reads('configmaps'), async () => large(12))).toMatchObject({ isExcessive: true });

@@ -34,6 +34,28 @@ async function worldWith(...objects) {
   return world;
 }
 
+it.each([
+  ["params.data.keys != ''", []],
+  ['has(params.metadata.managedFields)', ['managedFields']],
+  ["params.metadata.?resourceVersion.orValue('') == '7'", ['resourceVersion']],
+  ["params.metadata.exists(key, key == 'generation') || true", ['generation', 'managedFields', 'resourceVersion']],
+  ["{'x': params}.x.data.keys != ''", ['generation', 'managedFields', 'resourceVersion']],
+])('for %s, a param keeps these of the fields that change with each write: %j', async (expression, kept) => {
+  const metadata = { ...PARAM.metadata, generation: 2, managedFields: [{ manager: 'tool' }], resourceVersion: '7' };
+  const world = await worldWith({ ...PARAM, metadata });
+  await world.sync([
+    policy('reader', expression.replace('params.metadata.exists', 'dyn(params.metadata).exists'), BOUND),
+  ]);
+
+  const bytes = Buffer.from((await world.bucket.get(factsKey('prod'))).bytes);
+  const [param] = JSON.parse(gunzipSync(bytes.subarray(bytes.indexOf('\n') + 1))).params['v1/ConfigMap'];
+  expect(
+    Object.keys(param.metadata)
+      .filter((key) => !key.startsWith('name'))
+      .sort(),
+  ).toEqual(kept);
+});
+
 describe('annotations', () => {
   it.each([
     ['', "namespaceObject.metadata.labels.all(key, key != '')"],

@@ -141,13 +141,13 @@ it.each([
   ['send its snapshot', ({ pathname, search }) => pathname.endsWith('namespaces') && search.includes('watch')],
   ['probe', ({ pathname }) => pathname.endsWith('validatingwebhookconfigurations')],
   ['audit', ({ pathname }) => pathname.endsWith('configmaps')],
-])('one that cannot %s is not ready, and doctor has the cause', async (job, isRefused) => {
+])('doctor has the cause for one that may not %s, and only an audit leaves it ready', async (job, isRefused) => {
   const pod = await start();
   const isOfPlugins = ({ pathname }) => /(limitranges|classes|serviceaccounts)$/.test(pathname);
   pod.api.fault = (url) => (isRefused(url) ? status(403, 'no right') : isOfPlugins(url) ? { items: [] } : undefined);
   await pod.run();
   await soon(pod.doctor).toMatch(new RegExp(`^it cannot ${job}: the API server answered 403 to \\S+: no right$`));
-  expect(pod.isReady()).toBe(false);
+  await soon(pod.isReady).toBe(job === 'audit');
   // A status alone must not read as a cluster without webhooks.
   expect((await pod.proof()) === undefined).toBe(job === 'probe');
 });
@@ -209,4 +209,32 @@ it.each([
   [{ requests: { memory: '1Gi' } }, 'the limit of memory, 512Mi, is below its request, 1Gi'],
 ])('refuses the resources %j, as the API server would', (resources, message) => {
   expect(() => templateOf({ pod: { resources } })).toThrow(message);
+});
+
+it.each([
+  ['none', undefined, ['not-ready 5', 'unreachable 5']],
+  ['another taint', [{ key: 'gpu', operator: 'Exists' }], ['gpu', 'not-ready 5', 'unreachable 5']],
+  [
+    'one of the two',
+    [{ key: 'node.kubernetes.io/unreachable', tolerationSeconds: 60 }],
+    ['unreachable 60', 'not-ready 5'],
+  ],
+  ['every taint', [{ operator: 'Exists' }], ['']],
+  [
+    'every taint that only keeps new Pods out',
+    [{ operator: 'Exists', effect: 'NoSchedule' }],
+    ['', 'not-ready 5', 'unreachable 5'],
+  ],
+])('it leaves a dead node soon, unless the user says otherwise, who tolerates %s', (_, tolerations, expected) => {
+  const { spec } = templateOf({ pod: { tolerations } });
+  const shown = spec.tolerations.map(({ key = '', tolerationSeconds = '' }) =>
+    `${key.split('/').at(-1)} ${tolerationSeconds}`.trim(),
+  );
+  expect(shown).toEqual(expected);
+});
+
+it('it has no volume on disk, which would keep the autoscaler from removing its node', () => {
+  expect(templateOf().spec.volumes.flatMap(({ emptyDir }) => emptyDir?.medium ?? (emptyDir ? 'disk' : []))).toEqual([
+    'Memory',
+  ]);
 });

@@ -4,11 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { errorOfKubectl } from '#cluster-client/cluster-error.ts';
-import { changeCluster, diagnose, putFacts, readCluster, sendFacts } from '#fleet/operations';
+import { changeCluster, diagnose, readCluster, sendFacts } from '#fleet/operations';
 import { factsKey, moveChannel, readChannel, signedStore, toBytes } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';
 import { watchFacts } from '#sender';
 import { sendStatus } from '#sender/send-probe.ts';
+import { putFacts } from '#snapshots';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
 import { newSigner } from '../../runtime/serve/joined.ts';
 import { withoutJitter } from '../../support/without-jitter.ts';
@@ -78,28 +79,39 @@ it('sends the first format for a cluster of b642035, whose function may be old o
   });
 });
 
-it('a snapshot that is too large for the store routes denies, also under fail-open', async () => {
-  await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))]);
-  const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
-  await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
-  const fetch = async (url, init) => world.app.fetch(new Request(url, init));
-  const routes = functionStore({
-    url: world.project.url,
-    cluster: 'prod',
-    signers: async () => [signer],
-    fetch,
-    now: world.now,
-  });
-  const sender = world.fleet({ signer, store: signedStore(routes, { trusted: world.project.publicKeys, signer }) });
-  const verdictWith = async (bytes) => {
-    prod.put(object('ConfigMap', 'p', 'default', { data: { noise: randomBytes(bytes).toString('base64') } }));
-    world.tick(301);
-    const sent = await sendFacts(sender, 'prod').catch(({ message }) => message);
-    return [sent.failures ?? sent, await world.verdict('prod', 'ConfigMap', 'good')];
-  };
-  expect(await verdictWith(4_300_000)).toEqual([expect.stringContaining('4 MiB'), 'denied']);
-  expect(await verdictWith(10)).toEqual([[], 'admitted']);
-});
+it.each([
+  [8, []],
+  [7, expect.stringContaining('too large')],
+])(
+  'for a function of format %d, a param that is too large for the store routes denies, also under fail-open',
+  async (documents, failures) => {
+    await world.sync([policy('maps', 'params != null', withParam({ name: 'p', namespace: 'default' }))]);
+    const [signer, before] = [await newSigner(), await readCluster(world.store, 'prod')];
+    await changeCluster(world.store, 'prod', before, { ...before, keys: [signer.publicKey] });
+    const fetch = async (url, init) => world.app.fetch(new Request(url, init));
+    const routes = functionStore({
+      url: world.project.url,
+      cluster: 'prod',
+      signers: async () => [signer],
+      fetch,
+      now: world.now,
+    });
+    const call = async () => ({ status: 200, text: JSON.stringify({ documents }) });
+    const sender = world.fleet({
+      call,
+      signer,
+      store: signedStore(routes, { trusted: world.project.publicKeys, signer }),
+    });
+    const verdictWith = async (bytes) => {
+      prod.put(object('ConfigMap', 'p', 'default', { data: { noise: randomBytes(bytes).toString('base64') } }));
+      world.tick(301);
+      const sent = await sendFacts(sender, 'prod').catch(({ message }) => message);
+      return [sent.failures ?? sent, await world.verdict('prod', 'ConfigMap', 'good')];
+    };
+    expect(await verdictWith(4_300_000)).toEqual([failures, 'denied']);
+    expect(await verdictWith(10)).toEqual([[], 'admitted']);
+  },
+);
 
 describe('doctor', () => {
   const KEY = 'Deployment postern/postern-facts';

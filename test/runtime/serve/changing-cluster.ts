@@ -71,13 +71,16 @@ export async function changingCluster(manifests, first = {}, platform = {}) {
       pending = { at: time + milliseconds, snapshot };
     },
     /** A call of a webhook that fails open, for the policies of both failure policies. */
-    async ask(sent = object('ConfigMap', 'web', 'shop'), { phase = 'validate', timeout = '5s' } = {}) {
+    async ask(
+      sent = object('ConfigMap', 'web', 'shop'),
+      { phase = 'validate', timeout = '5s', entry = '/fail.ignore' } = {},
+    ) {
       const started = time;
       cluster.reads = 0;
 
       const { kind, resource, ...request } = requestOf(sent);
       const body = review({ ...request, kind, resource, requestKind: kind, requestResource: resource });
-      const url = `https://postern.test/v1/clusters/prod/${TOKEN}/${phase}/fail.ignore?timeout=${timeout}`;
+      const url = `https://postern.test/v1/clusters/prod/${TOKEN}/${phase}${entry}?timeout=${timeout}`;
       const headers = { 'content-type': 'application/json' };
       const reply = await cluster.app.fetch(new Request(url, { method: 'POST', body, headers }));
 

@@ -161,6 +161,15 @@ describe('in a namespace that no snapshot brings', () => {
     expect(await cluster.ask(IN_NEW_NAMESPACE)).toMatchObject({ allowed: true, warnings });
   });
 
+  it('denies also in an instance whose first review was a mutation', async () => {
+    const cluster = await changingCluster([TIER, mutation('mark')]);
+    await cluster.ask(undefined, { phase: 'mutate', entry: '' });
+
+    expect(await cluster.ask(IN_NEW_NAMESPACE, { entry: '' })).toMatchObject({
+      message: expect.stringContaining('facts yet'),
+    });
+  });
+
   it('the creation of that namespace finds no params in it, and does not wait', async () => {
     const optional = withParam({ name: 'team', parameterNotFoundAction: 'Allow' });
     const cluster = await changingCluster([policy('team', 'false', { ...optional, resources: ['namespaces'] })]);

@@ -5,7 +5,7 @@ import { createDecider } from '#runtime/serve';
 it('a snapshot above the limit of the platform is refused and not kept', async () => {
   const decider = createDecider({ maxFactsBytes: 1_000 });
   const snapshot = (size) => gzip(toBytes('{"facts":1,"time":"1970-01-01T00:00:01Z"}'.padEnd(size)));
-  expect(await decider.loadFacts('fits', snapshot(1_000))).toBe(1_000);
+  expect(await decider.loadFacts('fits', snapshot(1_000))).toEqual({ time: 1_000 });
   await expect(decider.loadFacts('large', snapshot(1_001))).rejects.toThrow('more than the 1000 bytes');
   expect(decider.bytesOf('large')).toBeUndefined();
 });

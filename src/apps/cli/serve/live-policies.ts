@@ -6,9 +6,10 @@ import { stampOfFiles, watchFiles } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { factsDocument } from '#authoring/simulate/facts-document.ts';
 import { type CompiledPolicies, hasGroups } from '#engine/policy';
-import { changeCluster, iso, putFacts, tokenDigest } from '#fleet/operations';
+import { changeCluster, iso, tokenDigest } from '#fleet/operations';
 import { type BundleStore, encodeBundle, factsKey, publish } from '#runtime/bundle';
 import { scopeOf } from '#runtime/facts';
+import { putFacts } from '#snapshots';
 
 /** How often the function must read the store, so that a saved edit counts within two seconds. */
 export const LIVE_REFRESH_SECONDS = 0.25;

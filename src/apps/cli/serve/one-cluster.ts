@@ -3,9 +3,10 @@
 import { readFactsFile } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { changeCluster, iso, newToken, putFacts } from '#fleet/operations';
+import { changeCluster, iso, newToken } from '#fleet/operations';
 import { digestOf, isName, publish, toBytes } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
+import { putFacts } from '#snapshots';
 import type { Arguments } from '../arguments.ts';
 import { engineOfFile, openBundleFile } from '../bundle-file.ts';
 

@@ -13,6 +13,9 @@ export interface FactsRead {
   /** The keys of annotations. `undefined` for all. */
   readonly namespaceAnnotations: readonly string[] | undefined;
   readonly paramAnnotations: readonly string[] | undefined;
+  /** The paths of the fields, in which `*` stands for any key, and `**` for all that follows. */
+  readonly namespacePaths: readonly (readonly string[])[];
+  readonly paramPaths: readonly (readonly string[])[];
   /** Each call of a look-up. Only a list with literal labels has a selector, like `exec=false,tier=db`. */
   readonly lookups: readonly { apiVersion: string; resource: string; selector: string | undefined }[];
 }
@@ -33,9 +36,13 @@ export function factsReadBy(policy: Policy, params: readonly JsonObject[] | unde
     read.add(result.parsed.expr, name);
   }
 
+  const namespacePaths = read.roots.get('namespaceObject') ?? [];
+  const paramPaths = read.roots.get('params') ?? [];
   return {
-    namespaceAnnotations: annotationsIn(read.roots.get('namespaceObject') ?? []),
-    paramAnnotations: annotationsIn(read.roots.get('params') ?? []),
+    namespaceAnnotations: annotationsIn(namespacePaths),
+    paramAnnotations: annotationsIn(paramPaths),
+    namespacePaths,
+    paramPaths,
     lookups: read.calls.map(({ call }) => {
       const [apiVersion = '', resource = ''] = call.args.map(literalOf);
       return { apiVersion, resource, selector: selectorOf(call) };

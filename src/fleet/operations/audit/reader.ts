@@ -1,11 +1,13 @@
 /** How an audit reads a cluster: one request at a time, at a limited rate, without Secrets, and with no method that writes. */
 import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { timeSince } from '#engine/values';
+import { type JsonObject, timeSince } from '#engine/values';
 import type { Fleet } from '../fleet.ts';
 import type { Gap } from './findings.ts';
 
-export interface AuditReader extends ClusterLister, Pick<ClusterClient, 'list'> {
+export interface AuditReader extends ClusterLister, Pick<ClusterClient, 'list' | 'pages'> {
+  /** The most bytes of JSON that its facts may have. */
+  readonly maxFactsBytes?: number | undefined;
   /** It has the cluster's inventory, which leaves out values. */
   readonly isInventory?: true;
 }
@@ -15,7 +17,7 @@ const REQUEST_INTERVAL_MS = 200;
 
 class UnreadSecrets extends InputError {}
 
-export function auditReader({ cluster, now, sleep }: Fleet, context: string): AuditReader {
+export function auditReader({ cluster, now, sleep }: Fleet, context: string, maxFactsBytes?: number): AuditReader {
   const client = cluster(context);
   let turn: Promise<unknown> = Promise.resolve();
   let lastAt = Number.NEGATIVE_INFINITY;
@@ -29,7 +31,15 @@ export function auditReader({ cluster, now, sleep }: Fleet, context: string): Au
     turn = answer.catch(() => undefined);
     return answer;
   };
+  async function* pagesInTurn(pages: AsyncIterable<readonly JsonObject[]>): AsyncGenerator<readonly JsonObject[]> {
+    const iterator = pages[Symbol.asyncIterator]();
+    for (let page = await inTurn(() => iterator.next()); !page.done; page = await inTurn(() => iterator.next()))
+      yield page.value;
+  }
+  const { pages } = client;
   return {
+    maxFactsBytes,
+    pages: pages && ((query) => pagesInTurn(pages(query))),
     resources: () => inTurn(() => client.resources()),
     list: (query) => inTurn(() => client.list(query)),
     async page(request) {

@@ -4,7 +4,8 @@ import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { BUILTIN_RESOURCES, type NamedRule, resourceCovers, splitResource } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, type JsonObject, memoFor, order } from '#engine/values';
-import { RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
+import { RBAC_RESOURCES } from '#runtime/facts';
+import { RBAC_GROUP } from '#snapshots';
 import { readingRoles, rule } from '../facts/rights.ts';
 import { auditScope } from './surroundings.ts';
 
@@ -30,22 +31,33 @@ export function auditRights(
   subjects: readonly JsonObject[],
   withWorkloads = false,
 ): readonly JsonObject[] {
-  const scope = auditScope(views);
-  const custom = views.flatMap(({ customResources }) => customResources);
-  // A rule of one view can match a custom resource that only another one defines.
-  const rules = custom.length > 0 ? views.flatMap(storedRules) : [];
-  const resources = [
-    { group: '', resource: 'namespaces' },
-    ...PLUGIN_RESOURCES,
-    ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
-    ...(scope.access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
-    ...views.flatMap(matchedBy),
-    ...custom.filter(({ group, resource }) => couldMatch(rules, group, resource)),
-  ].filter((one) => !includesSecrets(one));
+  const resources = auditedResources(views, withWorkloads);
   const listing = [...groupBy(resources, ({ group }) => group)]
     .sort(([a], [b]) => order(a, b))
     .map(([group, some]) => rule(group, [...new Set(some.map(({ resource }) => resource))].sort(), ['list']));
-  return readingRoles(name, listing, scope, () => ['list'], subjects);
+  return readingRoles(name, listing, auditScope(views), () => ['list'], subjects);
+}
+
+/** Whether the role of `auditRights` lets a resource be listed. `name` is like `widgets.example.com`. */
+export function isInAuditRole(views: readonly CompiledPolicies[], name: string): boolean {
+  const [resource = '', ...group] = name.split('.');
+  return auditedResources(views, false).some(
+    (one) => ['*', resource].includes(one.resource) && ['*', group.join('.')].includes(one.group),
+  );
+}
+
+function auditedResources(views: readonly CompiledPolicies[], withWorkloads: boolean): readonly Resource[] {
+  const custom = views.flatMap(({ customResources }) => customResources);
+  // A rule of one view can match a custom resource that only another one defines.
+  const rules = custom.length > 0 ? views.flatMap(storedRules) : [];
+  return [
+    { group: '', resource: 'namespaces' },
+    ...PLUGIN_RESOURCES,
+    ...(withWorkloads ? [...WORKLOADS, { group: '', resource: 'podtemplates' }] : []),
+    ...(auditScope(views).access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
+    ...views.flatMap(matchedBy),
+    ...custom.filter(({ group, resource }) => couldMatch(rules, group, resource)),
+  ].filter((one) => !includesSecrets(one));
 }
 
 const matched = memoFor<readonly Resource[]>();

@@ -33,7 +33,7 @@ export async function readSurroundings(
   provider: Provider,
   ownerLabel: string,
 ): Promise<Surroundings> {
-  const { document, failures } = await readFacts(reader, auditScope(views), provider);
+  const { document, failures } = await readFacts(reader, auditScope(views), provider, reader.maxFactsBytes);
   const gaps = failures.map((error) => gapOf('facts', error));
   const objects = await pluginObjects(reader, undefined, (served, error) =>
     gaps.push(gapOf(resourceText(served), error)),

@@ -2,17 +2,20 @@
 import { factsReadBy } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
-import { type FactsScope, isEmptyScope, joinScopes, partOfLookup, scopeOf } from '#runtime/facts';
+import { type FactsScope, isEmptyScope, joinScopes, partOfLookup, scopeOf, VOLATILE_FIELDS } from '#runtime/facts';
 
 type Policy = Parameters<typeof factsReadBy>[0];
+type FactsRead = NonNullable<ReturnType<typeof factsReadBy>>;
+type Narrowing = NonNullable<FactsScope['narrowing']>;
 
 const scopes = memoFor<FactsScope>();
 
 /** `scopeOf`, with its `narrowing`. */
 export function narrowScopeOf(view: CompiledPolicies): FactsScope {
-  return scopes(view, '', () =>
-    joinScopes([...view.validating, ...view.mutating].map((policy) => scopeOfPolicy(view, policy))),
-  );
+  return scopes(view, '', () => {
+    const policies = [...view.validating, ...view.mutating];
+    return joinScopes(policies.map((policy) => scopeOfPolicy(view, policy)));
+  });
 }
 
 /** Each cluster with params of its own has its own view, in which most policies and their params are the same. */
@@ -22,29 +25,53 @@ function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
 }
 
 function findScope(view: CompiledPolicies, policy: Policy): FactsScope {
-  const scope = scopeOf({
-    ...view,
-    validating: view.validating.filter((other) => other === policy),
-    mutating: view.mutating.filter((other) => other === policy),
-  });
+  const validating = view.validating.filter((other) => other === policy);
+  const mutating = view.mutating.filter((other) => other === policy);
+  const scope = scopeOf({ ...view, validating, mutating });
   if (isEmptyScope(scope)) return scope;
 
-  const read = factsReadBy(policy, scope.params.length > 0 ? undefined : view.params);
-  if (!read) return scope;
+  // A param of the cluster can change at any time, so its values tell nothing about the keys that the policy reads.
+  const hasClusterParams = scope.params.length > 0;
+  const knownParams = hasClusterParams ? undefined : view.params;
+  const read = factsReadBy(policy, knownParams);
 
+  return read ? { ...scope, narrowing: narrowingOf(read) } : scope;
+}
+
+/** A part that is absent is kept whole. `runtime/facts/narrowing.ts` lists the parts. */
+function narrowingOf(read: FactsRead): Narrowing {
   const narrowing: Record<string, readonly string[]> = {
-    ...(read.namespaceAnnotations && { namespaces: read.namespaceAnnotations }),
-    ...(read.paramAnnotations && { params: read.paramAnnotations }),
+    namespaceFields: volatileFieldsIn(read.namespacePaths),
+    paramFields: volatileFieldsIn(read.paramPaths),
   };
-  for (const [part, calls] of groupBy(read.lookups, partOfLookup)) {
+  if (read.namespaceAnnotations) narrowing['namespaces'] = read.namespaceAnnotations;
+  if (read.paramAnnotations) narrowing['params'] = read.paramAnnotations;
+
+  for (const [resource, calls] of groupBy(read.lookups, partOfLookup)) {
+    // One call without a selector needs all objects of the resource.
     const selectors = calls.map(({ selector }) => selector);
-    if (selectors.every((selector) => selector !== undefined)) narrowing[part] = selectors;
+    if (selectors.every((selector) => selector !== undefined)) narrowing[resource] = selectors;
   }
-  return { ...scope, narrowing };
+
+  return narrowing;
+}
+
+function volatileFieldsIn(paths: FactsRead['paramPaths']): readonly string[] {
+  return VOLATILE_FIELDS.filter((field) => paths.some((path) => reaches(path, field.split('.'))));
+}
+
+/** Whether a path leads to a field or through it. `metadata.*` reaches `metadata.generation`, and `metadata.name` does not. */
+function reaches([step, ...path]: readonly string[], [key, ...field]: readonly string[]): boolean {
+  if (key === undefined || step === '**') return true;
+  return (step === key || step === '*') && reaches(path, field);
 }
 
 /** The params of the bundle that a binding of the policy may name. */
 function paramsOf({ params }: CompiledPolicies, { paramKind, bindings }: Policy): CompiledPolicies['params'] {
-  const isNamed = (name: string): boolean => bindings.some(({ paramRef }) => !paramRef?.name || paramRef.name === name);
-  return params.filter((param) => param['kind'] === paramKind?.kind && isNamed(stringAt(param, 'metadata', 'name')));
+  // A binding without a name has a selector, which can match any param.
+  const mayBeBound = (name: string): boolean =>
+    bindings.some(({ paramRef }) => !paramRef?.name || paramRef.name === name);
+
+  const ofKind = params.filter((param) => param['kind'] === paramKind?.kind);
+  return ofKind.filter((param) => mayBeBound(stringAt(param, 'metadata', 'name')));
 }

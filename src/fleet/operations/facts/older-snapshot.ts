@@ -1,15 +1,9 @@
 /** The snapshot for a cluster whose document has store format 1. */
-import type { JsonObject } from '#engine/values';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, joinScopes } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Fleet } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
-
-/** Until a sync, the function may still read only store format 1, and a sender cannot always ask it. All functions read this format. */
-export function inFirstFormat({ scope: _, created: __, ...sections }: JsonObject): JsonObject {
-  return { ...sections, facts: 1 };
-}
 
 /** The routings that a cluster of store format 1 is assumed to have. They say which facts it needs, which its document does not. */
 export async function assumedRoutings(

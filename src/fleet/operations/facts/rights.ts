@@ -1,8 +1,8 @@
 /** The service account that reads facts. It may read what bindings and look-ups name, and nothing else. */
 
 import type { JsonObject } from '#engine/values';
-import type { FactsScope, ParamScope } from '#runtime/facts';
-import { listsNamespaces, RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
+import { type FactsScope, type ParamScope, RBAC_RESOURCES } from '#runtime/facts';
+import { listsNamespaces, RBAC_GROUP } from '#snapshots';
 
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 

@@ -1,39 +1,28 @@
-/** Sends the snapshot of a cluster's facts to the store. */
+/** Sends the snapshot of a cluster's facts: finds out from the cluster's document what it must hold, and leaves the rest to `#snapshots`. */
 
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { type ClusterClient, hasCode } from '#cluster-client';
+import type { ClusterClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { type Json, type JsonObject, objectAt, objectsAt, parseJson, stringifyJson } from '#engine/values';
+import { type Cluster, canonicalJson, MAX_ROUTED_DOCUMENT_BYTES } from '#runtime/bundle';
+import { type FactsScope, isSecret, joinScopes, MAX_PACKED_FACTS_BYTES } from '#runtime/facts';
 import {
-  type BundleStore,
-  type Cluster,
-  canonicalJson,
-  factsKey,
-  MAX_BUNDLE_BYTES,
-  MAX_ROUTED_DOCUMENT_BYTES,
-  seal,
-  snapshotSigners,
-  unpackedSize,
-} from '#runtime/bundle';
-import {
-  type FactsScope,
-  holdsScope,
-  isSecret,
-  joinScopes,
-  NARROWING_KEY,
-  TOO_LARGE_MESSAGE,
-  TOO_LARGE_SNAPSHOT,
-  withSenderNote,
-} from '#runtime/facts';
-import { storedTimeOf } from '#runtime/serve/store-routes/check-document.ts';
-import { findNamespaces, isTooLarge, namedNamespaces, readFacts } from '#snapshots';
-import { iso } from '../documents/channels.ts';
+  createSendSnapshot,
+  directReader,
+  findNamespaces,
+  type Mirrors,
+  namedNamespaces,
+  type Readers,
+  readHead,
+  readStored,
+  type SendSnapshot,
+} from '#snapshots';
 import { existingCluster } from '../documents/clusters.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
+import { unusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
-import { assumedRoutings, inFirstFormat, withWholeParams } from './older-snapshot.ts';
+import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
+import { askFunction } from './readers.ts';
 
-/** Older facts are not used. */
+/** Facts count as old after this time. */
 export const FACTS_MAX_AGE_SECONDS = 300;
 
 export interface Sent {
@@ -50,10 +39,15 @@ const MOST_ATTEMPTS = 3;
 export interface SendOptions {
   /** Rejects to stop the send. */
   readonly check?: (cluster: Cluster, client: ClusterClient) => Promise<unknown>;
-  /** When the API server last confirmed what the client lists, in milliseconds since the epoch. By default each list asks it. */
-  readonly confirmedAt?: (() => number) | undefined;
+  /** By default each snapshot lists everything. */
+  readonly mirrors?: Mirrors | undefined;
+  /** A list that fails is stored with its last state. By default the send fails, and the stored snapshot stays. */
+  readonly keepsLastState?: boolean;
   /** As in `SenderNote`. */
   readonly delayMs?: number | undefined;
+  /** By default the function is asked. */
+  readonly readers?: (cluster: Cluster) => Promise<Readers | undefined>;
+  readonly send?: SendSnapshot;
 }
 
 /** Reads what the routings of a cluster need, and stores it. Throws `InputError` when the cluster does not answer, or has too many facts. */
@@ -61,67 +55,60 @@ export async function sendFacts(
   fleet: Fleet,
   name: string,
   givenContext?: string,
-  { check, confirmedAt = fleet.now, delayMs }: SendOptions = {},
+  options: SendOptions = {},
 ): Promise<Sent> {
   const { store, project } = fleet;
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+  const { check, mirrors, keepsLastState = false, delayMs, send = createSendSnapshot() } = options;
+  const { readers = (cluster: Cluster) => askFunction(fleet, name, cluster) } = options;
+
+  for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
     // Read before the scope: a sender that has an old scope must lose against a command that has sent a new one.
-    const { etag, time: storedTime } = await replacedSnapshot(store, name);
+    const head = await readHead(store, name);
     const cluster = await existingCluster(store, name);
     const context = givenContext ?? contextOf(project, name, cluster);
     const scope = cluster.facts?.source === 'snapshot' ? await snapshotScope(fleet, name, cluster) : joinScopes([]);
     // An empty snapshot still replaces an old one, which may hold unneeded objects.
-    if (cluster.facts?.source !== 'snapshot' && etag === undefined) return { scope, context, failures: [] };
-    await check?.(cluster, fleet.cluster(context));
-    // What is created while this reads is younger than the snapshot says, and so it is not missed. The store routes refuse a time before
-    // that of the stored snapshot, which a `sync` can have sent since the last confirmation.
-    const time = iso(Math.max(confirmedAt(), storedTime <= fleet.now() ? storedTime : 0));
-    const { provider, secretParams, record } = connectionOf(name, cluster);
+    if (cluster.facts?.source !== 'snapshot' && head.etag === undefined) return { scope, context, failures: [] };
+
+    const client = fleet.cluster(context);
+    await check?.(cluster, client);
+
     // An export cannot see for itself where Roles can be applied (render/namespace-roles.ts).
-    const named = await findNamespaces(fleet.cluster(context), record.out === undefined ? [] : namedNamespaces(scope));
-    const { document, read, failures: errors } = await readFacts(fleet.cluster(context), scope, provider, named);
-    const failures = [...new Set(errors.map(({ message }) => message))];
-    // During an outage, the last snapshot is better than one with gaps.
-    if (!errors.every(isLasting)) throw new InputError(failures.join('; '));
-    const stored = cluster.routings ? await withSealedSecrets(document, project.sealingKey) : inFirstFormat(document);
-    const bytes = pack({ time, ...(delayMs === undefined ? stored : withSenderNote(stored, { delayMs })) });
-    // Users of the cluster can make a snapshot large on purpose. If none were stored, that would count as an outage, and fail open.
-    if (cluster.keys && (bytes.byteLength > MAX_ROUTED_DOCUMENT_BYTES || unpackedSize(bytes) > MAX_BUNDLE_BYTES)) {
-      await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, etag);
-      throw new InputError(TOO_LARGE_MESSAGE);
-    }
-    const isSent =
-      (await putPacked(store, name, bytes, etag)) ||
-      // R2 takes one write a second, so a busy sender is always first. By now it has begun a snapshot after this call did.
-      (attempt === MOST_ATTEMPTS - 1 && (await hasScopeOf(store, name, cluster, stored)));
-    if (!isSent) continue;
-    // An export takes the rights away that only older webhooks need.
-    const newest = cluster.routings && providedScope(cluster.routings.slice(-1), secretParams);
-    return failures.length > 0 && newest && holdsScope(read, newest)
-      ? { scope: read, context, failures: [] }
-      : { scope, context, failures };
+    const { provider, secretParams, record } = connectionOf(name, cluster);
+    const named = await findNamespaces(client, record.out === undefined ? [] : namedNamespaces(scope), keepsLastState);
+
+    const stored = () => readStored(store, name, cluster).catch((error: unknown) => void unusable(error));
+    const reader = mirrors ?? directReader(client, fleet.now);
+    const request = {
+      scope,
+      newest: cluster.routings ? providedScope(cluster.routings.slice(-1), secretParams) : scope,
+      otherAuthorizers: provider !== 'self-managed',
+      named,
+      reader,
+      lister: client,
+      stored: keepsLastState ? stored : undefined,
+    };
+    const sent = await send(request, {
+      store,
+      name,
+      head,
+      now: fleet.now(),
+      limits: { held: reader.maxBytes, packed: cluster.keys ? MAX_ROUTED_DOCUMENT_BYTES : MAX_PACKED_FACTS_BYTES },
+      readers: async () => (await readers(cluster)) ?? { knowFormat8: false },
+      // A sender with its own access to the bucket may write only the key of its snapshot.
+      mayHaveBase: mirrors !== undefined && cluster.keys !== undefined,
+      isFirstFormat: !cluster.routings,
+      sealingKey: project.sealingKey,
+      delayMs,
+    });
+
+    // R2 takes one write a second, so a busy sender is always first. By now it has begun a snapshot after this call did.
+    const isCovered = async (): Promise<boolean> =>
+      canonicalJson((await stored())?.scope ?? null) === canonicalJson(sent.scope);
+    if (sent.isStored || (attempt === MOST_ATTEMPTS && (await isCovered())))
+      return { scope: sent.failures.length > 0 ? scope : sent.scope, context, failures: sent.failures };
   }
   throw new InputError(`somebody else keeps sending facts of the cluster \`${name}\` at the same time`);
-}
-
-/** Stores a snapshot in place of the one with this etag, or as the first one. False when somebody else was first. */
-export function putFacts(store: BundleStore, name: string, document: JsonObject, etag?: string): Promise<boolean> {
-  return putPacked(store, name, pack(document), etag);
-}
-
-function pack(document: JsonObject): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(gzipSync(stringifyJson(document)));
-}
-
-async function putPacked(
-  store: BundleStore,
-  name: string,
-  bytes: Uint8Array<ArrayBuffer>,
-  etag: string | undefined,
-): Promise<boolean> {
-  const key = factsKey(name);
-  const put = etag === undefined ? await store.putIfAbsent(key, bytes) : await store.putIfMatch(key, bytes, etag);
-  return put.kind === 'stored';
 }
 
 /** What is provided for some routings: all that they need, but Secrets only for a cluster that allows it. */
@@ -133,35 +120,4 @@ export function providedScope(routings: readonly { readonly facts?: FactsScope }
 async function snapshotScope(fleet: Fleet, name: string, cluster: Cluster): Promise<FactsScope> {
   if (cluster.routings) return providedScope(cluster.routings, connectionOf(name, cluster).secretParams);
   return withWholeParams(providedScope(await assumedRoutings(fleet, name, cluster)));
-}
-
-/** A right or a definition that is missing will still be missing at the next try, and a list still too large. */
-function isLasting(error: Error): boolean {
-  return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);
-}
-
-/** A snapshot is replaced whoever signed it. `time` is in milliseconds since the epoch, and `NaN` without a snapshot that says one. */
-async function replacedSnapshot(
-  store: BundleStore,
-  name: string,
-): Promise<{ readonly etag?: string; readonly time: number }> {
-  const got = await store.get(factsKey(name), { isUnverified: true });
-  if (got.kind !== 'object') return { time: Number.NaN };
-  return { etag: got.etag, time: await storedTimeOf('snapshot', got.bytes) };
-}
-
-/** Whether the stored snapshot has a valid signature, and covers the same as `document`. */
-async function hasScopeOf(store: BundleStore, name: string, cluster: Cluster, document: JsonObject): Promise<boolean> {
-  const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) }).catch(() => undefined);
-  if (got?.kind !== 'object') return false;
-  const stored = parseJson(gunzipSync(got.bytes).toString());
-  const scopeText = (snapshot: Json): string =>
-    canonicalJson([objectAt(snapshot, 'scope') ?? null, objectsAt(snapshot, 'params', NARROWING_KEY)]);
-  return scopeText(stored) === scopeText(document);
-}
-
-async function withSealedSecrets(document: JsonObject, sealingKey: string | undefined): Promise<JsonObject> {
-  const { 'v1/Secret': secrets, ...params } = objectAt(document, 'params') ?? {};
-  if (secrets === undefined || sealingKey === undefined) return { ...document, params };
-  return { ...document, params, secrets: await seal(sealingKey, stringifyJson(secrets)) };
 }

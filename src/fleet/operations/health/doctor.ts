@@ -23,6 +23,7 @@ import { missingParams } from './missing-params.ts';
 import { registryChecks, rootChecks } from './registry-checks.ts';
 import { functionOutage } from './running.ts';
 import { reportedSenderChecks, senderChecks } from './sender-checks.ts';
+import { snapshotChecks } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
 
 export interface Diagnosis {
@@ -130,6 +131,7 @@ async function clusterChecks(
     ['probe', probe],
     ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
+    ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),
     ...newerVersionWarnings(state.observed.kubernetes ?? cluster.kubernetes).map((text) =>
       warningCheck('version', text),

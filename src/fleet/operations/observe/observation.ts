@@ -4,7 +4,7 @@
  */
 import type { Provider } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
-import type { FactsScope, MissingParam } from '#runtime/facts';
+import type { FactsScope, MissingParam, SnapshotUsage, SourceState } from '#runtime/facts';
 import type { CopyNotice, Proof, SenderStatus } from '#runtime/report-schemas';
 import type { Installed } from '../objects/installed.ts';
 import type { ProbeResult } from './probe.ts';
@@ -49,8 +49,11 @@ export type SnapshotState =
       readonly time: number;
       /** Absent in format 1. */
       readonly scope: FactsScope | undefined;
-      /** Why its sender has withdrawn it. */
+      /** These four are as in `SenderNote`. */
       readonly failure: string | undefined;
+      readonly sources: readonly SourceState[];
+      readonly usage: SnapshotUsage | undefined;
+      readonly delayMs: number | undefined;
       readonly missingParams: readonly MissingParam[];
       /** Namespaces that the cluster is known to have. */
       readonly namespaces: readonly string[];

@@ -1,9 +1,8 @@
 /** Looks at the snapshot that the store has for a cluster. */
-import { gunzipSync } from 'node:zlib';
-import { type BundleStore, type Cluster, factsKey, gunzipText, snapshotSigners } from '#runtime/bundle';
-import { fromNameList, missingParamsIn, SEEN_NAMESPACES, type Snapshot } from '#runtime/facts';
-import { decodeSnapshot } from '#runtime/serve';
-import { namedNamespaces } from '#snapshots';
+import { oneLine } from '#authoring/output';
+import type { BundleStore, Cluster } from '#runtime/bundle';
+import { fromNameList, missingParamsIn, SEEN_NAMESPACES, type Snapshot, type SnapshotUsage } from '#runtime/facts';
+import { namedNamespaces, readStored } from '#snapshots';
 import { unusable } from '../documents/reports.ts';
 import type { SnapshotState } from './observation.ts';
 
@@ -16,16 +15,18 @@ export async function observeSnapshot(
   if (cluster.facts?.source !== 'snapshot') return undefined;
 
   try {
-    const got = await store.get(factsKey(name), { trusted: snapshotSigners(cluster) });
-    if (got.kind !== 'object') return { kind: 'missing' };
+    const snapshot = await readStored(store, name, cluster);
+    if (!snapshot) return { kind: 'missing' };
 
-    const snapshot = await decodeSnapshot(got.bytes, '', unpackAtOnce);
     const { time = 0, scope, sender } = snapshot;
     return {
       kind: 'stored',
       time,
       scope,
       failure: sender?.failure,
+      sources: sender?.sources ?? [],
+      usage: sender?.usage,
+      delayMs: sender?.delayMs,
       missingParams: missingParamsIn(snapshot),
       namespaces: knownNamespaces(snapshot),
     };
@@ -35,26 +36,22 @@ export async function observeSnapshot(
 }
 
 function knownNamespaces({ created, params, scope }: Snapshot): readonly string[] {
-  if (created?.size) return [...created.keys()];
+  const listed = [...(created?.keys() ?? [])];
+  if (listed.length > 0) return listed;
 
   // A sender of store format 6 does not look for them. What it can read, it has usually got a Role for.
   return fromNameList(params.get(SEEN_NAMESPACES)) ?? (scope ? namedNamespaces(scope) : []);
 }
 
-/**
- * Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for
- * its error.
- */
-async function unpackAtOnce(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
-  try {
-    return new TextDecoder().decode(gunzipSync(bytes, { maxOutputLength: maxBytes }));
-  } catch {
-    return gunzipText(bytes, maxBytes);
-  }
-}
-
-/** Whether the function no longer uses a snapshot of this `time` at `now`. Both are in milliseconds since the epoch. */
+/** Whether the function counts a snapshot of this `time` as old at `now`. Both are in milliseconds since the epoch. */
 export function isStale(time: number, { facts }: Cluster, now: number): boolean {
   const { maxAgeSeconds = Number.POSITIVE_INFINITY } = facts?.source === 'snapshot' ? facts : {};
   return now - time > maxAgeSeconds * 1000;
+}
+
+/** The warning for a snapshot that is near a limit. */
+export function usageText({ percent, limit, largestSource }: SnapshotUsage): string {
+  return oneLine(
+    `its snapshot takes ${percent} % of ${limit}, and the largest source is "${largestSource}". Beyond that, requests in the largest namespaces are denied (docs/guides/facts.md#a-snapshot-that-is-too-large)`,
+  );
 }

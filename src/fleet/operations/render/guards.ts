@@ -19,6 +19,7 @@ import { accessWarnings } from './access-warnings.ts';
 import type { RenderInput } from './input.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
+import { noNodeWarning, usageWarning } from './snapshot-warnings.ts';
 import type { Wanted } from './wanted.ts';
 
 const OLDEST_MINOR = 25;
@@ -78,6 +79,7 @@ export function warningsOf(
   const { request, published, given } = input;
   const { connection, document, backstop, facts } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
+  const isNewRouting = published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing;
 
   return [
     ...made.diagnostics,
@@ -91,6 +93,8 @@ export function warningsOf(
       : []),
     ...facts.unseenNamespaces.map(unseenNamespaceWarning),
     ...(facts.source === 'snapshot' ? podLookupWarning(providedScope(document.routings ?? []), view) : []),
+    ...(facts.source === 'snapshot' ? usageWarning(input.observed) : []),
+    ...(facts.source === 'snapshot' && request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
     ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),

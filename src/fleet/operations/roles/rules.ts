@@ -2,7 +2,8 @@
 import type { ObjectReference } from '#cluster-client';
 import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
-import { RBAC_GROUP, RBAC_RESOURCES } from '#snapshots';
+import { RBAC_RESOURCES } from '#runtime/facts';
+import { RBAC_GROUP } from '#snapshots';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';

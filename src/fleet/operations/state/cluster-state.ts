@@ -5,6 +5,7 @@ import type { View } from '../bundles/archive.ts';
 import type { ClusterOutage } from '../objects/outage.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Drift } from './drift.ts';
+import type { SourceReaders } from './source-problems.ts';
 
 /** Enough for the conditions that a sync cannot repair. A plan has this much. */
 export interface ObservedCluster {
@@ -17,6 +18,8 @@ export interface ObservedCluster {
   readonly fix: string;
   /** Why this machine or the function itself says that the function does not work. */
   readonly functionProblem?: string | undefined;
+  /** Present while a source of facts has a fault. */
+  readonly sourceReaders?: SourceReaders | undefined;
 }
 
 export interface ClusterState extends ObservedCluster {

@@ -12,17 +12,18 @@ import type { SnapshotState } from '../observe/observation.ts';
 import { isStale } from '../observe/snapshot.ts';
 import type { ObservedCluster } from './cluster-state.ts';
 import { failing, type Problem } from './condition.ts';
+import { readersText, sourceProblems } from './source-problems.ts';
 
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
   const problem = needsFacts(name, cluster, observed.installed)
-    ? (snapshotProblem(state, observed.snapshot) ?? gapProblem(state))
+    ? (snapshotProblem(state, observed.snapshot) ?? sourcesProblem(state) ?? gapProblem(state))
     : undefined;
   if (problem !== undefined) return failing(problem);
   const { facts } = observed.probed?.kind === 'answered' ? observed.probed.report : {};
   if (facts === undefined) return undefined;
   const cause = cluster.facts?.source === 'live' ? `; after a new address, certificate or token, ${fix}` : '';
-  return failing(`the function lacks facts: ${facts}${cause}`);
+  return failing(`the function lacks facts: ${facts}${readersText(facts, state.sourceReaders)}${cause}`);
 }
 
 /** Why the function cannot use the stored snapshot, with the fix. */
@@ -40,6 +41,13 @@ export function snapshotProblem(
   if (isStale(snapshot.time, cluster, now))
     return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${hasSender ? silentSenderFix(name, cluster) : fix}`;
   return undefined;
+}
+
+function sourcesProblem({ cluster, observed: { snapshot }, now, sourceReaders }: ObservedCluster): string | undefined {
+  if (snapshot?.kind !== 'stored' || cluster.facts?.source !== 'snapshot') return undefined;
+
+  const context = { now, maxAgeSeconds: cluster.facts.maxAgeSeconds, readers: sourceReaders };
+  return snapshot.sources.flatMap((source) => sourceProblems(source, context)).join('; ') || undefined;
 }
 
 /** A sender leaves out what it may no longer read. Its last probe can be from before that. */

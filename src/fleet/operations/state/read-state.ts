@@ -1,6 +1,7 @@
 /** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
 
 import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
+import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
@@ -20,6 +21,7 @@ import { firstLabels, wantedView } from '../rollout/views.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { type Drift, driftOf } from './drift.ts';
 import { hasOldWebhooks } from './older-webhooks.ts';
+import { type SourceReaders, sourceReadersOf } from './source-problems.ts';
 
 export interface StateRequest {
   readonly name: string;
@@ -60,6 +62,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     return {
       ...state,
       drift,
+      sourceReaders: await readSourceReaders(fleet, state),
       newest: (await presentPins(fleet.archive, channel, name, cluster)).at(-1),
       isBackstopDue: !(drift && observed.natives) && (await isBackstopDue(fleet, name, cluster, state.wanted)),
     };
@@ -158,6 +161,17 @@ async function readDrift({ archive, certificate }: Fleet, state: ClusterState): 
     natives,
     kubernetes,
   });
+}
+
+async function readSourceReaders(
+  { archive }: Fleet,
+  { observed, wanted }: ClusterState,
+): Promise<SourceReaders | undefined> {
+  const { snapshot, probed } = observed;
+  const hasFault =
+    (snapshot?.kind === 'stored' && snapshot.sources.length > 0) ||
+    (probed?.kind === 'answered' && probed.report.facts !== undefined);
+  return hasFault ? sourceReadersOf(viewOf(await archive.policies(wanted.digest), wanted)) : undefined;
 }
 
 function lacksNewestFiles({ name, cluster }: StateRequest, { routings }: Installed): boolean {

@@ -51,7 +51,16 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
   const read = async (name: string, held: ClusterState, signal: AbortSignal): Promise<void> => {
     const cluster = clusterOf(held);
     const factsReadAt = now();
-    const facts = cluster && (await readFacts(store, cache, name, cluster, held.facts, signal));
+
+    // A new base can have megabytes, and the review of another cluster must not wait for it.
+    let needsBase = false;
+    const get: BundleStore['get'] = async (key, options) => {
+      needsBase = key !== factsKey(name);
+      return needsBase ? { kind: 'missing' } : store.get(key, options);
+    };
+    const facts = cluster && (await readFacts({ get }, cache, name, cluster, held.facts, signal));
+    if (needsBase) return;
+
     const latest = states.get(name);
     if (facts && latest?.facts === held.facts) keep(name, { ...latest, facts, ...(!facts.failure && { factsReadAt }) });
   };

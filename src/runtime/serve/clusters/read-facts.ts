@@ -3,16 +3,16 @@ import {
   BundleError,
   type BundleStore,
   type Cluster,
+  digestOf,
+  factsBaseKey,
   factsKey,
   StoreError,
   snapshotSigners,
   unpackedSize,
 } from '#runtime/bundle';
+import { type BaseReference, MAX_PACKED_FACTS_BYTES } from '#runtime/facts';
 import type { Cache } from './cache.ts';
 import type { FactsState } from './state.ts';
-
-/** No snapshot of facts is read that has more bytes than this in the store. */
-const MAX_PACKED_FACTS_BYTES = 16 * 1024 * 1024;
 
 /**
  * The facts that the cluster's document asks for. Never rejects: a cluster without them still decides what needs none.
@@ -31,19 +31,37 @@ export async function readFacts(
 
   const { failure: _, maxAgeSeconds: __, live: ___, isTooLarge: ____, ...held } = before ?? {};
   const limit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
+  const options = { trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
+
+  /** Resolves to its id. A state without an etag was evicted, and its base may be too. */
+  const loadBase = async ({ slot, digest }: BaseReference): Promise<string> => {
+    const id = `${name} ${digest}`;
+    if (held.etag && held.baseId === id) return id;
+
+    const got = await store.get(factsBaseKey(name, slot), options);
+    if (got.kind !== 'object' || (await digestOf(got.bytes)) !== digest)
+      throw new BundleError('missing', 'the store lacks the base that their changes name');
+    await cache.loadFacts(id, got.bytes);
+    return id;
+  };
 
   try {
-    const condition = held.etag ? { ifNoneMatch: held.etag } : {};
-    const options = { ...condition, trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
-    const got = await store.get(factsKey(name), options);
+    const got = await store.get(factsKey(name), { ...(held.etag && { ifNoneMatch: held.etag }), ...options });
     if (got.kind === 'unchanged') return { ...held, ...limit };
     if (got.kind === 'missing')
       return { ...held, ...limit, failure: "the store has no snapshot of the cluster's facts" };
 
     const id = `${name} ${got.etag}`;
     const size = unpackedSize(got.bytes);
-    const time = await cache.loadFacts(id, got.bytes);
-    return { id, etag: got.etag, size, ...(time === undefined ? {} : { time }), ...limit };
+    const { time, base } = await cache.loadFacts(id, got.bytes);
+    return {
+      id,
+      ...(base && { baseId: await loadBase(base) }),
+      etag: got.etag,
+      size,
+      ...(time === undefined ? {} : { time }),
+      ...limit,
+    };
   } catch (error) {
     const why = error instanceof Error ? error.message : '';
     const isTooLarge = (error instanceof BundleError || error instanceof StoreError) && error.code === 'too-large';

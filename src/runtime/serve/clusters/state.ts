@@ -36,7 +36,6 @@ export interface Serving extends Served {
 
 /** The snapshot in use, with why the last read gave no newer one. */
 export interface FactsState extends FactsReference {
-  readonly etag?: string;
   readonly time?: number;
   /** Bytes of its JSON. */
   readonly size?: number;
@@ -76,7 +75,7 @@ export function heldBy(state: ClusterState | undefined): readonly string[] {
     shadow,
     before?.digest,
   ]);
-  return [...bundles, state?.facts?.id].filter((id) => id !== undefined);
+  return [...bundles, state?.facts?.id, state?.facts?.baseId].filter((id) => id !== undefined);
 }
 
 /** When the snapshot was last looked at; infinite for a cluster that has none. */

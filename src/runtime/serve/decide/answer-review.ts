@@ -97,8 +97,14 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
   const writer = input.listsMatches && { username: request.userInfo.username };
   if (!bySnapshot) return Object.assign(encodeAnswer(input, review, await decide(question)), writer);
 
-  const { result, ...use } = await bySnapshot(question);
-  return { ...encodeAnswer(input, review, result), ...writer, ...use };
+  const { result, snapshot, ...use } = await bySnapshot(question);
+  const answer = encodeAnswer(input, review, result);
+  return {
+    ...answer,
+    ...writer,
+    ...use,
+    ...(snapshot && answer.subject && { subject: { ...answer.subject, snapshot } }),
+  };
 }
 
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {

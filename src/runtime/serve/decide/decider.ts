@@ -6,7 +6,7 @@
 import { Work } from '#engine/values';
 import type { Pair } from '#engine/webhook';
 import { BundleError, decodeBundle, unpackedSize } from '#runtime/bundle';
-import type { Snapshot } from '#runtime/facts';
+import { type BaseReference, type Snapshot, type SnapshotChanges, snapshotWithChanges } from '#runtime/facts';
 import { type Credentials, createImageVerifier, type ImageVerifier } from '#runtime/images';
 import type { RegistryFetch } from '#runtime/images/http.ts';
 import { type LoadPolicies, loadEngine, MAX_STEPS, PROBE_REGISTRIES } from '#runtime/review';
@@ -19,7 +19,7 @@ import { sharesOf } from './memory.ts';
 import { createObjectCache } from './object-cache.ts';
 import { answerProbe, type ProbeTask } from './probe.ts';
 import { decideBySnapshot } from './snapshot-decision.ts';
-import { snapshotSource, withdrawnSource } from './snapshot-source.ts';
+import { probeSource } from './snapshot-source.ts';
 import { withTimedSources } from './timed-sources.ts';
 
 /** One review of a cluster, and what the cluster runs. */
@@ -46,6 +46,13 @@ export interface ReviewTask extends EngineChoice {
   readonly fetched?: FetchedFacts;
 }
 
+export interface LoadedFacts {
+  /** Milliseconds since the epoch. */
+  readonly time: number | undefined;
+  /** Set for a document of changes. */
+  readonly base?: BaseReference;
+}
+
 export interface Decider {
   /** The memory budget of the instance, which covers request bodies too. */
   readonly memoryBytes?: number | undefined;
@@ -53,8 +60,8 @@ export interface Decider {
   loadBundle(digest: string, bytes: Uint8Array<ArrayBuffer>): Promise<void>;
   /** Loads all policies of a bundle in use. Rejects with `BundleError` when any part of it cannot run. */
   checkBundle(digest: string): Promise<void>;
-  /** Takes a snapshot of facts into use, and resolves to its time. Rejects with `FactError` or `BundleError`. */
-  loadFacts(id: string, bytes: Uint8Array<ArrayBuffer>): Promise<number | undefined>;
+  /** Takes a snapshot of facts into use, or its base, or its changes. Rejects with `FactError` or `BundleError`. */
+  loadFacts(id: string, bytes: Uint8Array<ArrayBuffer>): Promise<LoadedFacts>;
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   /** Calls `onWait` when it begins to wait for the API of the cluster. */
@@ -106,10 +113,11 @@ export function createDecider({
     expansion: 8,
     isEvictable: false,
   });
-  const snapshots = cache.section<Snapshot>({
+  const snapshots = cache.section<Snapshot | SnapshotChanges>({
     decode: (bytes) => decodeSnapshot(bytes, unsealingKey),
     expansion: 2,
     isEvictable: true,
+    isAddition: (decoded) => 'base' in decoded,
   });
 
   const live = connectApi && liveSources(connectApi, now);
@@ -129,6 +137,15 @@ export function createDecider({
     return bundle;
   };
 
+  /** `undefined` if it was evicted, or its base. */
+  const restoreSnapshot = async (id: string, baseId: string | undefined): Promise<Snapshot | undefined> => {
+    const stored = snapshots.peek(id) ?? (await snapshots.restore(id));
+    if (!stored || !('base' in stored)) return stored;
+
+    const base = baseId === undefined ? undefined : (snapshots.peek(baseId) ?? (await snapshots.restore(baseId)));
+    return base && !('base' in base) ? snapshotWithChanges(base, stored) : undefined;
+  };
+
   return {
     memoryBytes,
     images,
@@ -141,9 +158,10 @@ export function createDecider({
       if (unpackedSize(bytes) > maxFactsBytes)
         throw new BundleError(
           'too-large',
-          `the snapshot has more than the ${maxFactsBytes} bytes allowed: bind fewer params`,
+          `the snapshot has more than the ${maxFactsBytes} bytes allowed: bind fewer params, and run \`postern sync --forget-previous\``,
         );
-      return (await snapshots.add(id, bytes)).time;
+      const loaded = await snapshots.add(id, bytes);
+      return { time: loaded.time, ...('base' in loaded && { base: loaded.base }) };
     },
 
     async decide(task, onWait) {
@@ -152,10 +170,9 @@ export function createDecider({
       const imageDeadline = now() + budgetMs * FETCH_SHARE;
 
       const bundle = bundles.peek(digest) ?? (await restoreBundle(digest));
-      const id = facts?.id;
-      const snapshot = id === undefined ? undefined : (snapshots.peek(id) ?? (await snapshots.restore(id)));
+      const snapshot = facts?.id === undefined ? undefined : await restoreSnapshot(facts.id, facts.baseId);
       const liveSource = facts?.live && live?.(cluster, facts.live, deadline, { onWait });
-      const stored = facts && !liveSource ? snapshotSource(facts, snapshot, now()) : undefined;
+      const storedFacts = facts && !liveSource ? { reference: facts, snapshot, now: now() } : undefined;
 
       if (probe) {
         // With the prefilter, probes can be all that an instance gets before its first denial.
@@ -165,13 +182,9 @@ export function createDecider({
           bundle.attestors && text.includes(PROBE_REGISTRIES)
             ? await images.probe(bundle.attestors, imageDeadline)
             : [];
-        const withdrawal = snapshot?.sender?.failure;
-        const report = await answerProbe(
-          { ...probe, registries },
-          text,
-          withdrawal === undefined ? (liveSource ?? stored) : withdrawnSource(withdrawal),
-          snapshot?.created?.keys().next().value,
-        );
+        const stored = storedFacts && probeSource(storedFacts);
+        const [namespace] = snapshot?.created?.keys() ?? [];
+        const report = await answerProbe({ ...probe, registries }, text, liveSource ?? stored, namespace);
         return stored?.reads.isEvicted ? { ...report, snapshotUse: { isEvicted: true } } : report;
       }
 
@@ -189,7 +202,9 @@ export function createDecider({
         fingerprint: engine.fingerprint,
         images: bundle.attestors && images.source(imageDeadline),
         carriedAccess: engine.carriedAccess,
-        bySnapshot: stored && ((decoded) => decideBySnapshot(decoded, stored, snapshot, engine.isStrict)),
+        bySnapshot:
+          storedFacts &&
+          ((decoded) => decideBySnapshot(decoded, storedFacts, { isStrict: engine.isStrict, failsOpen })),
         ...(liveSource && { source: liveSource }),
       };
 

@@ -69,7 +69,7 @@ export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engin
 
     engineFor({ cluster, phase, entry = '', version, labels, stopsAtDenial = false }, now) {
       const viewpoint = { cluster, labels, now };
-      const key = `${version?.kubernetes} ${version?.celCosts} ${entry && phase}/${entry} ${stopsAtDenial} ${keyOfView(viewpoint)}`;
+      const key = `${version?.kubernetes} ${version?.celCosts} ${phase}/${entry} ${stopsAtDenial} ${keyOfView(viewpoint)}`;
       return engines(key, () => {
         const view = viewOf(compiled, viewpoint);
         const policies = entry === '' ? view : policiesOfEntry(view, phase, entry);

@@ -7,16 +7,24 @@ import {
   createLiveCache,
   FactError,
   type FactSource,
+  isChangesDocument,
   type LiveCache,
   liveSource,
+  readChanges,
   readSnapshot,
   type Snapshot,
+  type SnapshotChanges,
   TOO_LARGE_MESSAGE,
+  withCircuitBreaker,
 } from '#runtime/facts';
 
 export interface FactsReference {
   /** Id of a snapshot that was loaded; or why there is none. */
   readonly id?: string;
+  /** Set if that is a document of changes: the id of its base, which was loaded too. */
+  readonly baseId?: string;
+  /** Names the stored snapshot in the log. */
+  readonly etag?: string;
   readonly failure?: string;
   /** Set when the failure is that the newest snapshot exceeds a size limit. */
   readonly isTooLarge?: true;
@@ -31,16 +39,17 @@ export type ConnectApi = (facts: LiveFacts) => CallApi;
 const MAX_FACTS_BYTES = 64 * 1024 * 1024;
 
 /**
- * Decodes a stored snapshot. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or
+ * Decodes a stored snapshot, or its changes. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or
  * `BundleError`.
  */
 export async function decodeSnapshot(
   bytes: Uint8Array<ArrayBuffer>,
   unsealingKey = '',
   unpack: typeof gunzipText = gunzipText,
-): Promise<Snapshot> {
+): Promise<Snapshot | SnapshotChanges> {
   const document = parseJson(await unpack(bytes, MAX_FACTS_BYTES));
   if (valueAt(document, 'isTooLarge') === true) throw new BundleError('too-large', TOO_LARGE_MESSAGE);
+  if (isChangesDocument(document)) return readChanges(document);
 
   // Secrets are sealed. Without the key, the other facts still count.
   const sealed = stringAt(document, 'secrets');
@@ -67,14 +76,15 @@ export type LiveSources = (cluster: string, facts: LiveFacts, deadline: number, 
 
 /** Each cluster has one connection, and one cache of what its API said lately. */
 export function liveSources(connectApi: ConnectApi, now: () => number): LiveSources {
-  const apis = new Map<string, { readonly token: string; readonly call: CallApi; readonly cache: LiveCache }>();
+  const apis = new Map<string, { readonly key: string; readonly call: CallApi; readonly cache: LiveCache }>();
 
   return (cluster, facts, deadline, watchers) => {
     const known = apis.get(cluster);
+    const key = `${facts.server} ${facts.certificate} ${facts.token}`;
     const api =
-      known?.token === facts.token
+      known?.key === key
         ? known
-        : { token: facts.token, call: connectApi(facts), cache: createLiveCache(now) };
+        : { key, call: withCircuitBreaker(connectApi(facts), now), cache: createLiveCache(now) };
     apis.set(cluster, api);
 
     const call: CallApi = (request) => {

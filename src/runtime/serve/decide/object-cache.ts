@@ -16,6 +16,8 @@ export interface ObjectKind<T> {
   readonly expansion: number;
   /** Whether the compressed bytes may be evicted. */
   readonly isEvictable: boolean;
+  /** Whether the object only adds to another one, so that a review needs both. */
+  readonly isAddition?: (value: T) => boolean;
 }
 
 /** The objects of one kind. */
@@ -38,6 +40,7 @@ interface Entry {
   readonly bytes: Bytes;
   readonly decodedBytes: number;
   readonly isEvictable: boolean;
+  readonly isAddition: boolean;
   /** The decoded objects of its kind. */
   readonly values: Pick<Map<string, unknown>, 'has' | 'delete'>;
 }
@@ -68,14 +71,18 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
       compressed += bytes.byteLength;
       if (values.has(id)) decoded += decodedBytes;
     }
-    for (const [id, { bytes, values, decodedBytes, isEvictable }] of [...entries].slice(0, -ALWAYS_KEPT)) {
+
+    const all = [...entries];
+    const hasAddition = all.slice(-ALWAYS_KEPT).some(([, { isAddition }]) => isAddition);
+    const kept = ALWAYS_KEPT + (hasAddition ? 1 : 0);
+    for (const [id, { bytes, values, decodedBytes, isEvictable }] of all.slice(0, -kept)) {
       const isRemoved = isEvictable && compressed > shares.compressed;
       if ((isRemoved || decoded > shares.decoded) && values.delete(id)) decoded -= decodedBytes;
       if (isRemoved && entries.delete(id)) compressed -= bytes.byteLength;
     }
   };
 
-  const section = <T>({ decode, expansion, isEvictable }: ObjectKind<T>): Section<T> => {
+  const section = <T>({ decode, expansion, isEvictable, isAddition }: ObjectKind<T>): Section<T> => {
     const values = new Map<string, T>();
 
     const load = async (id: string, bytes: Bytes): Promise<T> => {
@@ -84,7 +91,13 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
         // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
         const value = values.get(id) ?? (await decode(bytes, id));
         values.set(id, value);
-        use(id, { bytes, decodedBytes: size * expansion, isEvictable, values });
+        use(id, {
+          bytes,
+          decodedBytes: size * expansion,
+          isEvictable,
+          isAddition: isAddition?.(value) ?? false,
+          values,
+        });
         evict();
         return value;
       });

@@ -1,7 +1,7 @@
 /** Answers a probe: says what the function serves, after it has tried each kind of fact that the routing needs. */
 
 import type { Needs } from '#engine/policy';
-import { FactError, type FactSource, type FactsScope, paramNeedOf } from '#runtime/facts';
+import { FactError, type FactSource, type FactsScope, paramNeedOf, separateNeeds, sourcesOf } from '#runtime/facts';
 import type { RegistryReport } from '#runtime/images';
 import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/review';
 import type { ReviewAnswer } from './answer-review.ts';
@@ -21,7 +21,7 @@ export async function answerProbe(
 ): Promise<ReviewAnswer> {
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
-  const facts = scope && (await failureOf(source, sampleOf(scope, namespace)));
+  const facts = scope && (await failuresOf(source, sampleOf(scope, namespace)));
   const warnings = [
     ...probeWarnings({ ...report, ...(facts === undefined ? {} : { facts }) }),
     ...registryWarnings(registries),
@@ -34,8 +34,28 @@ export async function answerProbe(
   };
 }
 
-async function failureOf(source: FactSource | undefined, needs: Needs): Promise<string | undefined> {
-  if (!source) return 'the cluster has no facts';
+/** Each source is asked alone, and named if it fails. If there are several and all fail, the cause is the cluster's, and is said once. */
+async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<string | undefined> {
+  if (!facts) return 'the cluster has no facts';
+
+  const asked = separateNeeds(needs).map(async (need) => ({
+    name: sourcesOf(need)[0],
+    failure: await failureOf(facts, need),
+  }));
+  const results = await Promise.all(asked);
+  const failed = results.flatMap(({ name, failure }) => (failure === undefined ? [] : [{ name, failure }]));
+
+  const [first] = failed;
+  if (!first) return undefined;
+  if (failed.length === results.length && new Set(failed.map(({ name }) => name)).size > 1) return first.failure;
+
+  const texts = failed.map(({ name, failure }) =>
+    failure.includes(`"${name}"`) ? failure : `${failure} (source "${name}")`,
+  );
+  return [...new Set(texts)].join('; ');
+}
+
+async function failureOf(source: FactSource, needs: Needs): Promise<string | undefined> {
   try {
     const { namespaces, params, access, objects } = await source.answer(needs);
     return [...namespaces.values(), ...params.values(), ...access.values(), ...(objects?.values() ?? [])].find(

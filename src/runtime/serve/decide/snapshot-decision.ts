@@ -1,9 +1,9 @@
 /** Decides by a snapshot, and says whether a newer one could change the answer. */
 import type { Skipped, Undecided } from '#engine/policy';
-import type { Snapshot } from '#runtime/facts';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
-import { type SnapshotSource, withdrawnSource } from './snapshot-source.ts';
-import { decideWithUnknownRights } from './unknown-rights.ts';
+import { type OldSource, oldSourceText } from './old-facts.ts';
+import { type StoredFacts, snapshotSource } from './snapshot-source.ts';
+import { decideWithUnknownRights, withCause } from './unknown-rights.ts';
 
 /** How an answer depends on the snapshot. */
 export interface SnapshotUse {
@@ -24,16 +24,28 @@ export interface SnapshotDecision {
   readonly result: FinalOutcome | Undecided;
   /** Absent if no snapshot can change the verdict. */
   readonly snapshotUse?: SnapshotUse;
+  /** The etag of the snapshot, if the decision has read it. */
+  readonly snapshot?: string | undefined;
 }
 
-/** `isStrict`: whether a binding denies what it cannot decide. */
+export interface Webhook {
+  /** Whether the API server admits the request when the call fails. */
+  readonly failsOpen: boolean;
+  /** Whether a binding denies what it cannot decide. */
+  isStrict(binding: Skipped): boolean;
+}
+
+/**
+ * Where the webhook fails open, an error would admit the request, so an old source still decides by its last state. Where it
+ * fails closed, an old source admits nothing. One whose list fails still denies there, so that a violator learns why.
+ */
 export async function decideBySnapshot(
   question: Question,
-  source: SnapshotSource,
-  snapshot: Snapshot | undefined,
-  isStrict: (binding: Skipped) => boolean,
+  stored: StoredFacts,
+  { failsOpen, isStrict }: Webhook,
 ): Promise<SnapshotDecision> {
-  const { reads, isRenewed } = source;
+  const source = snapshotSource(stored, ({ failure }) => failsOpen || failure !== undefined);
+  const { reads } = source;
 
   // A denial before any fact was read rests on none. Seeing that here saves most denials a run without facts.
   let isDeniedUnread = false;
@@ -42,26 +54,38 @@ export async function decideBySnapshot(
     question.onNeeds?.(needs);
   };
 
-  const result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
+  let result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
   if (!reads.isRead || isDeniedUnread) return { result };
 
   const isDenied = isDenial(result);
   if (isDenied && (await deniesWithoutFacts(question))) return { result };
 
-  // A snapshot that was withdrawn still denies, but admits nothing.
-  const { failure, delayMs } = snapshot?.sender ?? {};
-  if (failure !== undefined && !isDenied)
-    return { result: await decide({ ...question, source: withdrawnSource(failure) }), snapshotUse: {} };
+  if (reads.old && (isDenied || failsOpen)) {
+    result = byLastState(result, reads.old);
+  } else if (reads.old) {
+    const current = snapshotSource(stored, () => false);
+    result = await decideWithUnknownRights({ ...question, source: current }, current.reads, isStrict);
+  }
 
-  if (!isRenewed || !(isDenied || reads.lacksNamespace)) return { result, snapshotUse: { isEvicted: reads.isEvicted } };
+  const snapshot = stored.reference.etag;
+  if (!reads.isRenewed || !(isDenied || reads.lacksNamespace))
+    return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted } };
 
   // A snapshot without the request's namespace is behind, whatever its time and its sender say.
-  const age = reads.lacksNamespace ? { completeUntil: 0 } : { completeUntil: snapshot?.time ?? 0, delayMs };
+  const { time = 0, sender } = stored.snapshot ?? {};
+  const age = reads.lacksNamespace ? { completeUntil: 0 } : { completeUntil: time, delayMs: sender?.delayMs };
   const snapshotUse = { awaited: { ...age, isRepeatable: !question.images } };
 
   // Anybody who may create a namespace can get ahead of the snapshot, so that must not count as an outage.
   const strict = !isDenied && 'kind' in result ? result.skipped?.find(isStrict) : undefined;
-  return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshotUse };
+  return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshot, snapshotUse };
+}
+
+/** A denial names the source and its age. An admission keeps its patch, and counts as undecided. */
+function byLastState(result: FinalOutcome | Undecided, old: OldSource): FinalOutcome | Undecided {
+  const message = oldSourceText(old);
+  if (isDenial(result)) return withCause(result, message);
+  return 'kind' in result ? result : { kind: 'undecided', message, partial: result.outcome };
 }
 
 async function deniesWithoutFacts(question: Question): Promise<boolean> {

@@ -1,7 +1,7 @@
-/** The facts of a snapshot, as long as it is young enough. It notes what a review has asked of it. */
+/** The facts of a snapshot for one decision. It notes what the decision has asked of it. */
 
 import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
-import { type AccessNeed, type Facts, type Needs, NO_FACTS } from '#engine/policy';
+import { type AccessNeed, type Needs, NO_FACTS } from '#engine/policy';
 import {
   ASSUMED_NAMESPACES,
   answerFrom,
@@ -9,10 +9,15 @@ import {
   FactError,
   type FactSource,
   isSecret,
+  NAMESPACES_SOURCE,
   NotInSnapshot,
+  overlay,
+  RBAC_SOURCE,
   type Snapshot,
+  sourcesOf,
 } from '#runtime/facts';
 import type { FactsReference } from './fact-sources.ts';
+import { type OldSource, oldSource, oldSourceError } from './old-facts.ts';
 
 export interface SnapshotReads {
   /** A policy has asked for a fact, whether it got one or not. */
@@ -23,52 +28,103 @@ export interface SnapshotReads {
   lacksNamespace: boolean;
   /** The last access check that RBAC could not judge. */
   unknownRight: AccessNeed | undefined;
+  /** The first old source that has answered. */
+  old: OldSource | undefined;
+  /** The next snapshot can bring another answer, because a source that was read is current. */
+  isRenewed: boolean;
 }
 
 export interface SnapshotSource extends FactSource {
   readonly reads: SnapshotReads;
-  /** Whether a newer snapshot can be expected: this one is not from a file, stale or withdrawn. */
-  readonly isRenewed: boolean;
 }
 
-/** The source of one decision. `now` is in milliseconds since the epoch. */
-export function snapshotSource(reference: FactsReference, snapshot: Snapshot | undefined, now: number): SnapshotSource {
-  const { id, maxAgeSeconds } = reference;
-  const isFresh = maxAgeSeconds === undefined || now - (snapshot?.time ?? 0) <= maxAgeSeconds * 1000;
-  const usable = isFresh ? snapshot : undefined;
+/** What an instance has of a cluster's facts. `now` is in milliseconds since the epoch. */
+export interface StoredFacts {
+  readonly reference: FactsReference;
+  readonly snapshot: Snapshot | undefined;
+  readonly now: number;
+}
 
-  const reads: SnapshotReads = { isRead: false, isEvicted: false, lacksNamespace: false, unknownRight: undefined };
-  const onRead = (): void => {
+/** `mayUse` says whether an old source may answer by its last state. If not, its facts are unknown. */
+export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => boolean): SnapshotSource {
+  const { reference, snapshot, now } = stored;
+  const { id, maxAgeSeconds } = reference;
+  const oldOf = (name: string): OldSource | undefined => snapshot && oldSource(snapshot, name, maxAgeSeconds, now);
+  const hasCurrentNamespaces = oldOf(NAMESPACES_SOURCE) === undefined;
+
+  const reads: SnapshotReads = {
+    isRead: false,
+    isEvicted: false,
+    lacksNamespace: false,
+    unknownRight: undefined,
+    old: undefined,
+    isRenewed: false,
+  };
+  // The snapshot of a file has no limit to its age, and no newer one follows it.
+  const onCurrentRead = (): void => {
     reads.isRead = true;
-    reads.isEvicted = !snapshot && id !== undefined;
+    reads.isRenewed = maxAgeSeconds !== undefined;
   };
 
   return {
     reads,
-    isRenewed: usable !== undefined && maxAgeSeconds !== undefined && usable.sender?.failure === undefined,
-    atHand: (namespace) => (usable ? { ...atHandIn(usable, namespace), onNamespaceRead: onRead } : NO_FACTS),
+
+    // The engine uses a namespace at hand also where it does not need one, and would not say so.
+    atHand: (namespace) =>
+      snapshot && hasCurrentNamespaces
+        ? { ...atHandIn(snapshot, namespace), onNamespaceRead: onCurrentRead }
+        : NO_FACTS,
+
     async answer(needs, request) {
-      onRead();
-      if (!usable) throw unusable(reference, snapshot);
-      return answerOrNote(withNewNamespace(withAssumedNamespaces(usable, needs), request), needs, reads);
+      reads.isRead = true;
+      reads.isEvicted = !snapshot && id !== undefined;
+      if (!snapshot) throw unusable(reference);
+
+      const states = sourcesOf(needs).map(oldOf);
+      const refused = states.find((old) => old && !mayUse(old));
+      if (refused) throw oldSourceError(refused, maxAgeSeconds);
+      if (states.includes(undefined)) onCurrentRead();
+
+      try {
+        const facts = answerFrom(withNewNamespace(withAssumedNamespaces(snapshot, needs), request), needs);
+        reads.old ??= states.find((old) => old !== undefined);
+        return facts;
+      } catch (error) {
+        const lacksNamespace = error instanceof NotInSnapshot && !error.right;
+        const oldNamespaces = lacksNamespace && oldOf(NAMESPACES_SOURCE);
+        if (oldNamespaces) throw oldSourceError(oldNamespaces, maxAgeSeconds);
+
+        // A snapshot of store format 1 does not list the namespaces, so there the fact may not exist at all.
+        if (lacksNamespace && snapshot.created) {
+          reads.lacksNamespace = true;
+          onCurrentRead();
+        }
+
+        // Other authorizers may grant what RBAC does not. That RBAC does not is an answer of its source too.
+        if (error instanceof NotInSnapshot && error.right && snapshot.rbac) {
+          reads.unknownRight = error.right;
+          reads.old ??= oldOf(RBAC_SOURCE);
+        }
+        throw explained(error, snapshot, needs);
+      }
     },
   };
 }
 
-/** The source that has no facts, because the sender has withdrawn its snapshot for this `failure`. */
-export function withdrawnSource(failure: string): FactSource {
-  const error = new FactError('unavailable', `the cluster's sender cannot renew its facts: ${failure}`);
-  return { answer: () => Promise.reject(error) };
+/** A probe fails for an old source. What a namespace has stored beyond a limit is no fault of the cluster. */
+export function probeSource(stored: StoredFacts): SnapshotSource {
+  const { snapshot } = stored;
+  const sources = snapshot?.sender?.sources?.map(({ leftOut, tooDeep, ...state }) => state);
+  const whole = snapshot && sources ? { ...snapshot, sender: { ...snapshot.sender, sources } } : snapshot;
+  return snapshotSource({ ...stored, snapshot: whole }, () => false);
 }
 
-function unusable({ id, failure, isTooLarge, maxAgeSeconds, live }: FactsReference, snapshot?: Snapshot): FactError {
+function unusable({ id, failure, isTooLarge, live }: FactsReference): FactError {
   if (live)
     return new FactError(
       'unavailable',
       'the function cannot ask the API of the cluster: it has no POSTERN_UNSEALING_KEY. On Cloudflare Workers, send a snapshot',
     );
-  if (snapshot)
-    return new FactError('stale', `the cluster's facts are older than the ${maxAgeSeconds} seconds allowed`);
   if (id !== undefined) return new FactError('unavailable', failure ?? "the cluster's facts were evicted from memory");
   if (isTooLarge) return new FactError('too-large', failure ?? '');
   return new FactError('unavailable', failure ?? "the store has no snapshot of the cluster's facts");
@@ -78,38 +134,33 @@ function unusable({ id, failure, isTooLarge, maxAgeSeconds, live }: FactsReferen
 function withNewNamespace(snapshot: Snapshot, request: AdmissionRequest | undefined): Snapshot {
   const { operation, resource, namespace } = request ?? {};
   const isCreation = operation === 'CREATE' && resource?.group === '' && resource.resource === 'namespaces';
-  return isCreation && namespace ? { ...snapshot, created: new Map(snapshot.created).set(namespace, 0) } : snapshot;
+  if (!isCreation || !namespace) return snapshot;
+  return { ...snapshot, created: overlay(snapshot.created ?? new Map(), new Map([[namespace, 0]])) };
 }
 
 function withAssumedNamespaces(snapshot: Snapshot, { namespaces, params }: Needs): Snapshot {
   if (!snapshot.params.has(ASSUMED_NAMESPACES)) return snapshot;
 
-  const assumed = [...namespaces, ...params.flatMap(({ namespace }) => namespace ?? [])].map((name) => {
+  const needed = [...namespaces, ...params.flatMap(({ namespace }) => namespace ?? [])];
+  const unknown = needed.filter((name) => !snapshot.namespaces?.has(name));
+  const assumed = unknown.map((name) => {
     const metadata = { name, labels: { [NAMESPACE_NAME]: name } };
     const defaults = { spec: { finalizers: ['kubernetes'] }, status: { phase: 'Active' } };
     return [name, { apiVersion: 'v1', kind: 'Namespace', metadata, ...defaults }] as const;
   });
-  return { ...snapshot, namespaces: new Map([...assumed, ...(snapshot.namespaces ?? [])]) };
+  return { ...snapshot, namespaces: overlay(snapshot.namespaces ?? new Map(), new Map(assumed)) };
 }
 
-function answerOrNote(snapshot: Snapshot, needs: Needs, reads: SnapshotReads): Facts {
-  try {
-    return answerFrom(snapshot, needs);
-  } catch (error) {
-    if (error instanceof NotInSnapshot && error.right && snapshot.rbac) {
-      reads.unknownRight = error.right;
-      throw new FactError('not-covered', unknownRightText(error.right));
-    }
+/** The error of `answerFrom` in words that name its cause. */
+function explained(error: unknown, snapshot: Snapshot, needs: Needs): unknown {
+  if (error instanceof NotInSnapshot && error.right && snapshot.rbac)
+    return new FactError('not-covered', unknownRightText(error.right));
 
-    // A snapshot of store format 1 does not list the namespaces, so there the fact may not exist at all.
-    if (error instanceof NotInSnapshot && !error.right) reads.lacksNamespace = snapshot.created !== undefined;
-
-    if (!needs.params.some(isSecret) || snapshot.params.has('v1/Secret')) throw error;
-    throw new FactError(
-      'not-covered',
-      'Secrets as params need `--secret-params` for the cluster, and POSTERN_UNSEALING_KEY for the function',
-    );
-  }
+  if (!needs.params.some(isSecret) || snapshot.params.has('v1/Secret')) return error;
+  return new FactError(
+    'not-covered',
+    'Secrets as params need `secretParams: true` for the cluster, and POSTERN_UNSEALING_KEY for the function',
+  );
 }
 
 /** It names no URL path: an expression may build that from secret data. */

@@ -67,7 +67,8 @@ function patchOf(result: Result): string {
   return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
 }
 
-function withCause(denial: Result, cause: string): Result {
+/** Adds a remark of postern to the message of a denial. */
+export function withCause(denial: Result, cause: string): Result {
   if ('kind' in denial) return denial;
 
   const { outcome } = denial;

@@ -32,7 +32,11 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
 
   // The command asks before it writes a newer format. A function that reads only format 1 answers 404 here.
   hono.get('/formats', (context) =>
-    jsonResponse({ documents: DOCUMENT_FORMAT, ...(!platform.sourceAddress?.(context) && { sourceAddress: false }) }),
+    jsonResponse({
+      documents: DOCUMENT_FORMAT,
+      maxFactsBytes: platform.limits?.maxFactsBytes,
+      ...(!platform.sourceAddress?.(context) && { sourceAddress: false }),
+    }),
   );
 }
 

@@ -95,12 +95,14 @@ export function createPool(options: PoolOptions): Pool {
   const inThread = (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | Unfinished> =>
     threads.run(waiting, async (thread, onWait) => {
       await send(thread, 'loadBundle', task.digest);
+      await send(thread, 'loadFacts', task.facts?.baseId);
       await send(thread, 'loadFacts', task.facts?.id);
       // Where the work can run out, the order of the policies decides the verdict. So it is the usual one, also in an
       // overload.
       const whole = { ...task, stopsAtDenial: false, budgetMs: timeLeft(waiting) };
       const answered = (await thread.call('decide', [whole], onWait)) as ReviewAnswer;
-      if (answered.snapshotUse?.isEvicted) thread.loaded.delete(task.facts?.id ?? '');
+      if (answered.snapshotUse?.isEvicted)
+        for (const id of [task.facts?.id, task.facts?.baseId]) thread.loaded.delete(id ?? '');
       return answered;
     });
 

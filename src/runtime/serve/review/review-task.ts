@@ -1,6 +1,6 @@
 /** What a decider must know of a review's cluster. Plain values: on Node they can go to another thread. */
 import { clusterVersion } from '#engine/kubernetes';
-import { type Served, urlRoutingOf } from '#runtime/bundle';
+import { DOCUMENT_FORMAT, type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import type { ProbeTask } from '../decide/probe.ts';
@@ -44,7 +44,15 @@ function probeTaskOf(
   const store = isFailing(state) ? { store: state.failure.message } : {};
 
   return {
-    report: { cluster, routing: routing ?? '', revision, digest, ...store, ...reserveNote(state) },
+    report: {
+      cluster,
+      routing: routing ?? '',
+      revision,
+      digest,
+      format: DOCUMENT_FORMAT,
+      ...store,
+      ...reserveNote(state),
+    },
     scope: called?.facts,
   };
 }

@@ -19,7 +19,7 @@ import {
   verifiedDocument,
   violationsKey,
 } from '#runtime/bundle';
-import { FactError, readSnapshot } from '#runtime/facts';
+import { FactError, isChangesDocument, readChanges, readSnapshot } from '#runtime/facts';
 import { auditIn, copyNoticeIn, inventoryIn, senderReportIn } from '#runtime/report-schemas';
 import { type Rejection, reject } from '#runtime/review';
 import { gunzipStart, MAX_STEP_OUTPUT } from './gunzip-start.ts';
@@ -39,7 +39,8 @@ const beginningOf = (kind: string): RegExp => new RegExp(`^\\{"${kind}":\\d+,"ti
 const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
   snapshot: {
     beginning: /^\{"time":"([^"]+)","facts":\d+[,}]/,
-    read: (document) => document['isTooLarge'] === true || readSnapshot(document),
+    read: (document) =>
+      document['isTooLarge'] === true || (isChangesDocument(document) ? readChanges : readSnapshot)(document),
   },
   probe: { beginning: beginningOf('probe'), read: senderReportIn },
   copy: { beginning: beginningOf('copy'), read: copyNoticeIn },

@@ -48,6 +48,8 @@ export interface ReviewSubject {
   readonly undecided?: string;
   /** The server was overloaded, so no policy was evaluated after a denial. */
   readonly overloaded?: true;
+  /** The etag of the snapshot whose facts were read. */
+  readonly snapshot?: string;
   /** How often facts were fetched. */
   readonly rounds?: number;
 }

@@ -1,0 +1,30 @@
+/** Finds out which snapshots the function can read. */
+import { parseJson, valueAt } from '#engine/values';
+import type { Cluster } from '#runtime/bundle';
+import type { Readers } from '#snapshots';
+import { connectionOf } from '../documents/connection.ts';
+import type { Fleet } from '../fleet.ts';
+
+/** The first store format in which sources fail alone, and a snapshot can have a base. */
+export const SOURCES_FORMAT = 8;
+
+/**
+ * `undefined` if the function does not say. The same for a cluster that calls a Service: what answers there need not be what
+ * this machine reaches, and only the sender's probes can tell.
+ */
+export async function askFunction(fleet: Fleet, name: string, cluster: Cluster): Promise<Readers | undefined> {
+  if (connectionOf(name, cluster).service !== undefined) return undefined;
+  return formatsOf(fleet);
+}
+
+/** The answer of `/formats`. */
+export async function formatsOf(fleet: Fleet): Promise<Readers | undefined> {
+  try {
+    const body = parseJson((await fleet.call('/formats')).text);
+    const [format, maxBytes] = [valueAt(body, 'documents'), valueAt(body, 'maxFactsBytes')];
+    if (typeof format !== 'number') return undefined;
+    return { knowFormat8: format >= SOURCES_FORMAT, ...(typeof maxBytes === 'number' && { maxBytes }) };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,20 @@
+/** What `doctor` advises before a snapshot fails. */
+import type { Observation } from '../observe/observation.ts';
+import { usageText } from '../observe/snapshot.ts';
+import { type Check, warningCheck } from './checks.ts';
+
+/** The manual promises that a change counts within three seconds, of which the function takes one. */
+const LONGEST_DELAY_MS = 2_000;
+/** As `init` writes it. docs/maintainers/benchmarks.md has the sender's CPU time for a change. */
+const CPU_REQUEST = '100m';
+
+export function snapshotChecks({ snapshot }: Observation): readonly Check[] {
+  if (snapshot?.kind !== 'stored') return [];
+  const { usage, delayMs = 0 } = snapshot;
+
+  const lag = `a change takes the sender ${(delayMs / 1000).toFixed(1)} s, so requests can be decided by old facts. If its node is busy, set \`pod.resources.requests.cpu\` to ${CPU_REQUEST} or more`;
+  return [
+    ...(usage ? [warningCheck('snapshot', usageText(usage))] : []),
+    ...(delayMs > LONGEST_DELAY_MS ? [warningCheck('sender delay', lag)] : []),
+  ];
+}

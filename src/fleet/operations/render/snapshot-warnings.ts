@@ -1,0 +1,42 @@
+/** What the plan warns of for a cluster with snapshots. */
+import { storedRules } from '#authoring/check';
+import { someOf } from '#authoring/output';
+import { couldMatch } from '#authoring/simulate';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { CompiledPolicies } from '#engine/policy';
+import { isEmptyScope, scopeOf } from '#runtime/facts';
+import type { Observation } from '../observe/observation.ts';
+import { usageText } from '../observe/snapshot.ts';
+
+export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
+  const usage = snapshot?.kind === 'stored' ? snapshot.usage : undefined;
+  return usage ? [{ severity: 'warning', code: 'snapshot-size', message: usageText(usage) }] : [];
+}
+
+/**
+ * For a cluster that fails closed. Without nodes no sender runs, so its facts grow old. A node gets ready only with its
+ * network plugin, and the sender needs such a node. So a policy that refuses the plugin's Pod for old facts locks the cluster.
+ */
+export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
+  const validating = view.validating.filter(({ bindings }) =>
+    bindings.some((one) => one.validationActions.includes('Deny')),
+  );
+  const alone = [
+    ...validating.map((policy) => ({ policy, view: { ...view, validating: [policy], mutating: [] } })),
+    ...view.mutating.map((policy) => ({ policy, view: { ...view, validating: [], mutating: [policy] } })),
+  ];
+
+  const names = alone
+    .filter((one) => couldMatch(storedRules(one.view), '', 'pods') && !isEmptyScope(scopeOf(one.view)))
+    .map(({ policy }) => policy.name);
+  if (names.length === 0) return [];
+
+  return [
+    {
+      severity: 'warning',
+      code: 'no-node',
+      message: `after five minutes without a node, Pods are refused for old facts by ${someOf(names, 'policies')}. If that hits the network plugin, no node gets ready, and the sender cannot start`,
+      help: 'make sure that `excludedNamespaces` has the namespaces of the network plugin and of whatever else a new node needs',
+    },
+  ];
+}

@@ -1,0 +1,76 @@
+/**
+ * Store format 8: the snapshot of a large cluster is a base, and one document with all changes since that base.
+ *
+ * `{"time": …, "facts": 8, "base": {"slot": 0, "digest": "sha256-…"}, "sender": {…}, "changes": {"namespaces": {"put": […], "deleted": ["old"]}}}`
+ *
+ * This document has the key of the snapshot. The base is an ordinary snapshot in one of two slots. The sender fills the
+ * other slot before it names that, so a sender that dies in between leaves a pair that fits.
+ */
+import * as v from 'valibot';
+import { type Read, readBy } from '#engine/schema';
+import { isObject, type Json, type JsonObject, stringAt } from '#engine/values';
+import { FactError } from './fact-source.ts';
+import { rbacWithChanges } from './rbac.ts';
+import { NAMESPACES_SECTION, objectKey, overlay, type SectionChanges } from './sections.ts';
+import { SENDER_NOTE, type SenderNote } from './sender-note.ts';
+import { objectsOf, type Snapshot } from './snapshot.ts';
+
+const BASE = v.strictObject({ slot: v.picklist([0, 1]), digest: v.string() });
+export type BaseReference = Read<typeof BASE>;
+
+const CHANGES = v.strictObject({
+  time: v.pipe(v.string(), v.isoTimestamp()),
+  facts: v.literal(8),
+  base: BASE,
+  sender: SENDER_NOTE,
+  changes: v.record(v.string(), v.strictObject({ put: v.array(v.unknown()), deleted: v.array(v.string()) })),
+});
+
+export interface SnapshotChanges {
+  /** Milliseconds since the epoch. */
+  readonly time: number;
+  readonly base: BaseReference;
+  readonly sender: SenderNote;
+  readonly sections: ReadonlyMap<string, SectionChanges>;
+  /** As in a `Snapshot`, and `undefined` for a namespace that is deleted. */
+  readonly created: ReadonlyMap<string, number | undefined>;
+}
+
+export function isChangesDocument(document: Json): boolean {
+  return isObject(document) && 'base' in document;
+}
+
+/** Throws `FactError`. */
+export function readChanges(document: Json): SnapshotChanges {
+  const read = readBy(CHANGES, document);
+  if ('faults' in read) throw new FactError('unavailable', `invalid facts: ${read.faults[0]?.message}`);
+  const { time, base, sender, changes } = read.value;
+
+  const sections = new Map<string, SectionChanges>();
+  for (const [section, { put, deleted }] of Object.entries(changes)) {
+    const objects = objectsOf(put as Json, `changes["${section}"].put`);
+    const byKey = new Map<string, JsonObject | undefined>(deleted.map((key) => [key, undefined]));
+    for (const object of objects) byKey.set(objectKey(object), object);
+    sections.set(section, { objects, byKey });
+  }
+
+  const created = new Map<string, number | undefined>();
+  for (const [name, object] of sections.get(NAMESPACES_SECTION)?.byKey ?? [])
+    created.set(name, object && Date.parse(stringAt(object, 'metadata', 'creationTimestamp')));
+
+  return { time: Date.parse(time), base, sender, sections, created };
+}
+
+/** The snapshot that a base and its changes make together. It takes constant time, so each review can call it. */
+export function snapshotWithChanges(base: Snapshot, { time, sender, sections, created }: SnapshotChanges): Snapshot {
+  const namespaces = sections.get(NAMESPACES_SECTION)?.byKey;
+  return {
+    ...base,
+    time,
+    sender,
+    changes: sections,
+    ...(base.namespaces && namespaces && { namespaces: overlay(base.namespaces, namespaces) }),
+    ...(base.created && { created: overlay(base.created, created) }),
+    ...(base.rbac && { rbac: rbacWithChanges(base.rbac, sections) }),
+  };
+}

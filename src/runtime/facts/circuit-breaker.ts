@@ -1,0 +1,50 @@
+/**
+ * A resource whose conversion webhook or aggregated API hangs answers no call. Reviews that wait for it would take all
+ * connections and turns of their cluster, so that those which need other facts fail too.
+ */
+import type { CallApi } from './api-client.ts';
+
+/** While a resource is silent, so many calls try it at a time. The others fail at once, as they would at their deadline. */
+const TRIAL_CALLS = 2;
+/** A call that had less time says nothing about its resource. */
+const LEAST_TIMEOUT_MS = 1_000;
+
+/** A resource is silent after a call has got no byte in its whole time, until any call of it is answered. `now` gives milliseconds. */
+export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi {
+  /** The number of trial calls under way, for each silent resource. */
+  const silent = new Map<string, number>();
+
+  return async (call) => {
+    const resource = resourceOf(call.path);
+    const trials = silent.get(resource);
+    if (trials !== undefined && trials >= TRIAL_CALLS) throw new Error(`the last calls for ${resource} have timed out`);
+    if (trials !== undefined) silent.set(resource, trials + 1);
+
+    const startedAt = now();
+    let isAnswered = false;
+    const onData = (bytes: number): void => {
+      isAnswered = true;
+      call.onData?.(bytes);
+    };
+
+    try {
+      const reply = await callApi({ ...call, onData });
+      isAnswered = true;
+      return reply;
+    } finally {
+      const hasTimedOut = now() - startedAt >= Math.max(call.timeoutMs * 0.9, LEAST_TIMEOUT_MS);
+      const running = silent.get(resource);
+      if (isAnswered) silent.delete(resource);
+      else if (running !== undefined) silent.set(resource, trials === undefined ? running : Math.max(0, running - 1));
+      else if (hasTimedOut) silent.set(resource, 0);
+    }
+  };
+}
+
+/** `example.com/v1/limits` for `/apis/example.com/v1/namespaces/shop/limits/all?limit=1`. */
+function resourceOf(path: string): string {
+  const [, root, ...rest] = path.replace(/\?.*/, '').split('/');
+  const version = rest.splice(0, root === 'api' ? 1 : 2);
+  const isInNamespace = rest[0] === 'namespaces' && rest.length > 2;
+  return [...version, rest[isInNamespace ? 2 : 0]].join('/');
+}

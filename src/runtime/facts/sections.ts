@@ -1,0 +1,73 @@
+/**
+ * The lists of a snapshot by name, and how changes are laid over one. The list itself is never copied, so a change costs its
+ * own size, and the indexes of the list stay valid.
+ */
+import { type JsonObject, order, stringAt } from '#engine/values';
+
+export const NAMESPACES_SECTION = 'namespaces';
+/** `type` is `<apiVersion>/<Kind>`. */
+export const paramsSection = (type: string): string => `params/${type}`;
+/** `index` is that of the look-up in the snapshot's scope. */
+export const objectsSection = (index: number): string => `objects/${index}`;
+export const rbacSection = (resource: string): string => `rbac/${resource}`;
+
+export interface SectionChanges {
+  /** The objects that are new or changed. */
+  readonly objects: readonly JsonObject[];
+  /** The same by their keys, and `undefined` for each that is deleted. */
+  readonly byKey: ReadonlyMap<string, JsonObject | undefined>;
+}
+
+/** `<namespace>/<name>`, or the name alone. Lists are sorted by it. */
+export function objectKey(object: JsonObject): string {
+  const [namespace, name] = [stringAt(object, 'metadata', 'namespace'), stringAt(object, 'metadata', 'name')];
+  return namespace === '' ? name : `${namespace}/${name}`;
+}
+
+type Objects = readonly JsonObject[];
+
+/** What `select` finds in the list with its changes. */
+export function selectWithChanges(
+  list: Objects,
+  changes: SectionChanges | undefined,
+  select: (objects: Objects) => Objects,
+): Objects {
+  return changes ? withChanges(select(list), changes, select(changes.objects)) : select(list);
+}
+
+/** `found` without what has changed, and with `changed` in its order. */
+export function withChanges(found: Objects, { byKey }: SectionChanges, changed: Objects): Objects {
+  const unchanged = found.filter((object) => !byKey.has(objectKey(object)));
+  if (changed.length === 0) return unchanged;
+  return [...unchanged, ...changed].sort((a, b) => order(objectKey(a), objectKey(b)));
+}
+
+/** What readers need of a `ReadonlyMap`. */
+export interface NameMap<Value> extends Iterable<readonly [string, Value]> {
+  get(name: string): Value | undefined;
+  has(name: string): boolean;
+  keys(): Iterable<string>;
+  values(): Iterable<Value>;
+}
+
+/** A view of `map` in which the entries of `changed` win. One that is `undefined` is deleted. */
+export function overlay<Value>(map: NameMap<Value>, changed: ReadonlyMap<string, Value | undefined>): NameMap<Value> {
+  const get = (name: string): Value | undefined => (changed.has(name) ? changed.get(name) : map.get(name));
+
+  function* entries(): Generator<readonly [string, Value]> {
+    for (const entry of map) if (!changed.has(entry[0])) yield entry;
+    for (const [name, value] of changed) if (value !== undefined) yield [name, value];
+  }
+
+  return {
+    get,
+    has: (name) => get(name) !== undefined,
+    [Symbol.iterator]: entries,
+    *keys() {
+      for (const [name] of entries()) yield name;
+    },
+    *values() {
+      for (const [, value] of entries()) yield value;
+    },
+  };
+}

@@ -1,0 +1,62 @@
+/**
+ * A source is one list of facts: the namespaces, one kind of param, one looked-up resource, or RBAC. Each fails alone, and
+ * a request is affected only by the sources that it reads.
+ */
+import type { Needs } from '#engine/policy';
+import { FactError } from './fact-source.ts';
+import type { FactsScope } from './scope-schema.ts';
+import type { SenderNote, SourceState } from './sender-note.ts';
+
+export const NAMESPACES_SOURCE = 'namespaces';
+export const RBAC_SOURCE = 'RBAC';
+
+/** The names are stored, and users read them in messages: `ConfigMap params (v1)`. */
+export function paramSource({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }): string {
+  return `${kind} params (${apiVersion})`;
+}
+
+/** `look-up of pods (v1)`. */
+export function lookupSource(lookup: { readonly apiVersion: string; readonly resource: string }): string {
+  return `look-up of ${lookup.resource} (${lookup.apiVersion})`;
+}
+
+/** The sources that answer these needs. */
+export function sourcesOf({ namespaces, params, access, objects = [] }: Needs): readonly string[] {
+  return [
+    ...(namespaces.length > 0 ? [NAMESPACES_SOURCE] : []),
+    ...params.map(paramSource),
+    ...objects.map(lookupSource),
+    ...(access.length > 0 ? [RBAC_SOURCE] : []),
+  ];
+}
+
+export function sourcesInScope({ namespaces, params, access, lookups = [] }: FactsScope): readonly string[] {
+  const all = [
+    ...(namespaces ? [NAMESPACES_SOURCE] : []),
+    ...params.map(paramSource),
+    ...lookups.map(lookupSource),
+    ...(access ? [RBAC_SOURCE] : []),
+  ];
+  return [...new Set(all)];
+}
+
+/** `undefined` for a source that is current and whole. */
+export function stateOfSource(note: SenderNote | undefined, source: string): SourceState | undefined {
+  return note?.sources?.find(({ name }) => name === source);
+}
+
+/**
+ * Throws `FactError` if the sender has left out objects of the source that are in one of these namespaces. The empty name
+ * stands for the objects without a namespace, and `undefined` for all namespaces.
+ */
+export function refuseLeftOut(note: SenderNote | undefined, source: string, namespaces?: readonly string[]): void {
+  const { leftOut = [] } = stateOfSource(note, source) ?? {};
+  const found = leftOut.find(({ namespace }) => namespaces?.includes(namespace) ?? true);
+  if (!found) return;
+
+  const place = found.namespace === '' ? '' : ` in the namespace \`${found.namespace}\``;
+  throw new FactError(
+    'too-large',
+    `the source "${source}" is too large${place}, so the cluster's snapshot lacks it there. Its largest object is \`${found.largest}\``,
+  );
+}

@@ -1,0 +1,50 @@
+/** When a source of a snapshot counts as old, and how a user is told of that. */
+import { FactError, type Snapshot, stateOfSource } from '#runtime/facts';
+
+export interface OldSource {
+  readonly name: string;
+  /** Since the API server last confirmed it. */
+  readonly ageMs: number;
+  /** Why its list fails. Absent if its time is beyond the `maxAgeSeconds`, as when the sender is away. */
+  readonly failure: string | undefined;
+}
+
+/** `undefined` for a source that is current. `now` is in milliseconds since the epoch. */
+export function oldSource(
+  { time = 0, sender }: Snapshot,
+  name: string,
+  maxAgeSeconds: number | undefined,
+  now: number,
+): OldSource | undefined {
+  const isBeyondLimit = (since: number): boolean => maxAgeSeconds !== undefined && now - since > maxAgeSeconds * 1000;
+
+  // Without a time, the state is about a list that the snapshot lacks. The other lists of the source are current.
+  const state = stateOfSource(sender, name);
+  const behind = state?.confirmedAt === undefined ? undefined : state;
+  const confirmedAt = behind ? Date.parse(behind.confirmedAt ?? '') : time;
+  const failure = isBeyondLimit(time) ? undefined : (behind?.failure ?? sender?.failure);
+
+  const isOld = failure !== undefined || isBeyondLimit(confirmedAt);
+  return isOld ? { name, ageMs: now - confirmedAt, failure } : undefined;
+}
+
+/** For a request that the old state has decided. */
+export function oldSourceText({ name, ageMs, failure }: OldSource): string {
+  const cause = failure === undefined ? "the cluster's sender has not renewed it" : `it cannot be listed: ${failure}`;
+  return `decided by the last state of the source "${name}", which is ${ageText(ageMs)} old, because ${cause}`;
+}
+
+/** For a request that must not be decided by the old state. */
+export function oldSourceError({ name, failure }: OldSource, maxAgeSeconds: number | undefined): FactError {
+  const cause =
+    failure === undefined
+      ? `the cluster's facts are older than the ${maxAgeSeconds} seconds allowed`
+      : `the cluster's sender cannot renew its facts: ${failure}`;
+  return new FactError('stale', `${cause} (source "${name}")`);
+}
+
+function ageText(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  if (seconds < 120) return `${seconds} seconds`;
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} minutes` : `${Math.round(seconds / 3_600)} hours`;
+}

@@ -1,0 +1,57 @@
+/** Which snapshots the function and the local copies read. A sender writes a newer form only when all of them do. */
+import { timeSince } from '#engine/values';
+import { connectionOf } from '#fleet/operations/documents/connection.ts';
+import { formatsOf, SOURCES_FORMAT } from '#fleet/operations/facts/readers.ts';
+import type { Fleet } from '#fleet/operations/fleet.ts';
+import type { Cluster } from '#runtime/bundle';
+import type { Readers } from '#snapshots';
+
+/** How long an answer of the function is used. It is a billed call. */
+const ANSWER_MS = 5 * 60_000;
+/** A probe reaches one of several Pods. After an answer of an older one, their rolling update gets this time to end. */
+const ROLLOUT_MS = 5 * 60_000;
+/** The sender and the local copy get their new image together, so a sender that has just started may have met only a new Pod. */
+const START_MS = 2 * 60_000;
+
+export interface ReaderWatch {
+  /** `undefined` while that is not known. */
+  readers(cluster: Cluster): Promise<Readers | undefined>;
+  /** `format` is what a probe through the API server was told. Older functions tell none. */
+  onProbe(format: number | undefined): void;
+  /** The store has refused a snapshot, as it does after the function was rolled back. */
+  forget(): void;
+}
+
+export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
+  let answer: { readonly readers: Readers | undefined; readonly at: number } | undefined;
+  /** From this time on, all Pods behind a Service count as new. */
+  let newFrom: number | undefined;
+  let hasMetOlder = false;
+
+  const ofFunction = async (): Promise<Readers | undefined> => {
+    if (answer?.readers && timeSince(answer.at, fleet.now()) < ANSWER_MS) return answer.readers;
+    // A call that fails says nothing new.
+    answer = { readers: (await formatsOf(fleet)) ?? answer?.readers, at: fleet.now() };
+    return answer.readers;
+  };
+
+  return {
+    async readers(cluster) {
+      if (connectionOf(name, cluster).service === undefined) return ofFunction();
+      if (newFrom === undefined || fleet.now() < newFrom) return undefined;
+
+      // The function decides nothing here, so its limit does not count. But its store routes check a joined cluster's snapshot.
+      return { knowFormat8: !cluster.keys || (await ofFunction())?.knowFormat8 === true };
+    },
+
+    onProbe(format = 0) {
+      hasMetOlder ||= format < SOURCES_FORMAT;
+      if (format < SOURCES_FORMAT) newFrom = undefined;
+      else newFrom ??= fleet.now() + (hasMetOlder ? ROLLOUT_MS : START_MS);
+    },
+
+    forget() {
+      answer = undefined;
+    },
+  };
+}

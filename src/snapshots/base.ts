@@ -1,0 +1,96 @@
+/** The base of a large snapshot, as its writer knows it: whether it still serves, and how to store the next one (`runtime/facts/changes.ts`). */
+import { stringifyJson, timeSince } from '#engine/values';
+import { type BundleStore, digestOf, factsBaseKey } from '#runtime/bundle';
+import type { BaseReference } from '#runtime/facts';
+import { type Layout, SECRETS_SECTION } from './document.ts';
+import { type Packed, tablesIn } from './pack.ts';
+import { putOver } from './stored.ts';
+import type { ObjectTable } from './table.ts';
+
+export interface Base {
+  readonly reference: BaseReference;
+  readonly etag: string;
+  readonly tables: readonly ObjectTable[];
+  readonly outline: string;
+  /** Bytes of its JSON, and of its gzip. */
+  readonly size: number;
+  readonly packedSize: number;
+  /** Bytes of JSON of all documents of changes that were sent for it. */
+  spent: number;
+  /** When the store was last seen to have it, in milliseconds since the epoch. */
+  checkedAt: number;
+}
+
+/** Another sender, or a restore of the bucket, can replace a base. A sender that is idle has a turn each minute. */
+const CHECK_MS = 50_000;
+/** The function holds the changes beside the base, so they must stay a small part of its limit. */
+const MAX_CHANGES_SHARE = 1 / 4;
+
+/** All of a snapshot that a document of changes cannot change. */
+function outlineOf({ scope, notes, otherAuthorizers, sections }: Layout): string {
+  return stringifyJson([scope, notes, otherAuthorizers, [...sections.keys()]]);
+}
+
+/** Whether the changes of the layout's tables are all that differs from the base. Secrets are sealed as a whole. */
+export function isBaseOf(base: Base, layout: Layout): boolean {
+  const tables = tablesIn(layout);
+  const hasSameTables = tables.length === base.tables.length && tables.every((table, at) => table === base.tables[at]);
+  const hasNewSecrets = layout.sections.get(SECRETS_SECTION)?.some(({ changed }) => changed.size > 0);
+  return hasSameTables && !hasNewSecrets && base.outline === outlineOf(layout);
+}
+
+/**
+ * Each document repeats all changes since the base. A new base pays once they have cost as much as it does: with a base of
+ * 10 MB and changes of 2 kB, that is after 100 changes, and a change then costs 200 kB on average.
+ */
+export function isWorthSending(changes: Packed, base: Base): boolean {
+  return base.spent + changes.size <= base.size && changes.size <= base.size * MAX_CHANGES_SHARE;
+}
+
+/** Asks the store only if `isInDoubt`, or if it has not done so for a while. Rejects with `StoreError`. */
+export async function isStored(
+  store: BundleStore,
+  name: string,
+  base: Base,
+  isInDoubt: boolean,
+  now: number,
+): Promise<boolean> {
+  if (!isInDoubt && timeSince(base.checkedAt, now) < CHECK_MS) return true;
+
+  const key = factsBaseKey(name, base.reference.slot);
+  const got = await store.get(key, { isUnverified: true, ifNoneMatch: base.etag });
+  base.checkedAt = now;
+  return got.kind === 'unchanged';
+}
+
+export interface NewBase {
+  readonly slot: 0 | 1;
+  /** What the slot has, if the writer knows that. */
+  readonly etag: string | undefined;
+  readonly layout: Layout;
+  readonly packed: Packed;
+}
+
+/** `undefined` when somebody else was first. Rejects with `StoreError`. */
+export async function storeBase(
+  store: BundleStore,
+  name: string,
+  { slot, etag: knownEtag, layout, packed }: NewBase,
+  now: number,
+): Promise<Base | undefined> {
+  const key = factsBaseKey(name, slot);
+  const found = knownEtag === undefined ? await store.get(key, { isUnverified: true }) : undefined;
+  const etag = await putOver(store, key, packed.bytes, found?.kind === 'object' ? found.etag : knownEtag);
+  if (etag === undefined) return undefined;
+
+  return {
+    reference: { slot, digest: await digestOf(packed.bytes) },
+    etag,
+    tables: tablesIn(layout),
+    outline: outlineOf(layout),
+    size: packed.size,
+    packedSize: packed.bytes.byteLength,
+    spent: 0,
+    checkedAt: now,
+  };
+}

@@ -1,0 +1,194 @@
+/** The text of a snapshot, and of its changes. Objects stay the texts that their tables hold. */
+import type { CompiledLookup } from '#engine/policy';
+import { groupBy, type JsonObject, order, stringAt } from '#engine/values';
+import {
+  type FactsScope,
+  NAMESPACES_SECTION,
+  NARROWING_KEY,
+  OVERSIZED,
+  objectsSection,
+  oversizedEntry,
+  paramsSection,
+  RBAC_RESOURCES,
+  rbacSection,
+  SEEN_NAMESPACES,
+  toNameList,
+  UNSERVED_KINDS,
+} from '#runtime/facts';
+import { type Content, isTooLarge } from './contents.ts';
+import { type ByteText, fromByteText, type ObjectTable, toByteText } from './table.ts';
+
+/** All that a snapshot is made from. */
+export interface Draft {
+  /** What was asked for. */
+  readonly scope: FactsScope;
+  readonly contents: readonly Content[];
+  /** Whether the cluster has authorizers beside RBAC. */
+  readonly otherAuthorizers: boolean;
+  /** Which namespaces of the scope the cluster has, as far as that was looked for. */
+  readonly named: ReadonlyMap<string, boolean | undefined>;
+}
+
+/** Where the objects of a draft stand in the document. */
+export interface Layout {
+  /** The part of the draft's scope of which something is known. */
+  readonly scope: FactsScope;
+  /** The tables of each section. A kind of params has one for each entry of the scope, and an object can be in several. */
+  readonly sections: ReadonlyMap<string, readonly ObjectTable[]>;
+  /** postern's own entries among the `params`. */
+  readonly notes: JsonObject;
+  readonly otherAuthorizers: boolean;
+}
+
+export const SECRETS_SECTION = paramsSection('v1/Secret');
+
+export function layoutOf({ scope, contents, otherAuthorizers, named }: Draft): Layout {
+  const known = contents.flatMap(({ table }) => table ?? []);
+  const subjects = known.map(({ part }) => part.subject);
+  const params = subjects.flatMap((subject) => (subject.kind === 'params' ? [subject.param] : []));
+  const lookups = subjects.flatMap((subject) => (subject.kind === 'lookup' ? [subject.lookup] : []));
+  const access = subjects.filter(({ kind }) => kind === 'rbac').length === RBAC_RESOURCES.length;
+  const namespaces = scope.namespaces && subjects.some(({ kind }) => kind === 'namespaces');
+
+  const kept = known.filter(({ part }) => access || part.subject.kind !== 'rbac');
+  const sections = new Map<string, readonly ObjectTable[]>(groupBy(kept, (table) => sectionOf(table, lookups)));
+  // A kind of which nothing is known has an empty list, which the scope does not cover.
+  for (const { apiVersion, kind } of scope.params) {
+    const section = paramsSection(`${apiVersion}/${kind}`);
+    sections.set(section, sections.get(section) ?? []);
+  }
+
+  const { narrowing } = scope;
+  return {
+    scope: { namespaces, access, params, ...(lookups.length > 0 && { lookups }), ...(narrowing && { narrowing }) },
+    sections,
+    notes: notesOf(contents, named, narrowing),
+    otherAuthorizers,
+  };
+}
+
+function sectionOf({ part: { subject } }: ObjectTable, lookups: readonly CompiledLookup[]): string {
+  switch (subject.kind) {
+    case 'namespaces':
+      return NAMESPACES_SECTION;
+    case 'params':
+      return paramsSection(`${subject.param.apiVersion}/${subject.param.kind}`);
+    case 'lookup':
+      return objectsSection(lookups.indexOf(subject.lookup));
+    case 'rbac':
+      return rbacSection(subject.resource);
+  }
+}
+
+function notesOf(contents: Draft['contents'], named: Draft['named'], narrowing: FactsScope['narrowing']): JsonObject {
+  const oversized = contents.flatMap(({ part: { subject }, error }) =>
+    subject.kind === 'lookup' && isTooLarge(error) ? [oversizedEntry(subject.lookup)] : [],
+  );
+  const unserved = contents.flatMap(({ part: { subject }, isUnserved }) =>
+    subject.kind === 'params' && isUnserved ? [`${subject.param.apiVersion}/${subject.param.kind}`] : [],
+  );
+
+  return {
+    ...(oversized.length > 0 && { [OVERSIZED]: oversized }),
+    ...(unserved.length > 0 && { [UNSERVED_KINDS]: toNameList(new Set(unserved)) }),
+    ...(named.size > 0 && { [SEEN_NAMESPACES]: toNameList([...named.keys()].filter((name) => named.get(name))) }),
+    ...(narrowing && { [NARROWING_KEY]: [{ metadata: { name: 'narrowing' }, narrowing }] }),
+  };
+}
+
+/** The members of a JSON object. The pieces of a value are never joined, because a snapshot can have 64 MiB. */
+type Members = readonly (readonly [name: string, value: Pieces])[];
+export type Pieces = readonly ByteText[];
+
+export interface WholeOptions {
+  /** The first members of the document: `time` and `facts`, in this order, by which the store routes know a snapshot. */
+  readonly head: JsonObject;
+  /** Further entries of `params`. */
+  readonly notes?: JsonObject;
+  /** Leaves the section of Secrets out. The caller seals them. */
+  readonly withoutSecrets?: boolean;
+}
+
+/** A whole snapshot, as `readSnapshot` reads it. */
+export function wholeText(layout: Layout, { head, notes = {}, withoutSecrets = false }: WholeOptions): Pieces {
+  const { scope, sections, otherAuthorizers } = layout;
+  const { narrowing: _, ...storedScope } = scope;
+  const textOf = (section: string): Pieces => sectionText(sections.get(section) ?? []);
+
+  const prefix = paramsSection('');
+  const params: Members = [...sections.keys()]
+    .filter((section) => section.startsWith(prefix) && !(withoutSecrets && section === SECRETS_SECTION))
+    .map((section) => [section.slice(prefix.length), textOf(section)]);
+  const rbac: Members = RBAC_RESOURCES.map((resource) => [resource, textOf(rbacSection(resource))]);
+  const objects = (scope.lookups ?? []).map((_, index) => textOf(objectsSection(index)));
+
+  // Version 1 knows neither what was looked for, nor which namespaces exist.
+  const isFirstVersion = head['facts'] === 1;
+  const members: [string, Pieces][] = [...membersOf(head)];
+  if (!isFirstVersion) members.push(...membersOf({ scope: storedScope, created: createdOf(layout) }));
+  if (scope.namespaces) members.push(['namespaces', textOf(NAMESPACES_SECTION)]);
+  members.push(['params', objectText([...params, ...membersOf({ ...layout.notes, ...notes })])]);
+  if (scope.lookups || head['facts'] === 8) members.push(['objects', listText(objects)]);
+  if (scope.access) members.push(['rbac', objectText([...rbac, ...membersOf({ otherAuthorizers })])]);
+  return objectText(members);
+}
+
+/** The oldest version that holds a snapshot whose sources are all current and whole. */
+export function versionOf({ scope }: Layout): 2 | 3 {
+  return scope.lookups ? 3 : 2;
+}
+
+/** The changes of all tables since they were cleared, as `readChanges` reads them. */
+export function changesText({ sections }: Layout, head: JsonObject): Pieces {
+  const changed = [...sections].filter(([, tables]) => tables.some((table) => table.changed.size > 0));
+  const changes: Members = changed.map(([section, tables]) => {
+    const keys = [...new Set(tables.flatMap((table) => [...table.changed]))].sort(order);
+    const texts = keys.map((key) => tables.findLast((table) => table.get(key) !== undefined)?.get(key));
+
+    const put = listText(texts.flatMap((text) => (text === undefined ? [] : [[text]])));
+    const deleted = keys.filter((_, index) => texts[index] === undefined);
+    return [section, objectText([['put', put], ...membersOf({ deleted })])];
+  });
+
+  return objectText([...membersOf(head), ['changes', objectText(changes)]]);
+}
+
+/** The objects of some tables as a JSON list, sorted. Of two with one key, the last counts. */
+export function sectionText(tables: readonly ObjectTable[]): Pieces {
+  const texts = new Map(tables.flatMap((table) => [...table.entries()]));
+  return listText([...texts].sort(([a], [b]) => order(a, b)).map(([, text]) => [text]));
+}
+
+/** A namespace that is left out for its size still exists. */
+function createdOf({ sections }: Layout): JsonObject {
+  const created: [string, string][] = [];
+  for (const table of sections.get(NAMESPACES_SECTION) ?? []) {
+    for (const [name, text] of table.entries())
+      created.push([name, stringAt(fromByteText(text), 'metadata', 'creationTimestamp')]);
+    for (const name of table.leftOut.keys()) created.push([name, '']);
+  }
+  return Object.fromEntries(created.sort(([a], [b]) => order(a, b)));
+}
+
+function membersOf(object: JsonObject): [string, Pieces][] {
+  return Object.entries(object).map(([name, value]) => [name, [toByteText(value)]]);
+}
+
+function objectText(members: Members): Pieces {
+  return [
+    '{',
+    ...members.flatMap(([name, value], index) => [`${index ? ',' : ''}${toByteText(name)}:`, ...value]),
+    '}',
+  ];
+}
+
+function listText(items: readonly Pieces[]): Pieces {
+  return ['[', ...items.flatMap((item, index) => (index ? [',', ...item] : item)), ']'];
+}
+
+export function toBuffer(pieces: Pieces): Buffer {
+  const buffer = Buffer.allocUnsafe(pieces.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const piece of pieces) offset += buffer.write(piece, offset, 'latin1');
+  return buffer;
+}

@@ -1,0 +1,104 @@
+/**
+ * A sender that starts while a list fails has never read that list. The stored snapshot still has its last state, and a fact
+ * that cannot be renewed is old, not absent.
+ */
+import { labelsOf, parseSelectorText, selectorMatches } from '#engine/kubernetes';
+import { type JsonObject, stringAt } from '#engine/values';
+import {
+  type FactsScope,
+  fromNameList,
+  holdsLookup,
+  holdsScope,
+  objectKey,
+  objectsSection,
+  type ParamScope,
+  paramsSection,
+  rbacSection,
+  type Snapshot,
+  selectWithChanges,
+  stateOfSource,
+  UNSERVED_KINDS,
+} from '#runtime/facts';
+import type { Content } from './contents.ts';
+import type { Subject } from './lists.ts';
+import { ObjectTable } from './table.ts';
+
+export type LastState = Pick<Content, 'table' | 'confirmedAt' | 'isUnserved'>;
+
+/** `undefined` if the snapshot does not hold all that `scope` needs of the content. */
+export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapshot): LastState | undefined {
+  const { subject, source } = part;
+  const isHeld = stored.scope && holdsScope(stored.scope, scopeOfSubject(subject, scope));
+  const objects = isHeld ? objectsOf(subject, stored) : undefined;
+  if (!objects) return undefined;
+
+  const { confirmedAt, leftOut = [] } = stateOfSource(stored.sender, source) ?? {};
+  const table = new ObjectTable(part);
+  for (const { namespace, largest } of leftOut) table.leftOut.set(namespace, largest);
+  for (const object of objects) table.putKept(objectKey(object), object);
+
+  const unserved = fromNameList(stored.params.get(UNSERVED_KINDS)) ?? [];
+  const isUnserved = subject.kind === 'params' && unserved.includes(typeOf(subject.param));
+  return {
+    table,
+    confirmedAt: confirmedAt ? Date.parse(confirmedAt) : (stored.time ?? 0),
+    ...(isUnserved && { isUnserved }),
+  };
+}
+
+/** The part of a scope that is about one of its entries. */
+export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: FactsScope): FactsScope {
+  return {
+    namespaces: subject.kind === 'namespaces' && namespaces,
+    access: subject.kind === 'rbac',
+    params: subject.kind === 'params' ? [subject.param] : [],
+    ...(subject.kind === 'lookup' && { lookups: [subject.lookup] }),
+    ...(narrowing && { narrowing }),
+  };
+}
+
+function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | undefined {
+  const inSection = (section: string, list: readonly JsonObject[] | undefined): readonly JsonObject[] | undefined =>
+    list && selectWithChanges(list, stored.changes?.get(section), (objects) => objects);
+
+  switch (subject.kind) {
+    case 'namespaces':
+      return namespacesOf(stored);
+    case 'params': {
+      // The snapshot has no list of Secrets, because they are sealed.
+      const type = typeOf(subject.param);
+      return inSection(paramsSection(type), stored.params.get(type))?.filter((one) => isIn(subject.param, one));
+    }
+    case 'lookup': {
+      const index = stored.scope?.lookups?.findIndex((lookup) => holdsLookup(lookup, subject.lookup)) ?? -1;
+      return inSection(objectsSection(index), stored.objects?.[index]);
+    }
+    case 'rbac':
+      return inSection(rbacSection(subject.resource), stored.rbac?.lists.get(subject.resource));
+  }
+}
+
+/** Every cluster has namespaces, so a snapshot without any has not listed them. */
+function namespacesOf({ namespaces, created }: Snapshot): readonly JsonObject[] | undefined {
+  const objects = [...(created?.keys() ?? [])].map((name) => {
+    const time = created?.get(name);
+    return namespaces?.get(name) ?? { metadata: { name, creationTimestamp: time ? new Date(time).toISOString() : '' } };
+  });
+  return objects.length > 0 ? objects : undefined;
+}
+
+function typeOf({ apiVersion, kind }: ParamScope): string {
+  return `${apiVersion}/${kind}`;
+}
+
+/** The list of a kind has the params of all entries of the scope. One that works must not get old objects from one that fails. */
+function isIn({ namespace, name, selector = '' }: ParamScope, object: JsonObject): boolean {
+  const has = (field: string, value: string | undefined): boolean =>
+    value === undefined || stringAt(object, 'metadata', field) === value;
+  return has('namespace', namespace) && has('name', name) && (selector === '' || isSelected(selector, object));
+}
+
+function isSelected(selector: string, object: JsonObject): boolean {
+  const parsed = parseSelectorText(selector);
+  return !('error' in parsed) && selectorMatches(parsed, labelsOf(object));
+}

@@ -1,0 +1,74 @@
+/** One listing of the API server, into tables. */
+import type { ClusterClient } from '#cluster-client';
+import type { JsonObject } from '#engine/values';
+import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
+import { Budget } from './budget.ts';
+import type { FactList } from './lists.ts';
+import { ObjectTable } from './table.ts';
+
+export type Lister = Pick<ClusterClient, 'list' | 'pages'>;
+
+/** What is known of a list. */
+export interface ListState {
+  readonly list: FactList;
+  /** One for each of its parts. Absent if it was never read. */
+  readonly tables?: readonly ObjectTable[] | undefined;
+  /** The tables have every change before this time, in milliseconds since the epoch. */
+  readonly confirmedAt: number;
+  /** Why it cannot be listed. */
+  readonly error?: Error | undefined;
+}
+
+/** Where the lists of a snapshot come from: from the API server each time, or from mirrors. */
+export interface ListReader {
+  /** The most bytes that all tables together may have. */
+  readonly maxBytes: number;
+  /** A list that fails has its `error`. */
+  read(lists: readonly FactList[]): Promise<readonly ListState[]>;
+}
+
+/** Stays within the budget after each page. Rejects as `pages` does. */
+export async function tablesOf(
+  { parts }: FactList,
+  pages: AsyncIterable<readonly JsonObject[]>,
+  budget: Budget,
+): Promise<readonly ObjectTable[]> {
+  const tables = parts.map((part) => new ObjectTable(part));
+  budget.count(tables);
+
+  for await (const objects of pages) {
+    for (const table of tables) for (const object of objects) table.put(object);
+    budget.enforce();
+  }
+
+  for (const table of tables) table.changed.clear();
+  return tables;
+}
+
+/** Lists everything anew for each snapshot. `now` gives milliseconds since the epoch. */
+export function directReader(lister: Lister, now: () => number, maxBytes = MAX_BUNDLE_BYTES): ListReader {
+  async function* pagesOf({ query }: FactList): AsyncGenerator<readonly JsonObject[]> {
+    if (lister.pages) yield* lister.pages(query);
+    else yield await lister.list(query);
+  }
+
+  return {
+    maxBytes,
+    async read(lists) {
+      const [confirmedAt, budget] = [now(), new Budget(maxBytes)];
+      const read = (list: FactList): Promise<ListState> =>
+        tablesOf(list, pagesOf(list), budget).then(
+          (tables) => ({ list, tables, confirmedAt }),
+          (error: Error) => {
+            budget.release(list.parts);
+            return { list, error, confirmedAt };
+          },
+        );
+
+      // Namespaces first: a param is absent only if it was looked for after its namespace was there.
+      const [first, ...others] = lists;
+      if (first?.parts[0]?.subject.kind !== 'namespaces') return Promise.all(lists.map(read));
+      return [await read(first), ...(await Promise.all(others.map(read)))];
+    },
+  };
+}

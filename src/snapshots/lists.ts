@@ -1,0 +1,110 @@
+/** The lists that a scope needs of the API server, and what the snapshot keeps of each. */
+import { type Query, withoutManagedFields } from '#cluster-client';
+import type { CompiledLookup } from '#engine/policy';
+import { groupsOf, type JsonObject, objectAt } from '#engine/values';
+import {
+  type FactsScope,
+  fieldsOfLookup,
+  lookupSource,
+  matchesAnySelector,
+  NAMESPACES_SOURCE,
+  type ParamScope,
+  paramSource,
+  RBAC_RESOURCES,
+  RBAC_SOURCE,
+  withOnlyAnnotations,
+  withoutVolatileFields,
+} from '#runtime/facts';
+import { decisive, listsNamespaces, lookupQuery, paramQuery, rbacQuery } from './queries.ts';
+
+/** One entry of a scope. */
+export type Subject =
+  | { readonly kind: 'namespaces' }
+  | { readonly kind: 'params'; readonly param: ParamScope }
+  | { readonly kind: 'lookup'; readonly lookup: CompiledLookup }
+  | { readonly kind: 'rbac'; readonly resource: string };
+
+/** What the snapshot keeps of a list for one entry of its scope. */
+export interface Part {
+  readonly subject: Subject;
+  /** The name of its source (`runtime/facts/sources.ts`). */
+  readonly source: string;
+  /** The fields that are kept; `undefined` for an object that is not kept. */
+  cut(object: JsonObject): JsonObject | undefined;
+}
+
+export interface FactList {
+  /** Equal for two lists that keep the same. */
+  readonly id: string;
+  readonly query: Query;
+  /** More than one for look-ups that differ only in their fields. */
+  readonly parts: readonly Part[];
+}
+
+/** The list of namespaces is first. */
+export function listsOf(scope: FactsScope): readonly FactList[] {
+  return [
+    ...(listsNamespaces(scope) ? [namespaceList(scope)] : []),
+    ...scope.params.map((param) => paramList(param, scope)),
+    ...lookupLists(scope),
+    ...(scope.access ? RBAC_RESOURCES.map(rbacList) : []),
+  ];
+}
+
+/** Params of each namespace need only to know which namespaces exist. */
+function namespaceList({ namespaces, narrowing }: FactsScope): FactList {
+  const [annotations, fields] = [narrowing?.['namespaces'], narrowing?.['namespaceFields']];
+  const cut: Part['cut'] = namespaces
+    ? (object) => withoutVolatileFields(withOnlyAnnotations(withoutManagedFields(object), annotations), fields)
+    : nameAndAge;
+
+  return {
+    id: JSON.stringify([NAMESPACES_SOURCE, namespaces, annotations, fields]),
+    query: { resource: 'namespaces' },
+    parts: [{ subject: { kind: 'namespaces' }, source: NAMESPACES_SOURCE, cut }],
+  };
+}
+
+function nameAndAge(namespace: JsonObject): JsonObject {
+  const { name = '', creationTimestamp = '' } = objectAt(namespace, 'metadata') ?? {};
+  return { metadata: { name, creationTimestamp } };
+}
+
+function paramList(param: ParamScope, { narrowing }: FactsScope): FactList {
+  const [annotations, fields] = [narrowing?.['params'], narrowing?.['paramFields']];
+  const cut: Part['cut'] = (object) => withoutVolatileFields(withOnlyAnnotations(object, annotations), fields);
+
+  return {
+    id: JSON.stringify([param, annotations, fields]),
+    query: paramQuery(param),
+    parts: [{ subject: { kind: 'params', param }, source: paramSource(param), cut }],
+  };
+}
+
+function lookupLists(scope: FactsScope): readonly FactList[] {
+  const groups = groupsOf(scope.lookups ?? [], ({ apiVersion, resource, namespace, name }) =>
+    JSON.stringify([apiVersion, resource, namespace, name]),
+  );
+
+  return groups.map((lookups) => {
+    const query = lookupQuery({ ...lookups[0], fields: lookups.flatMap(({ fields }) => fields) }, scope);
+    return { id: JSON.stringify([query, lookups]), query, parts: lookups.map((lookup) => lookupPart(lookup, query)) };
+  });
+}
+
+function lookupPart(lookup: CompiledLookup, { anySelector }: Query): Part {
+  const project = fieldsOfLookup(lookup);
+  return {
+    subject: { kind: 'lookup', lookup },
+    source: lookupSource(lookup),
+    cut: (object) => (matchesAnySelector(object, anySelector) ? project(object) : undefined),
+  };
+}
+
+function rbacList(resource: string): FactList {
+  return {
+    id: resource,
+    query: rbacQuery(resource),
+    parts: [{ subject: { kind: 'rbac', resource }, source: RBAC_SOURCE, cut: decisive }],
+  };
+}

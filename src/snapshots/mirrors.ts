@@ -1,0 +1,108 @@
+/** All mirrors of a sender. With them, a snapshot costs the API server nothing. */
+import { type ClusterClient, ClusterError, KUBE_SYSTEM, type PodApi, type Query } from '#cluster-client';
+import { objectAt } from '#engine/values';
+import { Budget } from './budget.ts';
+import { isLasting } from './contents.ts';
+import type { ListReader } from './listing.ts';
+import type { FactList } from './lists.ts';
+import { type Mirror, type MirrorOptions, startMirror } from './mirror.ts';
+import { fromByteText } from './table.ts';
+
+export interface Mirrors extends ListReader {
+  /** For small lists beside the facts. The first `list` of a query starts its mirror. `watch` reports the changes of all mirrors. */
+  readonly client: ClusterClient;
+  /** Stops the mirrors that nobody has asked for since the last call. */
+  dropUnused(): void;
+  /** Whether a change of any list that works would be noticed now. */
+  isWatching(): boolean;
+}
+
+export interface MirrorsOptions extends Omit<MirrorOptions, 'onChange' | 'budget'> {
+  readonly maxBytes: number;
+}
+
+/** `direct` does all that needs no mirror. All mirrors end with the signal. */
+export function startMirrors(api: PodApi, direct: ClusterClient, options: MirrorsOptions): Mirrors {
+  const { signal, maxBytes } = options;
+  const budget = new Budget(maxBytes);
+  const mirrors = new Map<string, Mirror & { readonly stop: AbortController }>();
+  const used = new Set<string>();
+  const listeners = new Set<() => void>();
+
+  const onChange = (): void => {
+    for (const listener of listeners) listener();
+  };
+
+  const dropUnused = (): void => {
+    for (const [id, { stop }] of mirrors) {
+      if (used.has(id)) continue;
+      stop.abort();
+      mirrors.delete(id);
+    }
+    used.clear();
+  };
+  signal.addEventListener('abort', () => {
+    used.clear();
+    dropUnused();
+  });
+
+  const mirrorOf = (list: FactList): Mirror => {
+    signal.throwIfAborted();
+    const stop = new AbortController();
+    const mirror = mirrors.get(list.id) ?? {
+      stop,
+      ...startMirror(api, list, { ...options, budget, onChange, signal: stop.signal }),
+    };
+    mirrors.set(list.id, mirror);
+    used.add(list.id);
+    return mirror;
+  };
+
+  const list: ClusterClient['list'] = async (query) => {
+    // The account may not watch it, and its uid never changes.
+    if (query === KUBE_SYSTEM) return direct.list(query);
+
+    const mirror = mirrorOf(plainList(query));
+    await mirror.started;
+    const { tables: [table] = [], error } = mirror.state();
+    if (!table || (error && isLasting(error)))
+      throw error ?? new ClusterError('other', `${query.resource} are still being listed`);
+    return [...table.entries()].map(([, text]) => fromByteText(text));
+  };
+
+  const watch: ClusterClient['watch'] = (_, listener, until) =>
+    new Promise((resolve) => {
+      const own = (): void => listener();
+      listeners.add(own);
+      own();
+      until.addEventListener('abort', () => {
+        listeners.delete(own);
+        resolve();
+      });
+    });
+
+  return {
+    maxBytes,
+    client: { ...direct, list, watch },
+    dropUnused,
+    isWatching: () => [...mirrors.values()].every((mirror) => mirror.isWatching() || mirror.state().error),
+    async read(lists) {
+      const needed = lists.map(mirrorOf);
+      await Promise.all(needed.map(({ started }) => started));
+      return needed.map((mirror) => mirror.state());
+    },
+  };
+}
+
+/** It keeps the names of the objects, and whether they are being deleted. */
+function plainList(query: Query): FactList {
+  const cut: FactList['parts'][number]['cut'] = (object) => {
+    const { name = '', deletionTimestamp = '' } = objectAt(object, 'metadata') ?? {};
+    return { metadata: { name, deletionTimestamp } };
+  };
+  return {
+    id: JSON.stringify(query),
+    query,
+    parts: [{ subject: { kind: 'namespaces' }, source: query.resource, cut }],
+  };
+}

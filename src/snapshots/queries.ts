@@ -1,0 +1,65 @@
+/** What a scope asks the API server for. */
+import { type Query, SNAPSHOT_LIMITS, withoutManagedFields } from '#cluster-client';
+import type { CompiledLookup } from '#engine/policy';
+import { isObject, type JsonObject, own } from '#engine/values';
+import { type FactsScope, type ParamScope, partOfLookup, projection, RBAC_RESOURCES } from '#runtime/facts';
+
+export const RBAC_GROUP = 'rbac.authorization.k8s.io';
+
+export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): Query {
+  const { verb: _, fields: __, ...objects } = lookup;
+  const anySelector = narrowing?.[partOfLookup(lookup)];
+  // The API server cannot join selectors by "or". It can take a single one, and then sends far less.
+  const selector = anySelector?.length === 1 ? anySelector[0] : undefined;
+  return { ...paramQuery(objects), lookup, ...(anySelector && { anySelector }), ...(selector && { selector }) };
+}
+
+/** Drops from an object of a query what no snapshot holds. Throws `FactError` for a looked-up object that is too large. */
+export function cutterFor({ resource, lookup, name, selector }: Query): (object: JsonObject) => JsonObject {
+  if (lookup) return projection(lookup, { ...SNAPSHOT_LIMITS, length: Number.POSITIVE_INFINITY });
+  // Params stay whole.
+  if (name !== undefined || selector !== undefined) return (object) => object;
+  return resource.endsWith(RBAC_GROUP) ? decisive : withoutManagedFields;
+}
+
+/** One query for each list of the scope. */
+export function queriesOf(scope: FactsScope): readonly Query[] {
+  return [
+    ...(listsNamespaces(scope) ? [{ resource: 'namespaces' }] : []),
+    ...scope.params.map(paramQuery),
+    ...(scope.lookups ?? []).map((lookup) => lookupQuery(lookup, scope)),
+    ...rbacQueries(scope),
+  ];
+}
+
+/** Params in the namespace of each request need the names of all namespaces. */
+export function listsNamespaces({ namespaces, params }: FactsScope): boolean {
+  return namespaces || params.some(({ namespaced, namespace }) => namespaced && namespace === undefined);
+}
+
+export function paramQuery({ apiVersion, resource, kind: _, namespaced: __, ...which }: ParamScope): Query {
+  const [group, version] = apiVersion.split('/');
+  return { resource: version === undefined ? resource : `${resource}.${version}.${group}`, ...which };
+}
+
+function rbacQueries({ access }: FactsScope): readonly Query[] {
+  return access ? RBAC_RESOURCES.map(rbacQuery) : [];
+}
+
+export function rbacQuery(resource: string): Query {
+  return { resource: `${resource}.${RBAC_GROUP}` };
+}
+
+/** The fields of roles and bindings that decide. */
+const DECISIVE = ['rules', 'roleRef', 'subjects'];
+
+export function decisive(object: JsonObject): JsonObject {
+  const metadata = own(object, 'metadata');
+  const { name = '', namespace } = isObject(metadata) ? metadata : {};
+  return {
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
+    ...Object.fromEntries(
+      DECISIVE.flatMap((key) => (own(object, key) === undefined ? [] : [[key, own(object, key) ?? null]])),
+    ),
+  };
+}

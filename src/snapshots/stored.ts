@@ -1,0 +1,99 @@
+/** The snapshot that the store has for a cluster. */
+import { constants, gunzipSync, gzipSync } from 'node:zlib';
+import { type JsonObject, stringifyJson } from '#engine/values';
+import {
+  BundleError,
+  type BundleStore,
+  type Cluster,
+  digestOf,
+  factsBaseKey,
+  factsKey,
+  gunzipText,
+  isSigned,
+  snapshotSigners,
+} from '#runtime/bundle';
+import { type Snapshot, snapshotWithChanges } from '#runtime/facts';
+import { decodeSnapshot } from '#runtime/serve';
+
+/** What a writer must know of the document that it replaces. */
+export interface StoredHead {
+  /** Absent if there is none. */
+  readonly etag?: string | undefined;
+  /** Milliseconds since the epoch; `NaN` without a snapshot that says one. */
+  readonly time: number;
+  /** The slot of its base, if it has one. */
+  readonly slot?: 0 | 1 | undefined;
+}
+
+const BEGINNING = /^\{"time":"([^"]+)","facts":\d+(?:,"base":\{"slot":([01]))?/;
+/** Bytes of gzip that surely hold the `BEGINNING`: its tables of codes take fewer than 300. */
+const PACKED_BEGINNING = 1_024;
+
+/** A snapshot is replaced whoever signed it, and also if it is damaged. Rejects with `StoreError`. */
+export async function readHead(store: BundleStore, name: string): Promise<StoredHead> {
+  const got = await store.get(factsKey(name), { isUnverified: true });
+  if (got.kind !== 'object') return { time: Number.NaN };
+
+  const [, time = '', slot] = BEGINNING.exec(beginningOf(got.bytes)) ?? [];
+  return { etag: got.etag, time: Date.parse(time), ...(slot && { slot: slot === '0' ? 0 : 1 }) };
+}
+
+function beginningOf(stored: Uint8Array): string {
+  const start = isSigned(stored) ? stored.indexOf(0x0a) + 1 : 0;
+  try {
+    const packed = stored.subarray(start, start + PACKED_BEGINNING);
+    return gunzipSync(packed, { finishFlush: constants.Z_SYNC_FLUSH }).toString();
+  } catch {
+    return '';
+  }
+}
+
+/** Stores a document in place of the one with this etag, or as the first one. Resolves to its etag, or to `undefined` when somebody else was first. */
+export async function putOver(
+  store: BundleStore,
+  key: string,
+  bytes: Uint8Array<ArrayBuffer>,
+  etag: string | undefined,
+): Promise<string | undefined> {
+  const put = etag === undefined ? await store.putIfAbsent(key, bytes) : await store.putIfMatch(key, bytes, etag);
+  return put.kind === 'stored' ? put.etag : undefined;
+}
+
+/** `putOver` for the snapshot of a cluster. False when somebody else was first. */
+export async function putFacts(
+  store: BundleStore,
+  name: string,
+  document: JsonObject,
+  etag?: string,
+): Promise<boolean> {
+  const bytes = new Uint8Array(gzipSync(stringifyJson(document)));
+  return (await putOver(store, factsKey(name), bytes, etag)) !== undefined;
+}
+
+/** With its changes, and without its Secrets. `undefined` if there is none. Rejects with `StoreError`, `BundleError` or `FactError`. */
+export async function readStored(store: BundleStore, name: string, cluster: Cluster): Promise<Snapshot | undefined> {
+  const options = { trusted: snapshotSigners(cluster) };
+  const got = await store.get(factsKey(name), options);
+  if (got.kind !== 'object') return undefined;
+
+  const stored = await decodeSnapshot(got.bytes, '', unpackAtOnce);
+  if (!('base' in stored)) return stored;
+
+  const found = await store.get(factsBaseKey(name, stored.base.slot), options);
+  const isNamed = found.kind === 'object' && (await digestOf(found.bytes)) === stored.base.digest;
+  const base = isNamed ? await decodeSnapshot(found.bytes, '', unpackAtOnce) : undefined;
+  if (!base || 'base' in base) throw new BundleError('missing', 'the store lacks the base of its snapshot');
+  return snapshotWithChanges(base, stored);
+}
+
+/**
+ * Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for
+ * its error.
+ */
+async function unpackAtOnce(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
+  try {
+    return new TextDecoder().decode(gunzipSync(bytes, { maxOutputLength: maxBytes }));
+  } catch {
+    return gunzipText(bytes, maxBytes);
+  }
+}

@@ -1,0 +1,112 @@
+/** The objects of one part of a snapshot, as JSON. It knows its size in each namespace, and what has changed since the last base. */
+import { isNestedWithin, type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
+import { objectKey } from '#runtime/facts';
+import type { Part } from './lists.ts';
+
+/**
+ * The UTF-8 of a JSON text, with one character for each byte. Its length is its size, both in a document and in memory: V8
+ * takes two bytes for each character of a string that has a single `€`. It is also a copy, and keeps no page alive.
+ */
+export type ByteText = string;
+
+export function toByteText(value: unknown): ByteText {
+  return Buffer.from(stringifyJson(value)).toString('latin1');
+}
+
+export function fromByteText(text: ByteText): JsonObject {
+  return objectAt(parseJson(Buffer.from(text, 'latin1').toString())) ?? {};
+}
+
+/** The objects of one namespace. A Namespace object is in its own; other objects without a namespace are in `''`. */
+interface Group {
+  bytes: number;
+  /** By `objectKey`. */
+  readonly texts: Map<string, ByteText>;
+}
+
+export class ObjectTable {
+  readonly part: Part;
+  bytes = 0;
+  /** The namespaces whose objects are not kept, each with the key of its largest one. Only a new listing brings them back. */
+  leftOut = new Map<string, string>();
+  /** The keys of the objects that nest too deeply to be judged by. */
+  tooDeep = new Set<string>();
+  /** The keys that have changed since a writer last cleared this. */
+  readonly changed = new Set<string>();
+  #groups = new Map<string, Group>();
+
+  constructor(part: Part) {
+    this.part = part;
+  }
+
+  /** Takes an object as the API server has sent it. Returns whether the table has changed. */
+  put(object: JsonObject, isDeleted = false): boolean {
+    return this.putKept(objectKey(object), isDeleted ? undefined : this.part.cut(object));
+  }
+
+  /** The same for an object that is cut already, or `undefined` to delete it. */
+  putKept(key: string, kept: JsonObject | undefined): boolean {
+    const namespace = this.#namespaceOf(key);
+    if (this.leftOut.has(namespace)) return false;
+
+    const group = this.#groups.get(namespace) ?? { bytes: 0, texts: new Map<string, ByteText>() };
+    const [before, text] = [group.texts.get(key), kept && toByteText(kept)];
+    if (text === before) return false;
+
+    // A key is a slice of its page until it is copied.
+    const ownKey = structuredClone(key);
+    if (text === undefined) group.texts.delete(key);
+    else group.texts.set(ownKey, text);
+    if (kept && !isNestedWithin(kept)) this.tooDeep.add(ownKey);
+    else this.tooDeep.delete(key);
+    this.changed.add(ownKey);
+
+    const growth = (text?.length ?? 0) - (before?.length ?? 0);
+    group.bytes += growth;
+    this.bytes += growth;
+    if (group.texts.size === 0) this.#groups.delete(namespace);
+    else this.#groups.set(this.#namespaceOf(ownKey), group);
+    return true;
+  }
+
+  get(key: string): ByteText | undefined {
+    return this.#groups.get(this.#namespaceOf(key))?.texts.get(key);
+  }
+
+  *entries(): Generator<readonly [key: string, text: ByteText]> {
+    for (const { texts } of this.#groups.values()) yield* texts;
+  }
+
+  sizes(): readonly { readonly namespace: string; readonly bytes: number }[] {
+    return [...this.#groups].map(([namespace, { bytes }]) => ({ namespace, bytes }));
+  }
+
+  leaveOut(namespace: string): void {
+    const { bytes = 0, texts = [] } = this.#groups.get(namespace) ?? {};
+    let largest = { key: '', length: 0 };
+    for (const [key, { length }] of texts) {
+      if (length > largest.length) largest = { key, length };
+      this.changed.add(key);
+      this.tooDeep.delete(key);
+    }
+
+    this.leftOut.set(namespace, largest.key);
+    this.#groups.delete(namespace);
+    this.bytes -= bytes;
+  }
+
+  /** Takes the contents of a new listing. Only what differs counts as changed. */
+  replaceBy(listed: ObjectTable): void {
+    for (const [key] of this.entries()) if (listed.get(key) === undefined) this.changed.add(key);
+    for (const [key, text] of listed.entries()) if (this.get(key) !== text) this.changed.add(key);
+
+    this.#groups = listed.#groups;
+    this.bytes = listed.bytes;
+    this.leftOut = listed.leftOut;
+    this.tooDeep = listed.tooDeep;
+  }
+
+  #namespaceOf(key: string): string {
+    return this.part.subject.kind === 'namespaces' ? key : key.slice(0, Math.max(key.indexOf('/'), 0));
+  }
+}

@@ -1,0 +1,63 @@
+/** Stores a snapshot as one document. */
+import { InputError } from '#engine/diagnostics';
+import type { JsonObject } from '#engine/values';
+import { factsKey } from '#runtime/bundle';
+import { type SenderNote, senderNoteEntry, TOO_LARGE_MESSAGE, TOO_LARGE_SNAPSHOT } from '#runtime/facts';
+import { type Draft, type Layout, layoutOf, type Pieces, versionOf, wholeText } from './document.ts';
+import { type Limits, usageOf } from './limits.ts';
+import { excessOf, type Packed, pack, packWithin, sealedSecrets, tablesIn } from './pack.ts';
+import { commonTime, inOlderForm, MAX_CAUSE } from './source-states.ts';
+import { putFacts, putOver } from './stored.ts';
+import { noteOf, type Target, timeText, type Written } from './target.ts';
+
+/** For readers that know format 8. */
+export async function writeWhole(draft: Draft, target: Target, limits: Limits): Promise<Written> {
+  const { store, name, head, now, sealingKey } = target;
+  const layout = layoutOf(draft);
+  const time = timeText(commonTime(draft.contents, now), target);
+  const secrets = await sealedSecrets(layout, sealingKey);
+
+  const packWith = (more: SenderNote): Packed =>
+    packWithin(tablesIn(layout), limits, () => {
+      const note = { ...noteOf(draft, target), ...more };
+      return textWithNote(layout, { time, facts: note.sources ? 8 : versionOf(layout), ...secrets }, note);
+    });
+  const { bytes } = withUsage(packWith({}), layout, limits, packWith);
+
+  return { isStored: (await putOver(store, factsKey(name), bytes, head.etag)) !== undefined, contents: draft.contents };
+}
+
+/** For any reader. Rejects with `InputError` if it has stored that the snapshot is too large. */
+export async function writeOlder(draft: Draft, target: Target, limits: Limits): Promise<Written> {
+  const { store, name, head, now, delayMs, isFirstFormat, sealingKey } = target;
+  const secrets = isFirstFormat ? {} : await sealedSecrets(layoutOf(draft), sealingKey);
+
+  // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
+  const { contents, isTooLarge, failure } = inOlderForm(draft.contents);
+  const layout = layoutOf({ ...draft, contents });
+  const time = timeText(Math.min(now, ...contents.map((one) => (one.table ? one.confirmedAt : now))), target);
+  const note = failure ? { failure: failure.message.slice(0, MAX_CAUSE) } : delayMs === undefined ? {} : { delayMs };
+
+  const start = { time, facts: isFirstFormat ? 1 : versionOf(layout), ...secrets };
+  const packWith = (more: SenderNote): Packed => pack(textWithNote(layout, start, { ...note, ...more }));
+  const packed = isTooLarge ? undefined : withUsage(packWith({}), layout, limits, packWith);
+
+  // Users of the cluster can make a snapshot large on purpose. If none were stored, that would count as an outage, and fail open.
+  if (!packed || excessOf(packed, limits) > 0) {
+    await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, head.etag);
+    throw new InputError(TOO_LARGE_MESSAGE);
+  }
+  return { isStored: (await putOver(store, factsKey(name), packed.bytes, head.etag)) !== undefined, contents };
+}
+
+function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Pieces {
+  const isFirstFormat = head['facts'] === 1;
+  const notes = Object.keys(note).length > 0 ? senderNoteEntry(note) : {};
+  return wholeText(layout, { head, notes, withoutSecrets: !isFirstFormat });
+}
+
+/** How near the limit of gzip is, is known only after packing. So a snapshot near a limit is packed twice. */
+function withUsage(packed: Packed, layout: Layout, limits: Limits, packWith: (more: SenderNote) => Packed): Packed {
+  const usage = usageOf(tablesIn(layout), packed.bytes.byteLength, limits);
+  return usage ? packWith({ usage }) : packed;
+}

@@ -1,0 +1,43 @@
+/**
+ * Stores the snapshots of one cluster, each in the oldest form that serves:
+ *
+ * | the snapshot | its readers know format 8 | they do not |
+ * |---|---|---|
+ * | is small, current and whole | one document of version 2 or 3 | the same |
+ * | has a source that is old or incomplete | one document of version 8 | `inOlderForm` |
+ * | is large | a base and its changes, if it comes from mirrors | one document |
+ */
+import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
+import { bytesOf, shrinkTo } from './budget.ts';
+import type { Draft } from './document.ts';
+import { sourceStates } from './source-states.ts';
+import type { Target, Written } from './target.ts';
+import { changesWriter } from './write-changes.ts';
+import { writeOlder, writeWhole } from './write-whole.ts';
+
+/** Bytes of JSON. Below this, the calls for a base would cost more than sending everything does. */
+const LARGE_BYTES = 512 * 1024;
+
+/** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
+export type WriteSnapshot = (draft: Draft, target: Target) => Promise<Written>;
+
+export function snapshotWriter(): WriteSnapshot {
+  const changes = changesWriter();
+
+  return async (draft, target) => {
+    const tables = draft.contents.flatMap(({ table }) => table ?? []);
+    const isLarge = bytesOf(tables) >= LARGE_BYTES;
+    const isUsual = !isLarge && sourceStates(draft.contents, target.now).length === 0;
+
+    const readers = isUsual || target.isFirstFormat ? undefined : await target.readers();
+    const limits = { ...target.limits, read: readers?.maxBytes ?? MAX_BUNDLE_BYTES };
+    if (readers?.knowFormat8) shrinkTo(tables, limits.read);
+
+    if (readers?.knowFormat8 && isLarge && target.mayHaveBase)
+      return { isStored: await changes.write(draft, target, limits), contents: draft.contents };
+
+    changes.forgetBase();
+    for (const { changed } of tables) changed.clear();
+    return readers?.knowFormat8 ? writeWhole(draft, target, limits) : writeOlder(draft, target, limits);
+  };
+}

@@ -1,0 +1,120 @@
+/**
+ * A joined cluster whose policies read each kind of source, with a sender that keeps its tables between turns, as one in a
+ * Pod does. Only the watches are missing: each turn lists the cluster, and lays that over the tables.
+ */
+import { gunzipSync } from 'node:zlib';
+import { factsKey } from '#runtime/bundle';
+import { snapshotSender } from '#sender';
+import { directReader } from '#snapshots';
+import { exportedFleet } from '../fleet/operations/exported-fleet.ts';
+import { mutation, namespace, object, policy, withParam } from '../fleet/operations/manifests.ts';
+
+const RBAC = 'rbac.authorization.k8s.io';
+/** Each policy is about the ConfigMaps of one name, so a request reads one source. */
+const only = (name, more = {}) => ({
+  ...more,
+  spec: { ...more.spec, matchConditions: [{ name: 'name', expression: `object.metadata.name == '${name}'` }] },
+  binding: { ...more.binding, matchResources: { objectSelector: { matchLabels: { reads: name } } } },
+});
+
+export const POLICIES = [
+  policy('label', "!('frozen' in namespaceObject.metadata.labels)", only('label')),
+  policy('param', "params.data.open == 'yes'", only('param', withParam({ name: 'rules' }))),
+  policy(
+    'lookup',
+    "resource.List('v1', 'serviceaccounts', request.namespace).items.all(one, !has(one.data) || !has(one.data.taken) && one.data != {'note': 'x'})",
+    only('lookup'),
+  ),
+  policy('right', "authorizer.requestResource.check('use').allowed()", only('right')),
+  mutation('patch', "namespaceObject.metadata.labels[?'pool'].orValue('none')", only('patch')),
+];
+
+export const rules = (place, data) => object('ConfigMap', 'rules', place, { data: { open: 'yes', ...data } });
+export const account = (name, place, data) => object('ServiceAccount', name, place, { data });
+export const role = (name, place, more = {}) => ({
+  apiVersion: `${RBAC}/v1`,
+  kind: 'Role',
+  metadata: { name, namespace: place },
+  rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['use'], ...more }],
+});
+export const roleBinding = (name, place) => ({
+  apiVersion: `${RBAC}/v1`,
+  kind: 'RoleBinding',
+  metadata: { name, namespace: place },
+  roleRef: { kind: 'Role', name },
+  subjects: [{ kind: 'User', name: 'admin' }],
+});
+
+/** The objects with which each policy admits. */
+export const tenant = (name) => [namespace(name), rules(name), role('user', name), roleBinding('user', name)];
+/** Makes the snapshot large enough for a base. */
+export const BALLAST = [namespace('ballast'), rules('ballast', { text: 'x'.repeat(600_000) })];
+
+export async function joinedCluster(objects, settings = {}) {
+  const fleet = await exportedFleet({ prod: settings });
+  const { world, prod } = fleet;
+  prod.put(...objects);
+  await fleet.join();
+  for (let stage = 0; stage < 3; stage++) {
+    await fleet.sync(POLICIES);
+    await fleet.deliver();
+  }
+
+  /** The error of each resource whose list fails. */
+  const failing = new Map();
+
+  function mirrorsOf(maxBytes) {
+    const list = (query) =>
+      failing.has(query.resource) ? Promise.reject(failing.get(query.resource)) : prod.client.list(query);
+    const states = new Map();
+    const read = async (lists) => {
+      const own = lists.map((one) => states.get(one.id)?.list ?? one);
+      return (await directReader({ list }, world.now, maxBytes).read(own)).map((listed) => {
+        const known = states.get(listed.list.id);
+        for (const [index, table] of listed.tables?.entries() ?? []) known?.tables?.[index].replaceBy(table);
+
+        const confirmedAt = listed.error ? (known?.confirmedAt ?? listed.confirmedAt) : listed.confirmedAt;
+        states.set(listed.list.id, { ...listed, tables: known?.tables ?? listed.tables, confirmedAt });
+        return states.get(listed.list.id);
+      });
+    };
+    return { maxBytes, read, isWatching: () => true };
+  }
+
+  return {
+    ...fleet,
+    failing,
+
+    /** A new sender. Each call of the result is one turn. `changes` makes changes to its `Fleet`. */
+    async startSender({ maxBytes = 2 ** 25, changes = () => ({}) } = {}) {
+      const own = await fleet.senderFleet();
+      const send = snapshotSender({ ...own, ...changes(own) }, 'prod', { mirrors: mirrorsOf(maxBytes) });
+      return async () => {
+        world.tick();
+        return send().finally(() => world.tick());
+      };
+    },
+
+    /** A request that only the policy of this name decides. */
+    ask: (name, place) => prod.create(object('ConfigMap', name, place, { labels: { reads: name } })),
+
+    async stored(key = factsKey('prod')) {
+      const bytes = Buffer.from((await world.bucket.get(key)).bytes);
+      return JSON.parse(gunzipSync(bytes.subarray(bytes.indexOf('\n') + 1)));
+    },
+  };
+}
+
+export const READERS = ['label', 'param', 'lookup', 'right'];
+
+/** For each of the `READERS`: `admitted`, `denied`, or `warned`. */
+export async function verdictsIn(cluster, place) {
+  const verdicts = {};
+  for (const name of READERS) {
+    const { allowed, warnings = [] } = await cluster.ask(name, place);
+    verdicts[name] = allowed ? (warnings.length > 0 ? 'warned' : 'admitted') : 'denied';
+  }
+  return verdicts;
+}
+
+export const ALL_ADMITTED = Object.fromEntries(READERS.map((name) => [name, 'admitted']));
