@@ -14,32 +14,43 @@ import { startJoined } from './equal/joined.ts';
 import { createJudge } from './equal/judge.ts';
 import { changeFact, play } from './equal/play.ts';
 import { definitionOf, policiesOf, SHARED_NAMESPACE } from './equal/policies.ts';
-import { storyOf } from './equal/story.ts';
+import { storyOf, withFault } from './equal/story.ts';
 import { tools } from './production/world.ts';
 import { listOf } from './project.ts';
 import { soon } from './soon.ts';
 
 const { POSTERN_TEST_SEED, POSTERN_TEST_REQUESTS } = process.env;
-/** `quota` is that of Lambda: ten in many new accounts. */
+/** `quota` is that of Lambda: ten in many new accounts. A short run shares its machine with other tests, so more is excused. */
 const RUN = POSTERN_TEST_REQUESTS
-  ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 5, quota: 30 }
-  : { requests: 120, steps: 8, lanes: 2, quota: 10 };
+  ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 5, quota: 30, mostExcused: 0.1 }
+  : { requests: 120, steps: 8, lanes: 2, quota: 10, mostExcused: 0.25 };
 const REQUESTS_PER_REPORT = 1_000;
 const LONGEST_RUN_MS = 4 * 3_600_000;
 
-const GENEROUS_FACTS = ['label', 'named', 'selected', 'custom', 'late'].map((change) => ({ change, value: '2' }));
+const GENEROUS_FACTS = ['label', 'selector', 'named', 'selected', 'custom', 'late'].map((change) => ({
+  change,
+  value: '2',
+}));
 const COMPLIANT = { user: 'developer', level: 1, image: 'web:2' };
+
+/** Faults of the function that the judge must catch. Each gives the wrong result for a right one, if it applies to that. */
+const PLANTED = {
+  'denies a compliant request': ({ stored, ...result }) =>
+    stored && { ...result, denial: "ValidatingAdmissionPolicy 'validate-label' denied request: above the limit" },
+  'admits a violator': ({ denial, ...result }) => denial && { ...result, stored: {}, warnings: [] },
+  'warns falsely': (result) => result.stored && { ...result, warnings: [...result.warnings, 'above the limit'] },
+};
 
 const CASES = ['Lambda', 'the Worker', 'a local copy'].map((platform, index) => {
   const seed = Number(POSTERN_TEST_SEED ?? index + 1);
-  return [seed % 2 === 1 ? 'managed' : 'self-managed', platform, seed];
+  return [seed % 2 === 1 ? 'managed' : 'self-managed', platform, seed, index];
 });
 
 it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
   'a %s cluster that calls %s decides as native policies do, with the seed %d',
-  async (kind, platform, seed) => {
+  async (kind, platform, seed, index) => {
     const { native, joined } = await startClusters(kind === 'managed', platform, seed);
-    const { judge, tally } = createJudge(native, joined);
+    const { judge, shareCaught, tally, tallyInFaults } = createJudge(native, joined);
     const stories = storiesOf(seed);
     const playUntil = async (requests) => {
       while (tally.requests < requests) {
@@ -54,11 +65,23 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
     await playUntil(RUN.requests / 6);
 
     await Promise.all([native, joined].map(addWhatWasLacking));
+    await playUntil(RUN.requests / 2);
+
+    // A fault is one of the whole cluster, so its story plays alone. In a short run, the platforms share the faults.
+    const faults = Object.keys(joined.faults).filter((_, at) => POSTERN_TEST_REQUESTS || at % CASES.length === index);
+    for (const fault of faults) await judge([withFault(stories(1)[0], fault)], 1);
+    console.log(`${platform}, seed ${seed}, with faults: ${JSON.stringify(tallyInFaults)}`);
+
     await playUntil(RUN.requests);
 
     // Both verdicts must be common, or equal results would prove little.
     expect(tally.denied / tally.requests).toBeGreaterThan(0.1);
     expect(tally.denied / tally.requests).toBeLessThan(0.9);
+
+    const { requests, denied: _, ...excused } = tally;
+    expect(Object.values(excused).reduce((sum, count) => sum + count, 0) / requests).toBeLessThan(RUN.mostExcused);
+
+    for (const [name, plant] of Object.entries(PLANTED)) expect(await shareCaught(plant), name).toBeGreaterThan(0.7);
   },
   LONGEST_RUN_MS,
 );
@@ -72,15 +95,17 @@ async function startClusters(isManaged, platform, seed) {
   const policies = policiesOf(seed);
 
   const native = await startApiServer(flags, onEnd);
-  await native.kubectl(['create', '-f', '-'], listOf(policies));
+  await native.kubectl(['create', '-f', '-'], listOf(policies.native));
 
-  const manifests = [...policies, ...['Limit', 'Late', 'Never'].map(definitionOf)];
+  const manifests = [...policies.joined, ...['Limit', 'Late', 'Never'].map(definitionOf)];
   const joined = await startJoined({ folder, flags, platform, manifests, seed, quota: RUN.quota }, onEnd);
-  const failurePolicyOf = (name) => policies.find(({ metadata }) => metadata.name === name)?.spec.failurePolicy;
+  const mayBeSkipped = (name) =>
+    /^(warn|audit)-/.test(name) ||
+    policies.joined.find(({ metadata }) => metadata.name === name).spec.failurePolicy === 'Ignore';
 
   await discovered(native, 'Limit');
   await Promise.all([native, joined].map(warmUp));
-  return { native, joined: { ...joined, isManaged, failurePolicyOf } };
+  return { native, joined: { ...joined, isManaged, mayBeSkipped } };
 }
 
 /** The API server looks for new kinds of params every 30 seconds. */

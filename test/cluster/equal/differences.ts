@@ -1,6 +1,11 @@
-/** Compares the two results of a request. A difference must be a row of the manual's table. */
+/**
+ * Compares the two results of a request. A difference must be a row of the manual's table, and a row needs proof: a
+ * measured time, or that native policies give the same result under the facts by which the function has decided.
+ */
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import { OLD_SOURCES, STOPS_SENDER } from './faults.ts';
+import { FACTS } from './story.ts';
 
 const PAGE = 'docs/reference/differences.md';
 /** The column "bound" by the name of the row. */
@@ -16,60 +21,138 @@ const boundMs = (row) => 1000 * Number(/([\d.]+) seconds/.exec(BOUNDS.get(row))[
 const MARGIN_MS = 500;
 export const WINDOW_MS = boundMs('old fact');
 
-/**
- * The rows that a story can meet. `isLoad` marks what only a busy machine causes: it must not happen again and again
- * when the story is replayed with less beside it.
- */
-const EXPLANATIONS = [
-  { row: 'throttled call', applies: ({ joined }, cluster) => cluster.wasThrottled(joined) },
-  { row: 'late answer', isLoad: true, applies: ({ joined }) => joined.tookMs >= boundMs('late answer') - MARGIN_MS },
-  {
-    row: 'old fact',
-    applies: ({ joined, facts }, { isManaged }) =>
-      joined.stored &&
-      joined.warnings.length === 0 &&
-      facts.length > 0 &&
-      // The API server itself evaluates selectors, and on a managed cluster rights.
-      facts.every((fact) => fact !== 'selector' && !(isManaged && fact === 'right') && isRecent(joined, fact)),
-  },
-  {
-    row: 'slow sender',
-    isLoad: true,
-    applies: ({ joined, facts }, { failurePolicyOf }) => {
-      const isSkipped = (warning) => failurePolicyOf(/policy '(.+?)'/.exec(warning)?.[1]) === 'Ignore';
-      const changes = ['namespace', ...facts.map((fact) => (fact === 'selector' ? 'label' : fact))];
-      // It takes a busy machine for a sender or an informer to need this long.
-      const followsChange = changes.some((fact) => isRecent(joined, fact, 3 * WINDOW_MS));
-      return followsChange && (joined.denial || joined.warnings.every(isSkipped));
-    },
-  },
-];
+/** An instance asks the store for a newer snapshot each second. The rest is for the read itself. */
+const RECHECK_MS = 1_500;
+/** A denial waits at least for the sender's pause, and reads the store meanwhile. */
+const LEAST_WAIT_MS = 1_000;
 
-function isRecent({ sentAt, changedAt }, fact, windowMs = WINDOW_MS) {
-  return sentAt - changedAt[fact] < windowMs;
+/** postern's own remarks. Each must be explained, and is not compared. */
+const REMARK = /^postern: /;
+const EXCEPTED = /allowed by exception/;
+
+/** Which policy denies, and what else is said then, depends on the order of the webhooks. */
+function outcomeOf({ stored, warnings }) {
+  return stored && { stored, warnings: warnings.filter((text) => !REMARK.test(text) && !EXCEPTED.test(text)).sort() };
 }
 
-/** `undefined` for equal results. Otherwise the difference, with the `row` that explains it, if there is one. */
-export function differenceOf(native, joined, cluster) {
+export function haveSameOutcome(one, other) {
+  return isDeepStrictEqual(outcomeOf(one), outcomeOf(other));
+}
+
+/** The facts of the story when the request was sent. */
+export function factsAt({ changes }) {
+  return Object.fromEntries(changes.map(({ change, value }) => [change, value]));
+}
+
+/**
+ * `undefined` for equal results. Otherwise the difference, with the `row` that explains it, if there is one. `isLoad` marks
+ * what only a busy machine causes: it must not happen again and again when the story is replayed with less beside it.
+ *
+ * `cluster` is the joined one, and `cluster.nativeUnder(facts, request)` plays a request against native policies.
+ */
+export async function differenceOf(native, joined, fault, cluster) {
   if (native.denial && !/AdmissionPolicy|policy ['"]/.test(native.denial))
     throw new Error(`no policy has refused this request: ${native.denial}`);
-  if (isDeepStrictEqual(native.stored, joined.stored)) return undefined;
 
-  const difference = { native, joined, facts: differingFacts(native, joined) };
-  const { row, isLoad } =
-    EXPLANATIONS.find(({ row, applies }) => BOUNDS.has(row) && applies(difference, cluster)) ?? {};
-  return { ...difference, row, isLoad };
+  const remarks = joined.stored ? joined.warnings.filter((text) => REMARK.test(text)) : [];
+  if (haveSameOutcome(native, joined) && remarks.length === 0) return undefined;
+
+  const excuse = await excuseFor({ native, joined, fault, remarks }, cluster);
+  return { native, joined, ...(BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED ? excuse : {}) };
 }
 
-/** The facts of the policies that denied on one side only, or that wrote different annotations. */
-function differingFacts(native, joined) {
-  const denial = native.denial ?? joined.denial;
-  if (denial) return /(?:validate|mutate)-(\w+)/.exec(denial)?.slice(1) ?? [];
+/** The result is right for an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
+export const UNCONFIRMED = 'unconfirmed';
 
-  const { annotations: expected = {}, ...nativeRest } = native.stored;
-  const { annotations: actual = {}, ...joinedRest } = joined.stored;
-  if (!isDeepStrictEqual(nativeRest, joinedRest)) return [];
+async function excuseFor(difference, cluster) {
+  const { native, joined, fault, remarks } = difference;
+  if (cluster.wasThrottled(joined)) return { row: 'throttled call' };
+  if (joined.tookMs >= boundMs('late answer') - MARGIN_MS) return { row: 'late answer', isLoad: true };
 
-  const keys = Object.keys({ ...expected, ...actual }).filter((key) => expected[key] !== actual[key]);
-  return keys.map((key) => key.replace('mutate-', ''));
+  const snapshots = await cluster.snapshotsOf(joined);
+  const isOfFault = (remark) =>
+    OLD_SOURCES[fault]?.test(/last state of the source \\?"(.+?)\\?"/.exec(remark)?.[1] ?? '');
+  if (snapshots.some(({ facts }) => !facts) && isForLackOfNamespace(joined, remarks, cluster))
+    return rowForDelay(
+      difference,
+      snapshots.filter(({ facts }) => !facts),
+    );
+  if (!remarks.every(isOfFault)) return undefined;
+  if (haveSameOutcome(native, joined)) return { row: 'old source' };
+
+  const current = factsAt(joined);
+  for (const facts of possibleFacts(difference, snapshots, cluster)) {
+    if (!haveSameOutcome(await cluster.nativeUnder(facts, joined.request), joined)) continue;
+
+    const old = FACTS.filter((fact) => facts[fact] !== current[fact]);
+    const behind = snapshots.filter((one) => old.some((fact) => one.facts?.[fact] === facts[fact]));
+    const isRecent = old.every((fact) => joined.sentAt - lastChangeOf(joined, fact) < WINDOW_MS);
+    const isByApiServer = old.every((fact) => isOfApiServer(fact, cluster));
+
+    if (isRecent && native.stored && joined.stored && isDeepStrictEqual(native.stored, joined.stored))
+      return { row: joined.warnings.length > native.warnings.length ? 'early warning' : 'old fact' };
+    return isRecent && (joined.stored || isByApiServer) ? { row: 'old fact' } : rowForDelay(difference, behind);
+  }
+  return undefined;
 }
+
+/** Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. */
+function isForLackOfNamespace({ denial }, remarks, { mayBeSkipped }) {
+  if (denial) return /not in the cluster's facts yet/.test(denial);
+
+  const skipped = remarks.flatMap((remark) => [...remark.matchAll(/policy '(.+?)'/g)].map(([, name]) => name));
+  return skipped.length > 0 && skipped.every(mayBeSkipped);
+}
+
+/** The function decided by `snapshots` that were behind. That is the sender's delay only if the store had no newer one. */
+function rowForDelay({ joined, fault }, snapshots) {
+  if (fault === 'the sender is away for an hour') return { row: 'old source' };
+
+  const hasWaited = joined.denial === undefined || joined.tookMs >= LEAST_WAIT_MS;
+  const dueBy = joined.denial ? joined.sentAt : joined.sentAt - RECHECK_MS;
+  const wasNewest = snapshots.length > 0 && snapshots.every(({ replacedAt }) => replacedAt > dueBy);
+  if (!wasNewest || !hasWaited) return { row: UNCONFIRMED, isLoad: true };
+  return { row: 'slow sender', isLoad: !STOPS_SENDER.includes(fault) };
+}
+
+/** The API server itself evaluates selectors, and on a managed cluster rights. It follows them by an informer. */
+function isOfApiServer(fact, { isManaged }) {
+  return fact === 'selector' || (isManaged && fact === 'right');
+}
+
+function lastChangeOf({ changes }, fact) {
+  return changes.findLast(({ change }) => change === fact).at;
+}
+
+/**
+ * Each set of facts, other than the current one, by which the request can have been decided. Each webhook can have had another
+ * snapshot, and each policy reads one fact, so the values combine freely.
+ */
+function possibleFacts({ native, joined }, snapshots, cluster) {
+  const current = factsAt(joined);
+
+  const valuesOf = (fact) => {
+    const history = joined.changes.filter(({ change }) => change === fact);
+    const isFresh = joined.sentAt - history.at(-1).at < WINDOW_MS / 2;
+    const inInformer = isOfApiServer(fact, cluster) && isFresh ? [history.at(-2)?.value] : [];
+    const inSnapshots = snapshots.flatMap(({ facts }) => (facts && fact in facts ? [facts[fact]] : []));
+
+    // A snapshot counts only with a value that the fact has had.
+    const had = [undefined, ...history.map(({ value }) => value)];
+    return [...new Set([...inSnapshots.filter((value) => had.includes(value)), ...inInformer, current[fact]])];
+  };
+
+  const all = FACTS.reduce(
+    (sets, fact) => sets.flatMap((set) => valuesOf(fact).map((value) => ({ ...set, [fact]: value }))),
+    [{}],
+  );
+  const oldIn = (facts) => FACTS.filter((fact) => facts[fact] !== current[fact]);
+
+  // Each set costs a replay. The likely ones have few old facts, and only those of the policies that the results name.
+  const named = JSON.stringify([native, joined].map(({ denial, warnings, stored }) => [denial, warnings, stored]));
+  const weightOf = (facts) => oldIn(facts).reduce((sum, fact) => sum + (named.includes(`-${fact}`) ? 1 : 3), 0);
+  const [, ...byWeight] = all.toSorted((a, b) => weightOf(a) - weightOf(b));
+  return byWeight.slice(0, MOST_REPLAYS);
+}
+
+const MOST_REPLAYS = 16;

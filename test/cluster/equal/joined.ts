@@ -1,11 +1,14 @@
 /**
  * A cluster in the recommended form: it has joined, gets exported files with a prefilter, and runs the sender with the
- * generated rights. The command that syncs has no access to it. The function has its default settings.
+ * generated rights. The command that syncs has no access to it. The function has its default settings, but logs each review.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { inject } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { once } from '#engine/values';
+import { readCluster } from '#fleet/operations';
+import { signedStore } from '#runtime/bundle';
 import { startLambdaHost } from '../../hosts/lambda.ts';
 import { functionUrlEvent } from '../../hosts/lambda-events.ts';
 import { startWorkerHost } from '../../hosts/worker.ts';
@@ -18,6 +21,8 @@ import { tools } from '../production/world.ts';
 import { listOf } from '../project.ts';
 import { soon } from '../soon.ts';
 import { startApiServer } from './api-server.ts';
+import { collectEvidence } from './evidence.ts';
+import { faultsOf, startRelay } from './faults.ts';
 
 const IMAGE = 'registry.test/postern:1';
 /** About one call in 500 to R2 fails. */
@@ -32,11 +37,16 @@ export async function startJoined({ folder, flags, platform, manifests, seed, qu
   const isolation = hasCopy && (await startIsolation(folder, async () => pods.podOf('postern')?.port, ['cluster']));
   if (isolation) onEnd(isolation.stop);
   const server = await startApiServer({ ...flags, ...isolation.flags }, onEnd);
-  const pods = await startPods(folder, server, host);
+  const relay = await startRelay(server.url, onEnd);
+  const pods = await startPods(folder, server, host, relay);
   onEnd(pods.stop);
 
   const { root, postern, publicKeys } = await createProject(folder, host, manifests);
-  await host.deploy({ POSTERN_PUBLIC_KEYS: publicKeys.join() });
+  await host.deploy({ POSTERN_PUBLIC_KEYS: publicKeys.join(), POSTERN_LOG_LEVEL: 'info' });
+  const records = () => (hasCopy ? recordsIn(pods.podOf('postern').log) : host.logs);
+  const keysOfCluster = async () => (await readCluster(signedStore(host.store, { trusted: publicKeys }), 'prod')).keys;
+  const snapshotsOf = collectEvidence(host.bucket, records, once(keysOfCluster));
+
   await postern(`join prod ${hasCopy ? '--local-copy' : ''}`, server.kubeconfig);
 
   // The first sync brings the sender, and a later one the webhooks that need its facts.
@@ -52,9 +62,15 @@ export async function startJoined({ folder, flags, platform, manifests, seed, qu
   });
 
   // Instances that start together would share two cores here, and miss the timeout.
-  if (platform === 'Lambda') await host.warm(quota);
+  const warm = async () => platform === 'Lambda' && host.warm(quota);
+  await warm();
 
-  return { ...server, host, postern, sync, wasThrottled, logs: pods.logs };
+  const faults = faultsOf({ server, host, pods, relay, postern, warm });
+  return { ...server, host, postern, sync, wasThrottled, snapshotsOf, faults, logs: pods.logs };
+}
+
+function recordsIn(log) {
+  return (log.match(/^\{.*\}$/gm) ?? []).map((line) => JSON.parse(line));
 }
 
 async function startHost(platform, seed, quota) {
@@ -76,7 +92,7 @@ async function startHost(platform, seed, quota) {
   return { host, wasThrottled: ({ namespace, request }) => throttled.has(`${namespace}/${request.name}`) };
 }
 
-async function startPods(folder, server, host) {
+async function startPods(folder, server, host, relay) {
   const authority = join(folder, 'function.crt');
   await writeFile(authority, host.certificate);
 
@@ -85,7 +101,11 @@ async function startPods(folder, server, host) {
     resolve('deploy/Dockerfile'),
     resolve('dist'),
   );
-  return startDeployments({ folder, authority, images: new Map([[IMAGE, image]]), bubblewrap: tools }, server);
+  const internet = { KUBERNETES_SERVICE_PORT: String(relay.port) };
+  return startDeployments(
+    { folder, authority, internet, images: new Map([[IMAGE, image]]), bubblewrap: tools },
+    server,
+  );
 }
 
 async function createProject(folder, host, manifests) {

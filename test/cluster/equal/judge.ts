@@ -1,30 +1,74 @@
 /** Plays stories against native policies and against a joined cluster, and fails for a difference without a row. */
 import pMap from 'p-map';
-import { differenceOf, WINDOW_MS } from './differences.ts';
+import { differenceOf, factsAt, haveSameOutcome, WINDOW_MS } from './differences.ts';
 import { play } from './play.ts';
 import { shorterStories } from './story.ts';
 
 /** Native policies lag by an informer too. That takes milliseconds, and longer on a busy machine. */
 const NATIVE = { settleMs: 700, pauseMs: 0 };
+/** For a proof, and for a second opinion on a native result. */
+const SETTLED = { settleMs: 1_500 };
 const JOINED = { settleMs: 0, pauseMs: WINDOW_MS };
 /** A difference that is put down to load is a fault if the same request has it in so many more plays. */
 const REPLAYS = 3;
 const SHRINK_MS = 90_000;
+const PLANTED_EVERY = 20;
 
 let plays = 0;
 
-/** `tally` counts the requests, the native denials, and the differences by their rows. */
+/** `tally` counts the requests, the native denials, and the differences by their rows. Stories with a fault count apart. */
 export function createJudge(native, joined) {
   const tally = { requests: 0, denied: 0 };
+  const tallyInFaults = { ...tally };
+  /** The results of both clusters for each request that has ended equally, in stories without a fault. */
+  const agreed = [];
+  const replays = new Map();
+
+  function nativeUnder(facts, request) {
+    const key = JSON.stringify([facts, request]);
+    const changes = Object.entries(facts).map(([change, value]) => ({ change, value }));
+    const story = { facts: changes, steps: [{ requests: [request] }] };
+    if (!replays.has(key)) replays.set(key, play(native.api, story, `proof-${++plays}`, SETTLED));
+    return replays.get(key).then(([result]) => result);
+  }
+  const cluster = { ...joined, nativeUnder };
+
+  /** On a busy machine the native result can be the wrong one, so a difference without a row gets a second opinion. */
+  async function explain(expected, actual, fault) {
+    const difference = await differenceOf(expected, actual, fault, cluster);
+    if (!difference || difference.row) return difference;
+
+    const settled = await nativeUnder(factsAt(expected), expected.request);
+    return haveSameOutcome(settled, expected) ? difference : differenceOf(settled, actual, fault, cluster);
+  }
 
   async function compare(story) {
     const namespace = `story-${++plays}`;
     const [expected, actual] = await Promise.all([
       play(native.api, story, namespace, NATIVE),
-      play(joined.api, story, namespace, JOINED),
+      play(joined.api, story, namespace, { ...JOINED, faults: joined.faults }),
     ]);
-    const differences = expected.flatMap((result, index) => differenceOf(result, actual[index], joined) ?? []);
+
+    const explained = await Promise.all(expected.map((result, index) => explain(result, actual[index], story.fault)));
+    if (!story.fault) agreed.push(...expected.flatMap((result, at) => (explained[at] ? [] : [[result, actual[at]]])));
+
+    const differences = explained.filter(Boolean);
     return { story, expected, differences, suspects: differences.filter(({ row, isLoad }) => !row || isLoad) };
+  }
+
+  /**
+   * Judges the agreed results again, after `plant` has changed every twentieth that it applies to. There are twenty ways to
+   * choose those. Resolves to the share of them in which the judge finds a difference without a row.
+   */
+  async function shareCaught(plant) {
+    const planted = agreed.map(([expected, actual]) => [expected, plant(actual)]).filter(([, actual]) => actual);
+    const sample = planted.slice(0, 3 * PLANTED_EVERY);
+    const differences = await pMap(sample, (pair) => differenceOf(...pair, undefined, cluster), { concurrency: 10 });
+
+    const ways = Array.from({ length: Math.min(PLANTED_EVERY, sample.length) }, (_, way) =>
+      differences.some((difference, index) => index % PLANTED_EVERY === way && difference && !difference.row),
+    );
+    return ways.filter(Boolean).length / ways.length;
   }
 
   /** Resolves to the play that shows a fault, or to `undefined`. */
@@ -56,17 +100,18 @@ export function createJudge(native, joined) {
   async function judge(stories, lanes) {
     const played = await pMap(stories, compare, { concurrency: lanes });
 
-    for (const { expected, differences } of played) {
-      tally.requests += expected.length;
-      tally.denied += expected.filter(({ denial }) => denial).length;
-      for (const { row = 'unexplained' } of differences) tally[row] = (tally[row] ?? 0) + 1;
+    for (const { story, expected, differences } of played) {
+      const counts = story.fault ? tallyInFaults : tally;
+      counts.requests += expected.length;
+      counts.denied += expected.filter(({ denial }) => denial).length;
+      for (const { row = 'unexplained' } of differences) counts[row] = (counts[row] ?? 0) + 1;
     }
 
     const fault = (await pMap(played, confirm, { concurrency: Math.ceil(lanes / 3) })).find(Boolean);
     if (fault) throw new Error(describeFault(await shrink(fault, Date.now() + SHRINK_MS)));
   }
 
-  return { judge, tally };
+  return { judge, shareCaught, tally, tallyInFaults };
 }
 
 function describeFault({ story, suspects }) {

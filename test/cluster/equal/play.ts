@@ -13,7 +13,7 @@ const paramOf = (apiVersion, kind) => (name, limit) => ({
   data: { limit },
 });
 
-/** The object that holds each fact, except the label. */
+/** The object that holds each fact, except the labels. */
 const HOLDERS = {
   named: paramOf('v1', 'ConfigMap'),
   selected: paramOf('v1', 'ConfigMap'),
@@ -29,17 +29,17 @@ const HOLDERS = {
   }),
 };
 
-/** Creates or changes a fact, or without a value deletes it. The first change of the label creates the namespace. */
+/** Creates or changes a fact, or without a value deletes it. The first change of a label creates the namespace. */
 export async function changeFact(api, namespace, { change: fact, value }) {
-  const isLabel = fact === 'label';
+  const isLabel = fact === 'label' || fact === 'selector';
   const object = isLabel
-    ? { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: { limit: value } } }
+    ? { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels: { [fact]: value } } }
     : HOLDERS[fact](fact, value);
   const path = isLabel ? `api/v1/namespaces/${namespace}` : `${collectionOf(object, namespace)}/${fact}`;
 
   const { status, text } =
     isLabel || value !== undefined
-      ? await api.send('PATCH', `${path}?fieldManager=story`, object, APPLY)
+      ? await api.send('PATCH', `${path}?fieldManager=${fact}`, object, APPLY)
       : await api.send('DELETE', path);
 
   const mayBeAbsent = value === undefined || fact === 'late';
@@ -92,33 +92,36 @@ async function sendRequest(api, namespace, request) {
 }
 
 /**
- * Resolves to a result for each request. Its `changedAt` says when each fact was last changed before it.
- * The story waits `settleMs` after each change, and `pauseMs` for a pause.
+ * Resolves to a result for each request. Its `changes` are all that came before it, each with its time `at`.
+ * The story waits `settleMs` after each change, and `pauseMs` for a pause. `faults` brings about its fault, by name.
  */
-export async function play(api, story, namespace, { settleMs, pauseMs }) {
-  const changedAt = {};
+export async function play(api, story, namespace, { settleMs, pauseMs = 0, faults = {} }) {
+  const changes = [];
   const results = [];
+  const change = async (step) => {
+    await changeFact(api, namespace, step);
+    changes.push({ ...step, at: Date.now() });
+  };
 
-  for (const fact of story.facts) {
-    await changeFact(api, namespace, fact);
-    // The first label is part of the namespace, so no snapshot has an older one.
-    changedAt[fact.change === 'label' ? 'namespace' : fact.change] = Date.now();
-  }
+  for (const fact of story.facts) await change(fact);
   await sleep(settleMs);
 
+  let endFault = async () => undefined;
   for (const [index, step] of story.steps.entries()) {
     if (step.pause) await sleep(pauseMs);
+    if (faults[step.fault]) endFault = await faults[step.fault]();
 
     if (step.change) {
-      await changeFact(api, namespace, step);
-      changedAt[step.change] = Date.now();
+      await change(step);
       await sleep(settleMs);
     }
 
     const sending = (step.requests ?? []).map((request, place) =>
-      sendRequest(api, namespace, { ...request, name: `step${index}-${place}-level${request.level}` }),
+      sendRequest(api, namespace, { name: `step${index}-${place}-level${request.level}`, ...request }),
     );
-    for (const result of await Promise.all(sending)) results.push({ ...result, changedAt: { ...changedAt } });
+    for (const result of await Promise.all(sending)) results.push({ ...result, changes: [...changes] });
   }
+
+  await endFault();
   return results;
 }

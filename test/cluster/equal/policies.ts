@@ -34,8 +34,8 @@ const right = (check) => ({ limit: `(${check}.check('${VERB}').allowed() ? 3 : 2
 /** By the name of the fact. Stories change the facts under the same names. */
 const FACTS = {
   // A namespace without the label causes an error, which the failure policy decides.
-  label: [{ limit: 'int(namespaceObject.metadata.labels.limit)' }],
-  selector: [{ limit: '2', namespaceSelector: { matchLabels: { limit: '2' } } }],
+  label: [{ limit: 'int(namespaceObject.metadata.labels.label)' }],
+  selector: [{ limit: '2', namespaceSelector: { matchLabels: { selector: '2' } } }],
   named: [param(CONFIG_MAP, { name: 'named' })],
   selected: [param(CONFIG_MAP, { selector: { matchLabels: { param: 'selected' } } })],
   custom: [param(custom('Limit'), { name: 'custom' })],
@@ -49,6 +49,13 @@ const FACTS = {
 export function definitionOf(kind) {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  // Objects are stored in another version than policies read, so each read needs a conversion.
+  const versions = ['v1', 'v1beta1'].map((name) => ({
+    name,
+    served: name === 'v1',
+    storage: name === 'v1beta1',
+    schema,
+  }));
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -57,12 +64,28 @@ export function definitionOf(kind) {
       group: GROUP,
       scope: 'Namespaced',
       names: { kind, plural },
-      versions: [{ name: 'v1', served: true, storage: true, schema }],
+      versions,
     },
   };
 }
 
-/** Policies and bindings, named `validate-<fact>` and `mutate-<fact>`. */
+/** Other ways to write a rule, which match no more of a story's requests. They change which policies share a webhook. */
+const SPELLINGS = [
+  (one) => one,
+  (one) => one,
+  (one) => ({ ...one, apiVersions: ['*'] }),
+  (one) => ({ ...one, apiVersions: ['v1', 'v1beta2'] }),
+  (one) => ({ ...one, apiGroups: [...one.apiGroups, 'extensions'] }),
+  (one) => ({ ...one, apiGroups: ['*'] }),
+];
+
+/** The requests of one step are excepted from the policy that reads the label. */
+const EXCEPTED = "request.name.startsWith('step2-')";
+
+/**
+ * Policies and bindings, named `validate-<fact>`, `warn-<fact>`, `audit-<fact>` and `mutate-<fact>`. `native` has a match
+ * condition in place of the exception, and lacks the policy with a look-up, which denies nothing.
+ */
 export function policiesOf(seed) {
   const { pick, chance } = random(seed);
   const choices = (fact) => ({
@@ -71,13 +94,26 @@ export function policiesOf(seed) {
     failurePolicy: chance(0.7) ? 'Fail' : 'Ignore',
     parameterNotFoundAction: pick(['Allow', 'Deny']),
   });
-  const someRules = () => [...new Set([pick(Object.values(RULES)), pick(Object.values(RULES))])];
+  const someRules = () => [...new Set([pick(Object.values(RULES)), pick(Object.values(RULES))])].map(pick(SPELLINGS));
 
   const validating = Object.keys(FACTS).map((fact) => validation({ ...choices(fact), rules: someRules() }));
-  const mutated = new Set([pick(['label', 'named', 'custom', 'shared']), pick(['label', 'selector', 'right'])]);
-  const mutating = [...mutated].map((fact) =>
-    mutation({ ...choices(fact), rules: [pick([RULES.create, RULES.update])] }),
+  const notDenying = ['Warn', 'Audit'].map((action) =>
+    validation({
+      ...choices(pick(['label', 'named', 'right'])),
+      parameterNotFoundAction: 'Allow',
+      rules: someRules(),
+      action,
+    }),
   );
+
+  const mutatedRule = pick([RULES.create, RULES.update]);
+  const mutated = new Set([pick(['label', 'named', 'custom', 'shared']), pick(['label', 'selector', 'right'])]);
+  const mutating = [...mutated].map((fact, index) =>
+    mutation({ ...choices(fact), rules: [index === 0 ? mutatedRule : pick([RULES.create, RULES.update])] }),
+  );
+  // It runs first, and sees the annotation of a later mutation only when it is invoked again.
+  const copy = `object.metadata.?annotations[?'mutate-${[...mutated][0]}'].orValue('none')`;
+  const reinvoked = mutation({ fact: 'again', limit: copy, rules: [mutatedRule], reinvocationPolicy: 'IfNeeded' });
 
   const images = validation({
     fact: 'none',
@@ -91,22 +127,47 @@ export function policiesOf(seed) {
     { fact: 'never', ...param(custom('Never'), { name: 'never' }), rules: someRules(), failurePolicy: 'Ignore' },
   ].map((choice) => validation({ ...choice, parameterNotFoundAction: pick(['Allow', 'Deny']) }));
 
-  return [...validating, ...mutating, images, ...undefinedKinds].flat();
+  const both = [...validating, ...notDenying, ...mutating, reinvoked, images, ...undefinedKinds].flat();
+  const lookUp = validation({
+    fact: 'lookup',
+    limit: "(size(resource.List('v1', 'serviceaccounts', request.namespace).items) < 100 ? 3 : 0)",
+    rules: [RULES.create],
+  });
+  return { native: both.map(withCondition), joined: [...both, ...lookUp, EXCEPTION] };
+}
+
+const EXCEPTION = {
+  apiVersion: 'postern.dev/v1',
+  kind: 'Exception',
+  metadata: { name: 'step2' },
+  spec: {
+    policies: ['validate-label'],
+    matchConditions: [{ name: 'step', expression: EXCEPTED }],
+    reason: 'a story needs one',
+    owner: 'judge',
+    expires: '2099-01-01',
+  },
+};
+
+function withCondition(manifest) {
+  if (manifest.kind !== 'ValidatingAdmissionPolicy' || manifest.metadata.name !== 'validate-label') return manifest;
+  return { ...manifest, spec: { ...manifest.spec, matchConditions: [{ name: 'step', expression: `!${EXCEPTED}` }] } };
 }
 
 function validation(choice) {
   const expression = `int(request.name.substring(size(request.name) - 1)) <= ${choice.limit}`;
   const spec = { validations: [{ expression, message: 'above the limit' }] };
-  return withBinding('ValidatingAdmissionPolicy', `validate-${choice.fact}`, choice, spec, {
-    validationActions: ['Deny'],
-  });
+  const { action = 'Deny' } = choice;
+  const name = `${action === 'Deny' ? 'validate' : action.toLowerCase()}-${choice.fact}`;
+  return withBinding('ValidatingAdmissionPolicy', name, choice, spec, { validationActions: [action] });
 }
 
 function mutation(choice) {
   const name = `mutate-${choice.fact}`;
   const expression = `Object{metadata: Object.metadata{annotations: {'${name}': string(${choice.limit})}}}`;
   const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
-  return withBinding('MutatingAdmissionPolicy', name, choice, { reinvocationPolicy: 'Never', mutations }, {});
+  const { reinvocationPolicy = 'Never' } = choice;
+  return withBinding('MutatingAdmissionPolicy', name, choice, { reinvocationPolicy, mutations }, {});
 }
 
 function withBinding(kind, name, choice, policySpec, bindingSpec) {

@@ -12,6 +12,8 @@ export function startDeployments(world, cluster) {
   const pods = new Set();
   /** `<Deployment>: <log>` of each Pod that exited by itself. */
   const crashes = [];
+  /** The Deployments that get no Pod for now. */
+  const held = new Set();
   const podsOf = (name) => [...pods].filter((pod) => pod.name === name);
 
   async function end(pod) {
@@ -23,6 +25,8 @@ export function startDeployments(world, cluster) {
   async function reconcile(deployment) {
     const { metadata, spec, status } = deployment;
     const { name, generation } = metadata;
+    if (held.has(name)) return;
+
     const current =
       podsOf(name).find(({ template }) => template === JSON.stringify(spec.template)) ??
       Object.assign(await startPod(world, cluster, spec.template), { name });
@@ -58,6 +62,12 @@ export function startDeployments(world, cluster) {
     crashes,
     /** The Pod that serves for a Deployment. */
     podOf: (name) => podsOf(name)[0],
+    /** Kills the Pods of a Deployment. The result lets it have one again. */
+    async hold(name) {
+      held.add(name);
+      await Promise.all(podsOf(name).map(end));
+      return () => held.delete(name);
+    },
     logs: () =>
       [loop.problem, crashes.at(-1), ...[...pods].map(({ name, log }) => `${name}: ${log.slice(-2_000)}`)].join('\n'),
     /** Rejects while a Deployment has no ready Pod of its present template. */
