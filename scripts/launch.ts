@@ -17,6 +17,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     check: { file: 'test/bench/check.ts', about: '`postern check` on many manifests' },
     cluster: { file: 'scripts/bench-cluster.mjs', about: 'latency and CPU in front of a real API server' },
     cold: { file: 'test/bench/cold-start.ts', about: 'the first denial of a new instance' },
+    facts: { file: 'test/bench/facts.ts', about: 'the cost of a change in a large cluster, and how soon it counts' },
     growth: { file: 'scripts/bench-growth.mjs', about: 'one server with many policies and clusters' },
     images: { file: 'test/bench/images.ts', about: 'reviews that verify signatures' },
     lookups: { file: 'test/bench/lookups.ts', about: 'reviews that look up other objects' },

@@ -53,8 +53,8 @@ out: ${inline(fields.out)}`,
       `# The workflow pushes that folder to this branch, which has nothing else.
 branch: ${inline(fields.branch)}`,
     fields.branch &&
-      `# The sender is the one Pod in each cluster. It reports what that cluster enforces.
-clusterDefaults: {sender: true}
+      `# The sender is the one Pod in each cluster. It reports what that cluster enforces. With less CPU, it can lag on a busy node.
+clusterDefaults: {sender: true, pod: {resources: {requests: {cpu: 100m}}}}
 
 # Its image is that of the release. Set another one only for a mirror, or for a build from a clone.
 # image: <registry>/postern:<tag>`,
