@@ -15,14 +15,17 @@ const REWRITTEN = /<(?=no value>)|#(?=#(?:vso|teamcity)?\[)/gi;
 const LIKE_ANOTHER_TYPE = /^(?:[-+._]*\d[-+._:\de]*$|[-+_]*0_*[box]|\d+-\d+-\d+[t ]+\d+:|<<$|=$)/i;
 
 /** It begins and ends with a visible character, before at most one line feed. Other blocks need indicators. */
-const SAFE_IN_BLOCK = /^(?![?:]|---|\.\.\.)\S(?:.*\S)?\n?$/s;
+const SAFE_IN_BLOCK = /^\S(?:.*\S)?\n?$/s;
+
+/** Without quotes, one line must not begin like an indicator or the marker of a document, nor have a tab. */
+const UNSAFE_ON_ONE_LINE = /^(?:[?:]|---|\.\.\.)|\t/;
 
 /** Between brackets, the dialects differ on `?`, on line breaks, and on a colon that is not inside a word. */
 const UNSAFE_IN_FLOW = /[?\n]|(?<!\w):|:(?![\w/])/;
 
 function isClearlySafe(text: string, isInFlow: boolean): boolean {
   if (text.search(INVISIBLE) >= 0 || text.search(REWRITTEN) >= 0 || LIKE_ANOTHER_TYPE.test(text)) return false;
-  if (!text.includes('\n') && text.includes('\t')) return false;
+  if (!text.includes('\n') && UNSAFE_ON_ONE_LINE.test(text)) return false;
   return SAFE_IN_BLOCK.test(text) && !(isInFlow && UNSAFE_IN_FLOW.test(text));
 }
 

@@ -18,6 +18,7 @@ test.each([
   [['--host', '::1'], 'a: [--host, "::1"]\n'],
   ['one\ntwo\u2028b: 1', 'a: "one\\ntwo\\u2028b: 1"\n'],
   ['one\n\ttwo\n', 'a: |\n  one\n  \ttwo\n'],
+  ['-----BEGIN\nkey\n', 'a: |\n  -----BEGIN\n  key\n'],
   ['half of \ud83d', 'a: "half of \ufffd"\n'],
 ])('%j is written as %j', (a, expected) => {
   expect(writeYaml([{ object: { a }, comments: [] }])).toBe(expected);
