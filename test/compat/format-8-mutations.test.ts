@@ -1,8 +1,8 @@
-/** Format 8: a bundle with an exception from a mutation, and a channel that names it. */
+/** Format 8: a bundle with an exception from a mutation, a channel that names it, and records of patches. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { loadPolicies, viewOf } from '#engine/policy';
-import { decodeBundle, readChannel } from '#runtime/bundle';
+import { decodeBundle, decodeViolations, readChannel } from '#runtime/bundle';
 import { decide } from '../engine/policy/policy-fixtures.ts';
 import { exception, mutation, object, requestOf } from '../fleet/operations/manifests.ts';
 import { createWorld } from '../fleet/operations/world.ts';
@@ -15,6 +15,17 @@ it('a frozen bundle spares one namespace its mutation', async () => {
   const set = loadPolicies(viewOf(compiled, { now: 0 }));
   const changes = (namespace) => decide(set, 'mutate', requestOf(object('ConfigMap', 'web', namespace))).patch.length;
   expect(['old', 'new'].map(changes)).toEqual([0, 1]);
+});
+
+it('frozen records have patches, exceptions, revisions and workloads', async () => {
+  expect(await decodeViolations(frozen('records.ndjson.gz'))).toMatchObject({
+    violations: [{ action: 'Deny', revision: 1, workload: 'Deployment/web' }, { name: 'bad' }],
+    patches: [
+      { name: 'legacy-*', exception: 'legacy', expires: '2099-04-01T00:00:00Z' },
+      { workload: 'Deployment/web', count: 2, last: '2026-12-30T02:51:04.289Z', paths: { length: 3 } },
+      { name: 'bad', policy: 'secure-defaults' },
+    ],
+  });
 });
 
 it('a function of format 7 gets no such bundle, and the channel leaves format 8 with the exception', async () => {

@@ -114,7 +114,10 @@ export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io
       break;
     } else if (line.resource === 'pods' && podOf(one.object) && (!found || isWorkloadOf(line, one.object))) found = one;
   }
-  if (!found) throw new InputError(oneLine(`found no ${objectText(line)} among the objects`));
+  if (!found) {
+    const fix = 'give its manifest, since a cluster does not keep what was denied';
+    throw new InputError(oneLine(`found no ${objectText(line)} among the objects: ${fix}`));
+  }
 
   const { namespace, name, operation } = line;
   const lacksOld = operation === 'UPDATE' && found.place && !found.oldObject && isObjectOf(line, found.object);

@@ -1,67 +1,99 @@
 /**
- * Counts patches until a batch of `violation-log.ts` takes them along. Nearly every new Pod can have one, so they have
- * their own room, and never push out a violation.
+ * Counts patches until a batch of `violation-log.ts` takes them along. Nearly every new Pod can have one. So they have
+ * their own room, and never push out a violation, and a repetition only raises a number.
  */
-import { joinRecords, type PatchRecord, type ViolationBatch } from '#runtime/bundle';
+import type { PatchRecord, ViolationBatch } from '#runtime/bundle';
+import { keyOfPatches, patchesOf, type ReviewRecord, type Uncounted } from './review-records.ts';
 
 export type TakenPatches = Pick<ViolationBatch, 'patches' | 'droppedPatches'>;
 
 export interface PendingPatches {
-  /** Also takes back those of a batch that was not written. */
-  add(cluster: string, more: TakenPatches): void;
+  /** `time` is in milliseconds since the epoch. */
+  add(cluster: string, review: ReviewRecord, time: number): void;
   has(cluster: string): boolean;
   take(cluster: string): TakenPatches;
+  /** Keeps those of a batch that was not written for the next one. */
+  giveBack(cluster: string, taken: TakenPatches): void;
 }
 
-/** Characters of one cluster's patches: about 400 workloads. With the violations, a batch stays below `MAX_VIOLATIONS_BYTES`. */
+/** Characters of one cluster's patches: about 400 records. With the violations, a batch stays below `MAX_VIOLATIONS_BYTES`. */
 const MAX_CLUSTER_TEXT = 100_000;
 /** Characters of the patches of all clusters. */
 const MAX_TEXT = 2_000_000;
 
-interface Counted {
-  /** By everything but their times and counts. */
-  readonly records: Map<string, PatchRecord>;
+/** The records of equal reviews. Times are in milliseconds since the epoch. */
+interface Tally {
+  readonly records: readonly Uncounted<PatchRecord>[];
+  readonly first: number;
+  last: number;
+  count: number;
+}
+
+interface Pending {
+  readonly tallies: Map<string, Tally>;
   textLength: number;
   dropped: number;
 }
 
 export function createPendingPatches(): PendingPatches {
-  const clusters = new Map<string, Counted>();
+  const clusters = new Map<string, Pending>();
   let textLength = 0;
 
-  const count = (counted: Counted, record: PatchRecord): void => {
-    const key = JSON.stringify({ ...record, time: undefined, last: undefined, count: undefined });
-    const known = counted.records.get(key);
-    const fits = counted.textLength + key.length <= MAX_CLUSTER_TEXT && textLength + key.length <= MAX_TEXT;
+  const pendingOf = (cluster: string): Pending => {
+    const pending = clusters.get(cluster) ?? { tallies: new Map(), textLength: 0, dropped: 0 };
+    clusters.set(cluster, pending);
+    return pending;
+  };
 
-    if (known) counted.records.set(key, joinRecords(known, record));
-    else if (fits) {
-      counted.records.set(key, record);
-      counted.textLength += key.length;
-      textLength += key.length;
-    } else counted.dropped += record.count;
+  const insert = (pending: Pending, key: string, tally: Tally): void => {
+    const { length } = JSON.stringify(tally.records);
+    if (pending.textLength + length > MAX_CLUSTER_TEXT || textLength + length > MAX_TEXT) {
+      pending.dropped += tally.records.length * tally.count;
+      return;
+    }
+
+    pending.tallies.set(key, tally);
+    pending.textLength += length;
+    textLength += length;
   };
 
   return {
-    add(cluster, { patches = [], droppedPatches = 0 }) {
-      if (patches.length + droppedPatches === 0) return;
+    add(cluster, review, time) {
+      const key = keyOfPatches(review);
+      if (key === undefined) return;
 
-      const counted = clusters.get(cluster) ?? { records: new Map(), textLength: 0, dropped: 0 };
-      clusters.set(cluster, counted);
-      counted.dropped += droppedPatches;
-      for (const record of patches) count(counted, record);
+      const pending = pendingOf(cluster);
+      const known = pending.tallies.get(key);
+      if (!known) return insert(pending, key, { records: patchesOf(review), first: time, last: time, count: 1 });
+
+      known.last = time;
+      known.count += 1;
     },
     has: (cluster) => clusters.has(cluster),
     take(cluster) {
-      const counted = clusters.get(cluster);
-      if (!counted) return {};
+      const pending = clusters.get(cluster);
+      if (!pending) return {};
 
       clusters.delete(cluster);
-      textLength -= counted.textLength;
-      return {
-        patches: [...counted.records.values()],
-        ...(counted.dropped > 0 && { droppedPatches: counted.dropped }),
-      };
+      textLength -= pending.textLength;
+      const { tallies, dropped } = pending;
+      return { patches: [...tallies.values()].flatMap(recordsOf), ...(dropped > 0 && { droppedPatches: dropped }) };
+    },
+    giveBack(cluster, { patches, droppedPatches = 0 }) {
+      if (!patches) return;
+
+      const pending = pendingOf(cluster);
+      pending.dropped += droppedPatches;
+      for (const { time, last = time, count, ...record } of patches) {
+        const tally = { records: [record], first: Date.parse(time), last: Date.parse(last), count };
+        // No review has such a key. Readers add up the equal records of a batch.
+        insert(pending, String(pending.tallies.size), tally);
+      }
     },
   };
+}
+
+function recordsOf({ records, first, last, count }: Tally): readonly PatchRecord[] {
+  const times = { time: new Date(first).toISOString(), ...(last > first && { last: new Date(last).toISOString() }) };
+  return records.map((record) => ({ ...times, ...record, count }));
 }

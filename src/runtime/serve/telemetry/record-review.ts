@@ -35,7 +35,7 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
   log(waits.addedTo(record));
 
   const undecided = rejection && { undecided: rejection.message };
-  violations?.add(cluster, { ...subject, matched, username, revision: served?.revision, ...undecided });
+  violations?.add(cluster, { matched, username, revision: served?.revision, ...subject, ...undecided });
 }
 
 /** A postponed call has no verdict yet, so it is counted apart from the reviews. */

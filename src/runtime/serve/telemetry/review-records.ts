@@ -48,10 +48,8 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
 
 /** One for each mutating policy that changed the object, or that an exception has left out. */
 export function patchesOf(review: ReviewRecord): readonly Uncounted<PatchRecord>[] {
-  const { patches = [], excepted = [], workload, resource, name, username } = review;
-  if (patches.length + excepted.length === 0) return [];
-
-  const request = requestOf(review, workload !== undefined && resource === 'pods' ? undefined : name);
+  const { patches = [], excepted = [], username } = review;
+  const request = requestOf(review, patchedName(review));
   return [
     ...patches.map((patch) => ({
       ...patch,
@@ -60,6 +58,18 @@ export function patchesOf(review: ReviewRecord): readonly Uncounted<PatchRecord>
     })),
     ...excepted.map((one) => ({ ...one, paths: [], ...request })),
   ];
+}
+
+/** Equal for reviews that have the same `patchesOf`, and cheaper to make. `undefined` if there are none. */
+export function keyOfPatches(review: ReviewRecord): string | undefined {
+  const { patches, excepted, operation, resource, namespace, workload, revision } = review;
+  if (!patches && !excepted) return undefined;
+  return JSON.stringify([patches, excepted, operation, resource, namespace, patchedName(review), workload, revision]);
+}
+
+/** The Pods of a workload count together. */
+function patchedName({ workload, resource, name }: ReviewRecord): string | undefined {
+  return workload !== undefined && resource === 'pods' ? undefined : name;
 }
 
 function requestOf(review: ReviewRecord, name: string | undefined): Omit<Uncounted<RequestRecord>, 'policy'> {

@@ -32,8 +32,8 @@ export function resultOf(request: AdmissionRequest, outcome: Outcome): Partial<R
   const isNotable = decisions.length > 0 || patches.length > 0 || excepted !== undefined;
 
   return {
-    ...(isNotable && workloadIn(request)),
     allowed,
+    ...(isNotable && workloadIn(request)),
     ...(status?.code === undefined ? {} : { status: status.code }),
     ...(status?.reason ? { reason: status.reason } : {}),
     ...(patch.length > 0 ? { operations: patch.length } : {}),

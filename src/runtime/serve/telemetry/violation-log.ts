@@ -29,7 +29,7 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { createPendingPatches } from './pending-patches.ts';
-import { patchesOf, type ReviewRecord, violationsOf } from './review-records.ts';
+import { type ReviewRecord, violationsOf } from './review-records.ts';
 import { createStoredRecords } from './stored-records.ts';
 import { createWriteAllowance, type WriteAllowance } from './write-allowance.ts';
 
@@ -164,7 +164,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
     );
 
     if (failure !== undefined) {
-      patches.add(cluster, batch);
+      patches.giveBack(cluster, batch);
       onLoss(cluster, giveBack(collected, batch), failure);
     } else if (isFrozen) for (const key of keys) stored.add(cluster, key, time);
   };
@@ -186,13 +186,12 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
 
       collected.reviews += 1;
       collected.dropped += review.moreDecisions ?? 0;
-      const time = new Date(now()).toISOString();
       for (const violation of violationsOf(review)) {
         const key = JSON.stringify(violation);
-        count(collected, key, { time, ...violation, count: 1 });
+        count(collected, key, { time: new Date(now()).toISOString(), ...violation, count: 1 });
         collected.hasNewRecord ||= !stored.has(cluster, key, now());
       }
-      patches.add(cluster, { patches: patchesOf(review).map((patch) => ({ time, ...patch, count: 1 })) });
+      patches.add(cluster, review, now());
     },
     async settle(cluster) {
       const collected = clusters.get(cluster);
