@@ -1,10 +1,10 @@
-/** A test that fails because of a mutation's error shows that error. */
+/** A test that fails because of a mutation's error shows that error, unless an exception spares the object. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
-import { mutation, object } from '../../fleet/operations/manifests.ts';
+import { exception, mutation, object } from '../../fleet/operations/manifests.ts';
 import { testIo } from './fake-io.ts';
 
 const PATCHED = { patched: { metadata: { annotations: { mark: 'x' } } } };
@@ -19,19 +19,23 @@ it.each([
   ['Fail', { allowed: false }, []],
   ['Ignore', PATCHED, [/got nothing$/, /^mark has an error, which is ignored: .*no such key: data/]],
   ['Ignore', { unchanged: true }, []],
-])('with failurePolicy %s, and the expectation %j', async (failurePolicy, expectation, differences) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-errors-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const items = mutation('mark', 'object.data.mode', { spec: { failurePolicy } });
-  await writeFile(join(folder, 'policy.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  await writeFile(
-    join(folder, 'tests.yaml'),
-    JSON.stringify([{ name: 'a', object: object('ConfigMap', 'a'), expect: expectation }]),
-  );
+  ['Fail', { unchanged: true }, [], [exception('e', { mutations: ['mark'], expires: '2099-01-01' })]],
+])(
+  'with failurePolicy %s, and the expectation %j',
+  async (failurePolicy, expectation, differences, exceptions = []) => {
+    const folder = await mkdtemp(join(tmpdir(), 'postern-errors-'));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const items = [...mutation('mark', 'object.data.mode', { spec: { failurePolicy } }), ...exceptions];
+    await writeFile(join(folder, 'policy.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    await writeFile(
+      join(folder, 'tests.yaml'),
+      JSON.stringify([{ name: 'a', object: object('ConfigMap', 'a'), expect: expectation }]),
+    );
 
-  const io = testIo();
-  await postern(['test', folder, '-o', 'json'], io);
-  expect(JSON.parse(io.output()).results[0].differences).toEqual(
-    differences.map((text) => expect.stringMatching(text)),
-  );
-});
+    const io = testIo();
+    await postern(['test', folder, '-o', 'json'], io);
+    expect(JSON.parse(io.output()).results[0].differences).toEqual(
+      differences.map((text) => expect.stringMatching(text)),
+    );
+  },
+);

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { type PageServer, servePages } from '#apps/console/server.ts';
-import { exception, object, policy } from '../../fleet/operations/manifests.ts';
+import { exception, mutation, object, policy } from '../../fleet/operations/manifests.ts';
 import { testIo } from '../cli/fake-io.ts';
 import { browserPath, launchBrowser } from './browser.ts';
 
@@ -125,13 +125,16 @@ describe.skipIf(!browserPath)('the playground', () => {
     expect(page.faults).toEqual([]);
   });
 
-  it('loads the code of exceptions when the cluster has one', async () => {
-    const items = [...policy('p', 'false'), exception('e', { policies: ['p'], expires: '2099-01-01' })];
+  it.each([
+    ['validation', policy('p', 'false'), 'policies', "allowed by exception 'e'"],
+    ['mutation', mutation('p'), 'mutations', 'holds until 2099-01-02'],
+  ])('loads the code of exceptions when the cluster has one from a %s', async (_, manifests, field, text) => {
+    const items = [...manifests, exception('e', { [field]: ['p'], expires: '2099-01-01' })];
     const cluster = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     const fragment = await encodeFragment({ cluster, object: JSON.stringify(object('ConfigMap', 'a')) });
 
     const page = await open({}, `${server.url}#${fragment}`);
-    await page.getByText("allowed by exception 'e'").first().waitFor();
+    await page.getByText(text).first().waitFor();
     expect(page.faults).toEqual([]);
   });
 

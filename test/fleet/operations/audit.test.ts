@@ -52,6 +52,17 @@ describe('an audit', () => {
     expect(await judged()).toMatchObject({ state: 'current', audit: { revision: 1 } });
   });
 
+  it('names a workload that is spared the patch through which it would comply', async () => {
+    const nonRoot = policy('non-root', 'object.spec.?securityContext.?runAsNonRoot.hasValue()', {
+      resources: ['pods'],
+    });
+    const objects = [{ kind: 'Deployment', name: 'fine' }];
+    const spared = exception('root', { mutations: ['security-context-defaults'], objects, expires: '2099-01-01' });
+    await world.sync([nonRoot, shippedDenying(['security-context-defaults']), spared]);
+
+    expect((await audit()).findings.filter(({ result }) => result === 'denied')).toMatchObject([{ name: 'fine' }]);
+  });
+
   it('names a running Pod that complies only through a patch, but no workload whose next Pods will get it', async () => {
     const nonRoot = policy('non-root', 'object.spec.?securityContext.?runAsNonRoot.hasValue()', {
       resources: ['pods'],

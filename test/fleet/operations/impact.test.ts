@@ -86,6 +86,15 @@ it.each([
     [mutation('m', "'y'", pods)],
     ['patches fine dev,eu,us', `patches ${WEB}`, 'patches cms eu'],
   ],
+  [
+    'an exception from a patch',
+    [mutation('m', "'x'", pods)],
+    [
+      mutation('m', "'x'", pods),
+      exception('e', { mutations: ['m'], objects: [{ kind: 'Deployment', name: 'fine' }], expires: '2099-01-01' }),
+    ],
+    ['patches fine dev,eu,us'],
+  ],
   ['the same patch', [mutation('m', "'xy'", pods)], [mutation('m', "'x' + 'y'", pods)], []],
 ])('%s', async (_, before, after, expected) => {
   await world.sync([BASE, ...before]);
