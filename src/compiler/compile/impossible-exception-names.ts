@@ -1,5 +1,6 @@
 /** The kinds and names in an exception that no request can have. The playground loads this only with exceptions. */
-import { BUILTIN_RESOURCES, type FieldPath, kindOfShortName, nearest, splitResource } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, type FieldPath, nearest, splitResource } from '#engine/kubernetes';
+import { kindOfShortName } from '#engine/kubernetes/short-names.ts';
 import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
 import { type Json, objectsAt, stringAt } from '#engine/values';
 import { type Fault, ofName, stringsAt } from './name-faults.ts';

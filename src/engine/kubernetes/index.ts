@@ -77,7 +77,6 @@ export {
 } from './resources.ts';
 export { parseSelectorText, selectorText } from './selector-text.ts';
 export { type Labels, labelsOf, NAMESPACE_NAME, parseSelector, type Selector, selectorMatches } from './selectors.ts';
-export { kindOfShortName } from './short-names.ts';
 export { forbidden, internalError, notFound, serviceUnavailable } from './status.ts';
 export { withApiDefaults } from './types/api-defaults.ts';
 export { withOneAccount } from './types/depending-defaults.ts';

@@ -1,4 +1,7 @@
-/** The short names that an API server lists for its built-in kinds (`kubectl api-resources`). */
+/**
+ * The short names that an API server lists for its built-in kinds (`kubectl api-resources`). The index of this folder
+ * leaves this file out, because the playground would load it at its start.
+ */
 const KINDS: Readonly<Record<string, string>> = {
   cj: 'CronJob',
   cm: 'ConfigMap',

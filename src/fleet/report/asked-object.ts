@@ -1,6 +1,7 @@
 /** The object that somebody asks about, as kubectl would name it, and which records concern it. */
 import { InputError } from '#engine/diagnostics';
-import { BUILTIN_RESOURCES, kindOfShortName } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { kindOfShortName } from '#engine/kubernetes/short-names.ts';
 import { isNamedAfter, MAX_GENERATE_NAME, type NamedObject, pluralsOf, withSampleSuffix } from '#engine/policy';
 import type { RequestRecord } from '#runtime/bundle';
 
