@@ -20,7 +20,7 @@ const LATE = [
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
   [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
-  [/^\.\/value-index\.ts$/, ['objectsWhere'], /snapshot-objects/],
+  [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
   [/^\.\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];
 
