@@ -8,32 +8,91 @@ import { constantOf, isConstant, most, type Operand, type Polynomial, plus, time
 
 type Rule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
 
+/** cel-go's `StringTraversalCostFactor`: the cost of reading one character. */
+const PER_CHARACTER = 0.1;
+/** The API server counts twice that for a function that also builds a result, such as `split`. */
+const PER_COPIED_CHARACTER = 2 * PER_CHARACTER;
+/** cel-go's `RegexStringLengthCostFactor`: the cost of one character of a pattern. */
+const PER_PATTERN_CHARACTER = 0.25;
+/** In UTF-8. Sizes count characters, but some costs count bytes. */
+const MOST_BYTES_PER_CHARACTER = 4;
+/** The longest number as a string is a double, such as `-1.7976931348623157e+308`. */
+const LONGEST_NUMBER = 24;
+
+/** A function that builds a list pays 1 for the call, and cel-go's `ListCreateBaseCost` of 10. The rest is a margin. */
+const NEW_LIST = 12;
+/** cel-go counts 2 for each pair of items in `distinct`, and a tenth more for strings. */
+const PER_DISTINCT_PAIR = 2.1;
+/** The loop that tree/text.ts writes around `distinct` costs 29 in 1.32 to 1.37. The rest is a margin. */
+const AROUND_DISTINCT = NEW_LIST + 62;
+
 /** A share of the size, rounded up. A value without a size, such as a number or an error, counts as 1. */
-function scan({ size }: Extent, factor = 0.1): Polynomial {
-  return isConstant(size) ? plus(Math.ceil(Math.max(constantOf(size), 1) * factor)) : plus(times(size, factor), 1);
+function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
+  if (!isConstant(size)) return plus(times(size, factor), 1);
+
+  const length = Math.max(constantOf(size), 1);
+  return plus(Math.ceil(length * factor));
 }
 
-/** `scan` of a text that is one character longer, times a quarter of the pattern. */
-const search = (of: Extent, pattern: Extent): Polynomial => times(plus(times(of.size, 0.1), 1), scan(pattern, 0.25));
+/** A regular expression costs by the string, with one more character, times the pattern. */
+function search(of: Extent, pattern: Extent): Polynomial {
+  const ofString = plus(times(of.size, PER_CHARACTER), 1);
+  return times(ofString, scan(pattern, PER_PATTERN_CHARACTER));
+}
 
-/** By bytes, of which a character has up to four. */
-const walk = (of: Extent): Polynomial =>
-  plus(
-    scan(of, 0.4),
-    of.sum((item) => scan(item, 0.4)),
-  );
+/** A pass over the bytes of a string, or over those of each item of a list. */
+function walk(of: Extent): Polynomial {
+  const byBytes = (value: Extent): Polynomial => scan(value, MOST_BYTES_PER_CHARACTER * PER_CHARACTER);
+  return plus(byBytes(of), of.sum(byBytes));
+}
 
-/** A comparison costs by its shorter side, so either side is a bound. */
+/** A comparison costs by its shorter side, so either side is a bound. This takes a constant one, or the typically smaller. */
 function compared(left: Extent, right: Extent): Polynomial {
-  const [a, b] = [scan(left), scan(right)];
-  if (isConstant(a) !== isConstant(b) && Math.min(typical(a), typical(b)) > 0) return isConstant(a) ? a : b;
-  return typical(a) <= typical(b) ? a : b;
+  const ofLeft = scan(left);
+  const ofRight = scan(right);
+
+  const isOneConstant = isConstant(ofLeft) !== isConstant(ofRight);
+  const haveBothCost = typical(ofLeft) > 0 && typical(ofRight) > 0;
+  if (isOneConstant && haveBothCost) return isConstant(ofLeft) ? ofLeft : ofRight;
+
+  return typical(ofLeft) <= typical(ofRight) ? ofLeft : ofRight;
 }
 
-/** Throws `TooComplex` for a list or a map, whose text has no bound in the sizes that a test measures. A number has at most 24 characters. */
+/** Throws `TooComplex` for a list or a map, whose text has no bound in the sizes that a test measures. */
 function formattedSize(value: Extent): Polynomial {
-  if (value.sum(() => plus(1)).size > 0) throw new TooComplex();
-  return plus(value.size, 24);
+  const hasItems = value.sum(() => plus(1)).size > 0;
+  if (hasItems) throw new TooComplex();
+
+  return plus(value.size, LONGEST_NUMBER);
+}
+
+const replace: Rule = (of, old, by, limit) => {
+  // A constant of three characters is found at most once in three. Anything else may be empty, and match at each position.
+  const isKnown = typeof old.constant === 'string' && old.constant !== '';
+  const mostMatches = isKnown ? times(of.size, 1 / constantOf(old.size)) : plus(of.size, 1);
+
+  const replacements = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : mostMatches;
+  const resultSize = plus(of.size, times(replacements, by.size));
+
+  return [scan(of, PER_COPIED_CHARACTER), text(resultSize)];
+};
+
+const join: Rule = (of, separator = EMPTY) => {
+  const result = text(of.sum((item) => plus(item.size, separator.size)));
+  return [scan(result, PER_COPIED_CHARACTER), result];
+};
+
+const distinct: Rule = (of) => {
+  const pairs = times(of.size, of.size);
+  return [plus(times(pairs, PER_DISTINCT_PAIR), AROUND_DISTINCT), anyOf([of])];
+};
+
+/** A function of `sets` compares each pair of items, and `equivalent` does so in two passes. */
+function overPairs(passes: number): Rule {
+  return (left, right) => {
+    const comparisons = times(scan(left, passes), scan(right, 1));
+    return [plus(comparisons, passes), EMPTY];
+  };
 }
 
 const ROWS: Readonly<Record<string, Rule>> = {
@@ -48,41 +107,36 @@ const ROWS: Readonly<Record<string, Rule>> = {
   contains: (of, part) => [times(scan(of), scan(part)), EMPTY],
   'matches find': (of, pattern) => [search(of, pattern), text(of.size)],
   findAll: (of, pattern) => [search(of, pattern), pieces(of)],
-  split: (of) => [scan(of, 0.2), pieces(of)],
+  split: (of) => [scan(of, PER_COPIED_CHARACTER), pieces(of)],
   'lowerAscii upperAscii trim substring charAt': (of) => [scan(of), text(of.size)],
   'quantity isQuantity': (of) => [scan(of), EMPTY],
-  // The longest double has 24 characters.
-  string: (of) => [scan(of), text(most([of.size, 24]))],
-  replace: (of, old, by, limit) => {
-    // A constant is found at most once for each of its lengths.
-    const found =
-      typeof old.constant === 'string' && old.constant !== ''
-        ? times(of.size, 1 / constantOf(old.size))
-        : plus(of.size, 1);
-    const count = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : found;
-    return [scan(of, 0.2), text(plus(of.size, times(count, by.size)))];
-  },
-  join: (of, separator = EMPTY) => {
-    const result = text(of.sum((item) => plus(item.size, separator.size)));
-    return [scan(result, 0.2), result];
-  },
+  string: (of) => [scan(of), text(most([of.size, LONGEST_NUMBER]))],
+  replace,
+  join,
   format: (of, values) => [scan(of), text(plus(of.size, values.sum(formattedSize)))],
   'indexOf lastIndexOf': (of) => [walk(of), EMPTY],
   // Only a size test calls it, with numbers.
   sum: (of) => [plus(of.size, 1), EMPTY],
-  'sets.contains sets.intersects': (left, right) => [plus(times(scan(left, 1), scan(right, 1)), 1), EMPTY],
-  'sets.equivalent': (left, right) => [plus(times(scan(left, 2), scan(right, 1)), 2), EMPTY],
-  'slice reverse': (of) => [plus(of.size, 12), anyOf([of])],
-  // The loop that tree/text.ts writes around it costs 29 in 1.32 to 1.37; 60 leaves a margin.
-  distinct: (of) => [plus(times(times(of.size, of.size), 2.1), 14 + 60), anyOf([of])],
+  'sets.contains sets.intersects': overPairs(1),
+  'sets.equivalent': overPairs(2),
+  'slice reverse': (of) => [plus(of.size, NEW_LIST), anyOf([of])],
+  distinct,
 };
 
 const RULES = new Map(
   Object.entries(ROWS).flatMap(([names, rule]) => names.split(' ').map((name) => [name, rule] as const)),
 );
 
+/** A margin for the fixed cost of any other function. */
+const OTHER_CALL = 10;
+/** Escaping makes a string longer: `%2F` for `/`, or `\\n` for a line break. Four times the length is assumed. */
+const MOST_GROWTH = 4;
+
 /** The others parse or escape strings, or read a part of what was parsed. */
-const OTHER: Rule = (...args) => [plus(scan(inRow(args), 0.2), 10), text(scan(inRow(args), 4))];
+const OTHER: Rule = (...args) => {
+  const input = inRow(args);
+  return [plus(scan(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scan(input, MOST_GROWTH))];
+};
 
 export function callBound(name: string, args: readonly Extent[]): ReturnType<Rule> {
   return (RULES.get(name) ?? OTHER)(...args);

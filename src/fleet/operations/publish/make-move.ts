@@ -17,66 +17,86 @@ export interface MoveOptions {
   readonly allowStale?: boolean;
 }
 
+type Rollback = Intent & { readonly kind: 'rollback' };
+type Forward = Exclude<Intent, { readonly kind: 'rollback' }>;
+
+/** An attempt is repeated only if another writer came between. The limit ends a race of two commands that keep doing so. */
 const MOST_ATTEMPTS = 5;
 
 /** Returns the plan, with the channel as it was written. Throws `InputError`. */
-export function makeMove(fleet: Fleet, intent: Intent, { isDryRun, allowStale }: MoveOptions = {}): Promise<MovePlan> {
-  if (intent.kind === 'rollback') return isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
+export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}): Promise<MovePlan> {
+  if (intent.kind === 'rollback') return options.isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
 
-  const move = async (held: Fleet): Promise<MovePlan> => {
-    const commit = intent.kind === 'publish' && (await requirePublishedCommit(held, intent.channel, allowStale));
-    if (intent.kind === 'promote' && intent.from === intent.channel && !allowStale)
-      await refuseStaleCandidate(held.store, intent.channel);
+  if (options.isDryRun) return moveForward(fleet, intent, options);
+  return withLease(fleet, intent.kind, (held) => moveForward(held, intent, options));
+}
 
-    const plan = await planMove(held, intent);
-    // All that a promotion takes from the checkout is labels.
-    if (intent.kind === 'promote' && intent.from !== intent.channel && plan.changesLabels)
-      await requirePublishedCommit(held, held.project.channel, allowStale);
-    if (isDryRun) return plan;
+async function moveForward(fleet: Fleet, intent: Forward, { isDryRun, allowStale }: MoveOptions): Promise<MovePlan> {
+  const { channel } = intent;
+  const promotesCandidate = intent.kind === 'promote' && intent.from === channel;
+  const promotesOtherChannel = intent.kind === 'promote' && intent.from !== channel;
 
-    const { candidate, digest } = plan.content;
-    if (commit) await (candidate ? commit.tried(candidate.digest) : commit.published());
-    if (intent.kind === 'promote' && intent.from === intent.channel)
-      await recordPromotion(held, intent.channel, digest);
-    return { ...plan, channel: await applyMove(held, plan) };
-  };
+  const commit = intent.kind === 'publish' ? await requirePublishedCommit(fleet, channel, allowStale) : undefined;
+  if (promotesCandidate && !allowStale) await refuseStaleCandidate(fleet.store, channel);
 
-  return isDryRun ? move(fleet) : withLease(fleet, intent.kind, move);
+  const plan = await planMove(fleet, intent);
+  // All that a promotion takes from the checkout is labels.
+  if (promotesOtherChannel && plan.changesLabels)
+    await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
+  if (isDryRun) return plan;
+
+  const { candidate, digest } = plan.content;
+  if (candidate) await commit?.tried(candidate.digest);
+  else await commit?.published();
+  if (promotesCandidate) await recordPromotion(fleet, channel, digest);
+
+  return { ...plan, channel: await applyMove(fleet, plan) };
 }
 
 /**
  * When another write comes between, it goes back to the same revision again. Also when the lease was lost while its own
  * write was under way: a sync may have given clusters routings that the rollback has no pins for.
  */
-async function rollBack(fleet: Fleet, intent: Intent & { readonly kind: 'rollback' }): Promise<MovePlan> {
+async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
   // Taking the lease stops a running sync. A rollback that cannot work, such as one with a mistyped channel, must fail
   // before that.
   requireSigner(fleet);
   await planMove(fleet, intent);
 
-  let { to } = intent;
-  let done: MovePlan | undefined;
-  const once = async (held: Fleet): Promise<MovePlan> => {
-    // Whoever has moved the channel since has seen the rollback.
-    if (done && (await readChannel(held.store, intent.channel))?.channel.revision !== done.channel.revision)
-      return done;
-    const plan = await planMove(held, { ...intent, to });
-    to = plan.restored?.revision;
-    done = { ...plan, channel: await applyMove(held, plan) };
+  let targetRevision = intent.to;
+  let written: MovePlan | undefined;
+
+  const attempt = async (held: Fleet): Promise<MovePlan> => {
+    if (written) {
+      const stored = await readChannel(held.store, intent.channel);
+      // Whoever has moved the channel since has seen the rollback.
+      if (stored?.channel.revision !== written.channel.revision) return written;
+    }
+
+    const plan = await planMove(held, { ...intent, to: targetRevision });
+    targetRevision = plan.restored?.revision;
+    written = { ...plan, channel: await applyMove(held, plan) };
+
     await held.requireLease();
-    return done;
+    return written;
   };
 
-  const plan = await retry(() => withLease(fleet, 'rollback', once), {
+  const plan = await retry(() => withLease(fleet, 'rollback', attempt), {
     attempts: MOST_ATTEMPTS,
     isRetryable: (error) => error instanceof Overtaken,
   });
 
   // After the write, because a rollback never waits for a function that hangs.
-  const [needed, read] = [channelFormatOf(plan.channel), plan.channel.bundleFormat && (await formatOfFunction(fleet))];
-  if (typeof read === 'number' && read < needed)
-    throw new InputError(
-      `${intent.channel} was rolled back, but the function is older than its policies, and cannot read them: deploy the newer function, or roll back further`,
-    );
+  await requireReadableByFunction(fleet, intent.channel, plan);
   return plan;
+}
+
+async function requireReadableByFunction(fleet: Fleet, name: string, { channel }: MovePlan): Promise<void> {
+  if (!channel.bundleFormat) return;
+
+  const newestReadable = await formatOfFunction(fleet);
+  if (typeof newestReadable === 'number' && newestReadable < channelFormatOf(channel))
+    throw new InputError(
+      `${name} was rolled back, but the function is older than its policies, and cannot read them: deploy the newer function, or roll back further`,
+    );
 }

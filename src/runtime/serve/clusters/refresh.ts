@@ -32,49 +32,55 @@ export function createRefresh(parts: RefreshParts): Refresh {
   const { store, cache, head, now, loadOnce, peek, keep, onConfirmed } = parts;
   const prefetch = createPrefetch(parts);
 
-  const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> =>
-    loadOnce(`facts ${name} ${isEvicted}`, signal, async (own) => {
-      const held = peek(name);
-      const cluster = clusterOf(held);
-      if (!held || !cluster) return;
+  const loadSnapshot = async (name: string, isEvicted: boolean, signal: AbortSignal): Promise<void> => {
+    const held = peek(name);
+    const cluster = clusterOf(held);
+    if (!held || !cluster) return;
 
-      const factsReadAt = now();
-      const facts = await readFacts(
-        store,
-        cache,
-        name,
-        cluster,
-        isEvicted ? { ...held.facts, etag: '' } : held.facts,
-        own,
-      );
+    // Without an etag, the store sends the snapshot also if it has not changed.
+    const known = isEvicted ? { ...held.facts, etag: '' } : held.facts;
+    const factsReadAt = now();
+    const facts = await readFacts(store, cache, name, cluster, known, signal);
 
-      const latest = peek(name);
-      // Reads can overlap, and the one that began last has the newest snapshot. Another document can trust other keys.
-      const isNewest = latest?.facts === held.facts || (latest && factsCheckedAt(latest) <= factsReadAt);
-      if (facts && isNewest && latest?.document?.etag === held.document?.etag)
-        keep(name, { ...latest, facts, factsReadAt });
-    }).catch(() => undefined);
+    const latest = peek(name);
+    if (!facts || !latest) return;
+
+    // Reads can overlap, and the one that began last has the newest snapshot.
+    const isNewest = latest.facts === held.facts || factsCheckedAt(latest) <= factsReadAt;
+    // Another document of the cluster can trust other keys than those that verified this snapshot.
+    const hasSameDocument = latest.document?.etag === held.document?.etag;
+    if (isNewest && hasSameDocument) keep(name, { ...latest, facts, factsReadAt });
+  };
+
+  /** Callers at the same time share one read. After a failure the state stays as it is, and grows older. */
+  const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> => {
+    const key = `facts ${name} ${isEvicted}`;
+    return loadOnce(key, signal, (own) => loadSnapshot(name, isEvicted, own)).catch(() => undefined);
+  };
 
   return {
     async confirm(name, maxAgeMs, budgetMs) {
       const held = peek(name);
       if (!held || head.confirmedAt(held) === undefined) return undefined;
 
-      const oldest = now() - maxAgeMs;
+      const mustBeFreshAt = now() - maxAgeMs;
       const signal = after(budgetMs);
+
       // Whoever sends snapshots may write nothing else, so the head says nothing about them.
-      const others = prefetch(name, maxAgeMs, budgetMs);
-      // What is read together is due together the next time.
-      const ageMs = others ? 0 : maxAgeMs;
-      const own = factsCheckedAt(held) < now() - ageMs && readSnapshot(name, signal);
-      await Promise.all([head.refresh(ageMs, signal), own, others]);
+      const otherSnapshots = prefetch(name, maxAgeMs, budgetMs);
+      // With those of other clusters, this one and the head are read early. All are then due together the next time.
+      const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;
+      const isSnapshotDue = factsCheckedAt(held) < now() - allowedAgeMs;
+      const ownSnapshot = isSnapshotDue ? readSnapshot(name, signal) : undefined;
+      await Promise.all([head.refresh(allowedAgeMs, signal), ownSnapshot, otherSnapshots]);
 
       const latest = peek(name);
       const confirmedAt = latest && head.confirmedAt(latest);
       if (confirmedAt === undefined) return undefined;
 
       const state = keep(name, { ...latest, confirmedAt });
-      if ((freshAt(state) ?? 0) < oldest) return undefined;
+      if ((freshAt(state) ?? 0) < mustBeFreshAt) return undefined;
+
       onConfirmed(name);
       return state;
     },
