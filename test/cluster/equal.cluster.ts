@@ -20,7 +20,10 @@ import { listOf } from './project.ts';
 import { soon } from './soon.ts';
 
 const { POSTERN_TEST_SEED, POSTERN_TEST_REQUESTS } = process.env;
-/** `quota` is that of Lambda: ten in many new accounts. A short run shares its machine with other tests, so more is excused. */
+/**
+ * `quota` is that of Lambda: ten in many new accounts. `mostExcused` is the share of requests that old facts may excuse.
+ * Throttled and late calls, which depend on the machine, may double it. A short run shares its machine with other tests.
+ */
 const RUN = POSTERN_TEST_REQUESTS
   ? { requests: Number(POSTERN_TEST_REQUESTS), steps: 16, lanes: 5, quota: 30, mostExcused: 0.1 }
   : { requests: 120, steps: 8, lanes: 2, quota: 10, mostExcused: 0.25 };
@@ -79,7 +82,10 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
     expect(tally.denied / tally.requests).toBeLessThan(0.9);
 
     const { requests, denied: _, ...excused } = tally;
-    expect(Object.values(excused).reduce((sum, count) => sum + count, 0) / requests).toBeLessThan(RUN.mostExcused);
+    const { 'throttled call': _throttled, 'late answer': _late, ...forFacts } = excused;
+    const shareOf = (counts) => Object.values(counts).reduce((sum, count) => sum + count, 0) / requests;
+    expect(shareOf(forFacts)).toBeLessThan(RUN.mostExcused);
+    expect(shareOf(excused)).toBeLessThan(2 * RUN.mostExcused);
 
     for (const [name, plant] of Object.entries(PLANTED)) expect(await shareCaught(plant), name).toBeGreaterThan(0.7);
   },

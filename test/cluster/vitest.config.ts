@@ -26,6 +26,7 @@ const LONGEST = [
     'exceptions',
   ],
   ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
+  'odd-objects',
   ...['prefilter-fleet', 'gitops', 'oracle', 'upgrade'],
 ];
 
