@@ -333,6 +333,14 @@ describe('a scan that is cut short is marked so:', () => {
     await isPartial({ code: 'forbidden', what: 'pods' });
   });
 
+  it("not a refused list of an operator's resource, which only a rule for all resources matches", async () => {
+    prod.put(object('Widget', 'one'));
+    await world.sync([policy('any', undefined, { resources: ['*'] })]);
+
+    failPages(new ClusterError('forbidden', 'no'), ({ served }) => ['widgets', 'pods'].includes(served.resource));
+    await isPartial({ code: 'forbidden', what: 'pods' });
+  });
+
   it('a list whose token has expired', async () => {
     prod.put(...maps(30));
     await world.sync([policy('maps')]);

@@ -104,3 +104,16 @@ it.each([
     expect([token === old.token, key === old.key]).toEqual([false, false]);
   },
 );
+
+it('a project with a new URL and no store knows its cluster by the tokens in Git', async () => {
+  const team = await exportedFleet();
+  await team.join();
+  await team.sync(STRICT);
+  await team.apply();
+
+  const moved = { ...team.world.project, url: 'https://moved.test' };
+  const warningFor = (project) => otherOwnerWarning(project, team.prod.client, 'prod');
+
+  expect(await warningFor(moved)).toBeUndefined();
+  expect(await warningFor({ ...moved, clusters: {} })).toContain('calls https://postern.test');
+});

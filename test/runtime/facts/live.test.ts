@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Needs, ParamNeed } from '#engine/policy';
 import { type ApiCall, createLiveCache, liveSource } from '#runtime/facts';
+import { liveSources } from '#runtime/serve/decide/fact-sources.ts';
 
 const needs = (some: Partial<Needs>): Needs => ({ kind: 'needs', namespaces: [], params: [], access: [], ...some });
 const param = (need: Partial<ParamNeed>): Needs =>
@@ -167,3 +168,20 @@ it.each(['{}', '{"status": {"allow'])('the answer %s to an access review is no d
   const { source } = server({ [REVIEWS]: [201, body] });
   await expect(source().answer(access({ path: '/metrics' }))).rejects.toThrow('has no decision');
 });
+
+it.each(['server', 'certificate', 'token'])(
+  'a cluster with another %s gets a new connection and cache',
+  async (field) => {
+    const connect = vi.fn(() => async () => ({ status: 200, text: JSON.stringify(shop) }));
+    const sources = liveSources(connect, () => 1000);
+    const ask = (facts) => sources('prod', facts, 4000, {}).answer(needs({ namespaces: ['shop'] }));
+    const first = { source: 'live', server: 'https://one.test', certificate: 'one', token: 'one' };
+
+    await ask(first);
+    await ask({ ...first });
+    expect(connect).toHaveBeenCalledTimes(1);
+
+    await ask({ ...first, [field]: 'https://other.test' });
+    expect(connect).toHaveBeenCalledTimes(2);
+  },
+);
