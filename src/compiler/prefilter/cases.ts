@@ -128,7 +128,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const request = {
     subResource: subresource ? fixed(subresource) : optional(NOTHING),
     kind: required(withFields(KIND, { kind: fixed(kind.kind) })),
-    resource: required(withFields(RESOURCE, { resource: fixed(resource), group: fixed(group) })),
+    resource: resourceField(group, resource),
     ...(row.namespaced ? { namespace: required(NAME) } : {}),
   };
   const version = parseApiVersion(kind.apiVersion)?.version ?? '';
@@ -166,7 +166,13 @@ function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
     kind: optional(STRING),
     metadata: optional(orNull(METADATA)),
   });
-  return { ...place, family: place.resource ? '' : '*', roots: rootsOf(place.operation, object, {}, true) };
+  const { operation, group, resource } = place;
+  const request = group === undefined || resource === undefined ? {} : { resource: resourceField(group, resource) };
+  return { ...place, family: resource ? '' : '*', roots: rootsOf(operation, object, request, true) };
+}
+
+function resourceField(group: string, resource: string): Field {
+  return required(withFields(RESOURCE, { resource: fixed(resource), group: fixed(group) }));
 }
 
 const NAME: Shape = { ...STRING, isSmall: true };
