@@ -121,6 +121,7 @@ it('the reference has every field of postern.yaml, and the JSON of every command
 const LINTED = [
   ...readdirSync(join(root, 'src/authoring/lint/traps')).map((name) => `src/authoring/lint/traps/${name}`),
   'src/authoring/lint/exception-reach.ts',
+  'src/authoring/lint/own-work.ts',
   'src/authoring/lint/stale-roots.ts',
   'src/compiler/compile/attestors/slips.ts',
   'src/compiler/compile/lookups/lookups.ts',

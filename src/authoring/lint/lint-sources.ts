@@ -7,6 +7,7 @@ import type { Diagnostic, Source } from '#engine/diagnostics';
 import { forgottenContainers } from './exception-conditions.ts';
 import { exceptionReach } from './exception-reach.ts';
 import { expiredExceptions, fleetSlips } from './fleet-slips.ts';
+import { stoppedOwnWork } from './own-work.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
 import { type FilteringCluster, unfilteredBindings } from './unfiltered.ts';
@@ -60,6 +61,7 @@ export function lintAll(
     ...others.flatMap(forgottenContainers),
     ...(compiled.compiled ? unfilteredBindings(others, compiled.compiled, filtering, now) : []),
     ...(compiled.compiled ? exceptionReach(others, compiled.compiled) : []),
+    ...(compiled.compiled ? stoppedOwnWork(others, compiled.compiled, now) : []),
     ...fleetSlips(others, declared),
     ...staleRoots(others, compiled.compiled?.attestors ?? [], now),
     ...expiredExceptions(others, compiled.compiled?.exceptions ?? [], now),

@@ -1,0 +1,107 @@
+/**
+ * Finds policies that deny what Kubernetes does by itself. No manifest shows these requests, so neither `check` nor a
+ * test meets them, and a controller that is denied only retries in silence. The policies are run on each of them.
+ */
+import { assumedCluster, buildRequest, kindsOf } from '#authoring/simulate';
+import type { PolicyDocument } from '#compiler/compile';
+import type { Diagnostic } from '#engine/diagnostics';
+import type { AdmissionRequest } from '#engine/kubernetes';
+import {
+  admit,
+  type CompiledPolicies,
+  type CompiledValidatingPolicy,
+  loadPolicies,
+  NO_FACTS,
+  type Outcome,
+  type Phase,
+  viewOf,
+  withoutGroups,
+} from '#engine/policy';
+import { unbounded } from '#engine/values';
+import { OWN_NAMESPACE, OWN_REQUESTS, type OwnRequest } from './own-requests.ts';
+
+/** `now` decides which exceptions hold. */
+export function stoppedOwnWork(
+  documents: readonly PolicyDocument[],
+  compiled: CompiledPolicies,
+  now: number,
+): readonly Diagnostic[] {
+  const view = viewOf(withoutGroups(compiled), { now });
+  const denying = view.validating.map(denyingEverywhere).filter(({ bindings }) => bindings.length > 0);
+  if (denying.length === 0) return [];
+
+  // A mutation can repair what a controller writes.
+  const mutate = runnerOf({ ...view, validating: [] }, 'mutate');
+  const kinds = kindsOf({});
+  const requests = OWN_REQUESTS.map((own) => {
+    const request = buildRequest(own.request, kinds);
+    return { own, request: { ...request, object: mutate(request)?.object ?? request.object ?? null } };
+  });
+
+  return denying.flatMap((policy) => {
+    const validate = runnerOf({ ...view, validating: [policy], mutating: [] }, 'validate');
+    const stopped = requests
+      .filter(({ own, request }) => isJudgeable(own, policy) && validate(request)?.verdict.allowed === false)
+      .map(({ own }) => own);
+
+    const document = documents.find(({ kind, name }) => kind === 'ValidatingAdmissionPolicy' && name === policy.name);
+    return document ? diagnosticsOf(document, stopped) : [];
+  });
+}
+
+/** With only its bindings that deny, for any namespace: one that they select needs Kubernetes' work too. */
+function denyingEverywhere(policy: CompiledValidatingPolicy): CompiledValidatingPolicy {
+  const anywhere = <Match extends { readonly namespaceSelector?: unknown }>(match: Match): Match => ({
+    ...match,
+    namespaceSelector: {},
+  });
+  const bindings = policy.bindings
+    .filter(({ validationActions }) => validationActions.includes('Deny'))
+    .map((binding) => ({
+      ...binding,
+      ...(binding.matchResources && { matchResources: anywhere(binding.matchResources) }),
+    }));
+
+  return {
+    ...policy,
+    bindings,
+    ...(policy.matchConstraints && { matchConstraints: anywhere(policy.matchConstraints) }),
+  };
+}
+
+/** The function gives `undefined` if the policies need a fact, such as a param of the cluster or a look-up. */
+function runnerOf(compiled: CompiledPolicies, phase: Phase): (request: AdmissionRequest) => Outcome | undefined {
+  const policies = loadPolicies(compiled, { lazy: true });
+  const facts = assumedCluster({ params: new Map() }).atHand?.(OWN_NAMESPACE) ?? NO_FACTS;
+
+  return (request) => {
+    const answer = 'error' in policies ? undefined : admit(policies, phase, request, facts, unbounded());
+    return answer?.kind === 'outcome' ? answer : undefined;
+  };
+}
+
+/** Where people choose the labels, a policy about labels can be met. */
+function isJudgeable({ hasChosenLabels }: OwnRequest, { validations, variables }: CompiledValidatingPolicy): boolean {
+  return (
+    !hasChosenLabels || ![...validations, ...variables].some(({ expression }) => /\blabels\b/.test(expression.source))
+  );
+}
+
+function diagnosticsOf(document: PolicyDocument, [first, ...others]: readonly OwnRequest[]): readonly Diagnostic[] {
+  if (!first) return [];
+  const rest = others.length > 0 ? `; it also denies ${others.map(({ what }) => what).join(', ')}` : '';
+
+  return [
+    {
+      severity: 'warning',
+      code: 'stops-kubernetes',
+      message: `this denies ${first.what}, so ${first.harm}${rest}`,
+      help: `match fewer resources, or exempt Kubernetes with the matchCondition \`${NOT_BY_KUBERNETES}\``,
+      field: 'spec.matchConstraints',
+      span: document.span(['spec', 'matchConstraints']),
+    },
+  ];
+}
+
+/** Controllers act as service accounts of kube-system, or all as one user. */
+const NOT_BY_KUBERNETES = "!request.userInfo.username.matches('^system:(serviceaccount:kube-system:|kube-|node:)')";
