@@ -9,7 +9,7 @@ metadata:
     postern/standards: SOC 2 A1.2
     postern/kubernetes: "1.30"
     postern/denied: "a Pod without an owner"
-    postern/instead: "a Deployment with one replica"
+    postern/instead: "a Deployment"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -22,7 +22,10 @@ spec:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system'])"
   validations:
-  - expression: size(object.metadata.?ownerReferences.orValue([])) > 0 || object.spec.restartPolicy != 'Always'
+  # Velero restores a Pod without its owner, and writes the files of its volumes through it. Its controller adopts it later.
+  - expression: >-
+      size(object.metadata.?ownerReferences.orValue([])) > 0 || object.spec.restartPolicy != 'Always' ||
+      'velero.io/restore-name' in object.metadata.?labels.orValue({})
     messageExpression: >-
       'Pod ' + object.metadata.name + ': it has no owner, so nothing replaces it, write a Deployment, or ' +
       'restartPolicy Never for a task'

@@ -32,7 +32,13 @@ spec:
       .map(field, 'PodDisruptionBudget ' + object.metadata.name + ': ' + field + ' is ' + string(object.spec[field]) +
         ', so no node can be drained, write maxUnavailable 1')
   validations:
-  - expression: size(variables.violations) == 0
+  - expression: "size(variables.violations) == 0 // check: no-eviction"
     messageExpression: variables.violations.join('; ')
     message: a PodDisruptionBudget must let at least one Pod go
+    reason: Forbidden
+  - expression: "has(object.spec.minAvailable) || has(object.spec.maxUnavailable) // check: empty-budget"
+    messageExpression: >-
+      'PodDisruptionBudget ' + object.metadata.name +
+      ': it has neither minAvailable nor maxUnavailable, so no node can be drained, write maxUnavailable 1'
+    message: a PodDisruptionBudget must say how many Pods may go
     reason: Forbidden

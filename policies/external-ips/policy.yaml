@@ -9,7 +9,7 @@ metadata:
     postern/standards: CVE-2020-8554
     postern/kubernetes: "1.30"
     postern/denied: "externalIPs: [203.0.113.7]"
-    postern/instead: "type: LoadBalancer"
+    postern/instead: an Ingress for the Service
 spec:
   failurePolicy: Fail
   paramKind:
@@ -32,7 +32,7 @@ spec:
     expression: >-
       object.spec.?externalIPs.orValue([])
       .filter(ip, !(ip in variables.allowed) && !(ip in oldObject.?spec.?externalIPs.orValue([])))
-      .map(ip, 'Service ' + object.metadata.name + ': externalIPs has ' + ip + ', remove it and use type LoadBalancer')
+      .map(ip, 'Service ' + object.metadata.name + ': externalIPs has ' + ip + ', remove it and use an Ingress')
   validations:
   - expression: size(variables.violations) == 0
     messageExpression: variables.violations.join('; ')

@@ -22,6 +22,9 @@ spec:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system'])"
   variables:
+  - name: takeAll
+    # The `matchExpressions` that every namespace fits. Each has the label with its name.
+    expression: "[[], [{'key': 'kubernetes.io/metadata.name', 'operator': 'Exists'}]]"
   - name: open
     # The new and changed listeners that take all routes.
     expression: >-
@@ -29,7 +32,7 @@ spec:
         (l.?allowedRoutes.?namespaces.?from.orValue('Same') == 'All' ||
           (l.?allowedRoutes.?namespaces.?from.orValue('Same') == 'Selector' &&
           size(l.allowedRoutes.namespaces.?selector.?matchLabels.orValue({})) == 0 &&
-          size(l.allowedRoutes.namespaces.?selector.?matchExpressions.orValue([])) == 0)) &&
+          l.allowedRoutes.namespaces.?selector.?matchExpressions.orValue([]) in variables.takeAll)) &&
         (oldObject == null || !(l in oldObject.?spec.?listeners.orValue([]))),
         'listener ' + l.name + ': allowedRoutes takes all namespaces, write from Same, or a Selector with labels')
   - name: sets
@@ -38,7 +41,7 @@ spec:
     expression: >-
       variables.sets.?from.orValue('None') == 'All' || (variables.sets.?from.orValue('None') == 'Selector' &&
         size(variables.sets.?selector.?matchLabels.orValue({})) == 0 &&
-        size(variables.sets.?selector.?matchExpressions.orValue([])) == 0)
+        variables.sets.?selector.?matchExpressions.orValue([]) in variables.takeAll)
   validations:
   - expression: "size(variables.open) == 0 // check: routes"
     messageExpression: variables.open.join('; ')

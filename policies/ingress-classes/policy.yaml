@@ -43,7 +43,17 @@ spec:
         'Ingress ' + object.metadata.name + ': the class ' + class + ' is not for the namespace ' +
         request.namespace + ', write another ingressClassName')
   validations:
-  - expression: size(variables.violations) == 0
+  - expression: "size(variables.violations) == 0 // check: class"
     messageExpression: variables.violations.join('; ')
     message: this class of Ingress is not for this namespace
+    reason: Forbidden
+  # Kubernetes gives the default class only to a new Ingress. One that loses its class is left to the controller that serves
+  # those without one, and that can be a class which is not for this namespace.
+  - expression: |-
+      // check: removed-class
+      variables.classes.exists(class, class != '') || variables.before.all(class, class == '') ||
+      params.?data.orValue({}).all(class, request.namespace in params.data[class].split('\n'))
+    messageExpression: >-
+      'Ingress ' + object.metadata.name + ': without its class it is served by the default one, write its ingressClassName again'
+    message: an Ingress must keep a class
     reason: Forbidden

@@ -39,17 +39,29 @@ spec:
   - name: domains
     expression: params.?data.orValue({})
   - name: violations
-    # A domain that nobody lists is free. A wildcard takes the domains below it.
+    # A domain that nobody lists is free. The entry for a host or for its parent overrides shorter ones. A wildcard takes the
+    # domains below it.
     expression: >-
       variables.hosts.filter(host, !(host in variables.before) && (
         variables.domains.exists(domain, (host == domain || host.endsWith('.' + domain)) &&
-          !(request.namespace in variables.domains[domain].split('\n'))) ||
+          !(request.namespace in variables.domains[domain].split('\n'))) &&
+        !(request.namespace in variables.domains[?host].or(variables.domains[?host.replace(host.split('.')[0] + '.', '', 1)])
+          .orValue('').split('\n')) ||
         host.startsWith('*') && variables.domains.exists(domain, domain.endsWith(host.substring(1)) &&
           !(request.namespace in variables.domains[domain].split('\n')))))
       .map(host, 'Ingress ' + object.metadata.name + ': the host ' + host + ' belongs to another namespace, write ' +
         'another one')
   validations:
-  - expression: size(variables.violations) == 0
+  - expression: "size(variables.violations) == 0 // check: hosts"
     messageExpression: variables.violations.join('; ')
     message: the host belongs to another namespace
+    reason: Forbidden
+  # Some controllers serve a certificate for its hosts even without a rule. Many Ingresses share one with a wildcard, which passes.
+  - expression: |-
+      // check: certificates
+      size(variables.domains) == 0 || object.?spec.?tls.orValue([]).all(t, t.?hosts.orValue([]).all(host,
+        request.namespace in variables.domains[?host].orValue(request.namespace).split('\n'))) ||
+      object.spec.?tls == oldObject.?spec.?tls
+    messageExpression: "'Ingress ' + object.metadata.name + ': a host in tls belongs to another namespace, write another one'"
+    message: a host in tls belongs to another namespace
     reason: Forbidden

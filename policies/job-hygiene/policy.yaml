@@ -27,11 +27,11 @@ spec:
       ['ttlSecondsAfterFinished', 'concurrencyPolicy'].exists(field, object.spec[?field] != oldObject.spec[?field])
   variables:
   - name: leftovers
-    # A CronJob deletes its own Jobs, and Helm its hooks.
+    # A CronJob deletes its own Jobs, and Helm and Argo CD their hooks.
     expression: >-
       object.kind == 'Job' && !object.spec.?ttlSecondsAfterFinished.hasValue() &&
       !object.metadata.?ownerReferences.hasValue() &&
-      !object.metadata.?annotations.orValue({}).exists(key, key == 'helm.sh/hook') ?
+      !object.metadata.?annotations.orValue({}).exists(key, key in ['helm.sh/hook', 'argocd.argoproj.io/hook']) ?
         ['Job ' + object.metadata.name + ': ttlSecondsAfterFinished is not set, write after how many seconds it is ' +
         'deleted, such as 86400'] : []
   - name: pileUps

@@ -17,14 +17,25 @@ spec:
     - apiGroups: [""]
       apiVersions: ["v1"]
       operations: ["CREATE"]
-      resources: ["secrets"]
+      resources: ["secrets", "serviceaccounts/token"]
   matchConditions:
   - name: namespace-is-not-exempt
     expression: "!(request.namespace in ['kube-system'])"
+  # With live facts, the function reads the cluster with a token of this account.
+  - name: is-not-for-postern
+    expression: request.namespace != 'postern' || request.?name.orValue('') != 'postern-facts'
+  # The token of a projected volume ends with its Pod.
+  - name: is-not-bound-to-a-pod
+    expression: object.kind == 'Secret' || dyn(object).?spec.?boundObjectRef.?kind.orValue('') != 'Pod'
   validations:
-  - expression: object.?type.orValue('') != 'kubernetes.io/service-account-token'
+  - expression: "object.kind != 'Secret' || dyn(object).?type.orValue('') != 'kubernetes.io/service-account-token' // check: secrets"
     messageExpression: >-
       'Secret ' + object.metadata.name + ': its type is kubernetes.io/service-account-token, ' +
       'use `kubectl create token` or a projected volume, whose tokens expire'
     message: tokens of service accounts must expire
+    reason: Forbidden
+  # 604800 seconds are seven days.
+  - expression: "object.kind == 'Secret' || dyn(object).?spec.?expirationSeconds.orValue(0) <= 604800 // check: duration"
+    messageExpression: "'ServiceAccount ' + request.name + ': the token would hold for more than 7 days, write a --duration of at most 168h'"
+    message: tokens of service accounts must expire soon
     reason: Forbidden

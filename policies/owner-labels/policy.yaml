@@ -21,7 +21,7 @@ spec:
       apiVersions: ["v1"]
       operations: ["UPDATE"]
       # Their subresources can change labels too.
-      resources: ["namespaces", "namespaces/status", "namespaces/finalize"]
+      resources: ["namespaces", "namespaces/status", "namespaces/finalize", "services"]
     - apiGroups: ["apps"]
       apiVersions: ["v1"]
       operations: ["UPDATE"]

@@ -9,7 +9,7 @@ metadata:
     postern/standards: SOC 2 CC6.1
     postern/kubernetes: "1.30"
     postern/denied: "env: [{name: DB_PASSWORD, value: hunter2}]"
-    postern/instead: "env: [{name: DB_PASSWORD, valueFrom: {secretKeyRef: ...}}]"
+    postern/instead: "volumes: [{secret: {secretName: ...}}]"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -61,7 +61,7 @@ spec:
     expression: >-
       variables.found.map(f, size(f.names) > 0,
         'container ' + f.container + ': the value of env ' + f.names.join(', ') +
-        ' is in plain text, put it into a Secret and write valueFrom')
+        ' is in plain text, put it into a Secret and mount that as a file')
   validations:
   - expression: size(variables.violations) == 0
     messageExpression: variables.violations.join('; ')

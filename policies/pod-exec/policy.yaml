@@ -36,7 +36,7 @@ spec:
   validations:
   - expression: request.userInfo.?groups.orValue([]).exists(group, group in variables.groups)
     messageExpression: >-
-      'Pod ' + request.name + ': you may not run commands in it, use `kubectl logs`, or join ' +
+      'Pod ' + request.name + ': you may not run commands in it, use `kubectl logs`, or ask a member of ' +
       'one of the groups ' + variables.groups.filter(group, group != '').join(', ')
     message: only listed groups may run commands in Pods
     reason: Forbidden

@@ -9,7 +9,7 @@ metadata:
     postern/standards: SOC 2 CC6.1
     postern/kubernetes: "1.30"
     postern/denied: "securityContext: {privileged: true}"
-    postern/instead: "securityContext: {capabilities: {add: [NET_ADMIN]}}"
+    postern/instead: "securityContext: {privileged: false}"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -60,6 +60,6 @@ spec:
   - expression: size(variables.privileged) == 0
     messageExpression: >-
       'privileged containers are not allowed: ' + variables.privileged.join(', ') +
-      ', remove privileged and add the capabilities that are needed'
+      ', remove privileged'
     message: privileged containers are not allowed
     reason: Forbidden

@@ -28,10 +28,10 @@ spec:
     expression: >-
       [object.spec.template.spec, oldObject.?spec.?template.?spec.orValue({})]
       .map(spec, spec.?containers.orValue([]) + spec.?initContainers.orValue([]).filter(c, has(c.restartPolicy)))
-      .map(running, running.map(c, size(c.?ports.orValue([])) > 0 && !running.exists(any, has(any.readinessProbe)), c.name))
+      .map(running, running.exists(c, has(c.readinessProbe)) ? [] : running.map(c, size(c.?ports.orValue([])) > 0, c.name))
   - name: violations
     expression: >-
-      variables.unprobed[0].map(name, !(name in variables.unprobed[1]),
+      size(variables.unprobed[1]) > 0 ? [] : variables.unprobed[0].map(name,
         'container ' + name + ': it has ports and no readinessProbe, write one, so that requests wait until it is ready')
   validations:
   - expression: size(variables.violations) == 0

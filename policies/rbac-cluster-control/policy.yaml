@@ -26,7 +26,7 @@ spec:
     - apiGroups: ["rbac.authorization.k8s.io"]
       apiVersions: ["v1"]
       operations: ["CREATE", "UPDATE"]
-      resources: ["roles", "clusterroles"]
+      resources: ["roles", "clusterroles", "clusterrolebindings"]
   matchConditions:
   # Kubernetes writes its own roles.
   - name: not-by-kubernetes
@@ -42,8 +42,8 @@ spec:
   - name: rules
     # The new ones. Roles that are aggregated from others have null.
     expression: >-
-      object.?rules.orValue(null) == null ? [] :
-        object.rules.filter(r, oldObject.?rules.orValue(null) == null || !(r in oldObject.rules))
+      object.kind == 'ClusterRoleBinding' || dyn(object).?rules.orValue(null) == null ? [] :
+        dyn(object).rules.filter(r, dyn(oldObject).?rules.orValue(null) == null || !(r in dyn(oldObject).rules))
   # A Role gives no right to cluster-scoped resources, whatever its rules say.
   validations:
   - expression: |-
@@ -97,4 +97,28 @@ spec:
     messageExpression: >-
       object.kind + ' ' + object.metadata.name + ': it may create PersistentVolumes, and so mount any path of a node, allow persistentvolumeclaims'
     message: roles must not create PersistentVolumes
+    reason: Forbidden
+  # These built-in roles have such rules. Subjects that the binding had before may stay, and so may the API server of kubeadm.
+  - expression: |-
+      // check: built-in-roles
+      object.kind != 'ClusterRoleBinding' || !(dyn(object).roleRef.name in ['admin', 'edit', 'system:aggregate-to-edit', 'system:kubelet-api-admin']) ||
+      dyn(object).?subjects.orValue([]).all(s, s in dyn(oldObject).?subjects.orValue([]) ||
+        (s.kind == 'User' && s.name == 'kube-apiserver-kubelet-client'))
+    messageExpression: >-
+      'ClusterRoleBinding ' + object.metadata.name + ': with the role ' + dyn(object).roleRef.name +
+      ' it gives control of the cluster, write a Role with only what it needs'
+    message: this built-in role must not be bound for the whole cluster
+    reason: Forbidden
+  # Kubernetes fills an aggregated role with the rules of all roles that one of its selectors matches. The built-in roles with
+  # these rights have the labels below, and a selector without `matchLabels` can match any role.
+  - expression: |-
+      // check: aggregation
+      object.kind != 'ClusterRole' || !dyn(object).?aggregationRule.?clusterRoleSelectors.orValue([]).exists(s,
+        !has(s.matchLabels) || 'kubernetes.io/bootstrapping' in s.matchLabels ||
+        'rbac.authorization.k8s.io/aggregate-to-admin' in s.matchLabels ||
+        'rbac.authorization.k8s.io/aggregate-to-edit' in s.matchLabels) ||
+      dyn(object).?aggregationRule == dyn(oldObject).?aggregationRule
+    messageExpression: >-
+      'ClusterRole ' + object.metadata.name + ': its aggregationRule can take the rights of built-in roles, write matchLabels of your own'
+    message: ClusterRoles must not aggregate the rights of built-in roles
     reason: Forbidden

@@ -20,7 +20,7 @@ spec:
     - apiGroups: ["rbac.authorization.k8s.io"]
       apiVersions: ["v1"]
       operations: ["CREATE", "UPDATE"]
-      resources: ["clusterroles"]
+      resources: ["clusterroles", "clusterrolebindings"]
   matchConditions:
   # Kubernetes writes its own roles.
   - name: not-by-kubernetes
@@ -36,8 +36,8 @@ spec:
   - name: rules
     # The new ones. Roles that are aggregated from others have null.
     expression: >-
-      object.?rules.orValue(null) == null ? [] :
-        object.rules.filter(r, oldObject.?rules.orValue(null) == null || !(r in oldObject.rules))
+      object.kind == 'ClusterRoleBinding' || dyn(object).?rules.orValue(null) == null ? [] :
+        dyn(object).rules.filter(r, dyn(oldObject).?rules.orValue(null) == null || !(r in dyn(oldObject).rules))
   - name: verbs
     # With which the role reads all Secrets.
     expression: >-
@@ -47,9 +47,32 @@ spec:
         sets.intersects(r.verbs, [verb, '*']) &&
         size(r.?resourceNames.orValue([])) == 0))
   validations:
-  - expression: size(variables.verbs) == 0
+  - expression: "size(variables.verbs) == 0 // check: secrets"
     messageExpression: >-
       'ClusterRole ' + object.metadata.name + ': it may ' + variables.verbs.join(', ') +
       ' all secrets, write resourceNames, or a Role in the namespace that needs it'
     message: ClusterRoles must not read all Secrets
+    reason: Forbidden
+  # These built-in roles have such rules. Subjects that the binding had before may stay.
+  - expression: |-
+      // check: built-in-roles
+      object.kind != 'ClusterRoleBinding' || !(dyn(object).roleRef.name in ['admin', 'edit', 'system:aggregate-to-edit']) ||
+      dyn(object).?subjects.orValue([]).all(s, s in dyn(oldObject).?subjects.orValue([]))
+    messageExpression: >-
+      'ClusterRoleBinding ' + object.metadata.name + ': with the role ' + dyn(object).roleRef.name +
+      ' it reads all Secrets, write a Role with only what it needs'
+    message: this built-in role must not be bound for the whole cluster
+    reason: Forbidden
+  # Kubernetes fills an aggregated role with the rules of all roles that one of its selectors matches. The built-in roles with
+  # these rights have the labels below, and a selector without `matchLabels` can match any role.
+  - expression: |-
+      // check: aggregation
+      object.kind != 'ClusterRole' || !dyn(object).?aggregationRule.?clusterRoleSelectors.orValue([]).exists(s,
+        !has(s.matchLabels) || 'kubernetes.io/bootstrapping' in s.matchLabels ||
+        'rbac.authorization.k8s.io/aggregate-to-admin' in s.matchLabels ||
+        'rbac.authorization.k8s.io/aggregate-to-edit' in s.matchLabels) ||
+      dyn(object).?aggregationRule == dyn(oldObject).?aggregationRule
+    messageExpression: >-
+      'ClusterRole ' + object.metadata.name + ': its aggregationRule can take the rights of built-in roles, write matchLabels of your own'
+    message: ClusterRoles must not aggregate the rights of built-in roles
     reason: Forbidden

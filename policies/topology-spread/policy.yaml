@@ -9,7 +9,7 @@ metadata:
     postern/standards: SOC 2 A1.2
     postern/kubernetes: "1.30"
     postern/denied: "replicas: 3 without topologySpreadConstraints"
-    postern/instead: "topologySpreadConstraints: [{topologyKey: topology.kubernetes.io/zone, ...}]"
+    postern/instead: "topologySpreadConstraints: [{topologyKey: topology.kubernetes.io/zone, labelSelector: ...}]"
 spec:
   failurePolicy: Fail
   paramKind:
@@ -26,17 +26,17 @@ spec:
     expression: "!(request.namespace in ['kube-system'])"
   variables:
   - name: isCrowded
-    # Now, and before an update.
+    # Now, and before an update. A constraint without a selector counts no Pods, so it spreads nothing.
     expression: >-
       [object.spec, oldObject.?spec.orValue({})].map(spec,
         spec.?replicas.orValue(0) >= int(params.?data.?replicas.orValue('3')) &&
-        size(spec.template.spec.?topologySpreadConstraints.orValue([])) == 0 &&
+        !spec.template.spec.?topologySpreadConstraints.orValue([]).exists(c, has(c.labelSelector)) &&
         size(spec.template.spec.?affinity.?podAntiAffinity.orValue({})) == 0)
   - name: violations
     expression: >-
       !variables.isCrowded[0] || variables.isCrowded[1] ? [] :
         [object.kind + ' ' + object.metadata.name + ': it has ' + string(object.spec.replicas) + ' replicas and no ' +
-        'topologySpreadConstraints, write one with the topologyKey topology.kubernetes.io/zone']
+        'topologySpreadConstraints, write one with the topologyKey topology.kubernetes.io/zone and a labelSelector']
   validations:
   - expression: size(variables.violations) == 0
     messageExpression: variables.violations.join('; ')

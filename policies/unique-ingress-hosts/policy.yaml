@@ -23,12 +23,15 @@ spec:
     expression: "!(request.namespace in ['kube-system'])"
   variables:
   - name: before
-    expression: oldObject.?spec.?rules.orValue([]).map(r, r.?host.orValue(''))
+    expression: >-
+      oldObject.?spec.?rules.orValue([]).map(r, r.?host.orValue('')) +
+      oldObject.?metadata.?annotations['nginx.ingress.kubernetes.io/server-alias'].orValue('').lowerAscii().findAll('[^, ]+')
   - name: added
     # A map, so that the cost of `in` does not grow with the number of hosts.
     expression: >-
-      object.?spec.?rules.orValue([]).map(r, r.?host.orValue('')).distinct()
-      .transformMapEntry(i, host, host != '' && !(host in variables.before), {host: true})
+      (object.?spec.?rules.orValue([]).map(r, r.?host.orValue('')) +
+        object.?metadata.?annotations['nginx.ingress.kubernetes.io/server-alias'].orValue('').lowerAscii().findAll('[^, ]+'))
+      .distinct().transformMapEntry(i, host, host != '' && !(host in variables.before), {host: true})
   - name: taken
     expression: >-
       resource.ListBy('networking.k8s.io/v1', 'ingresses', '', 'spec.rules[*].host', variables.added.map(host, host)).items

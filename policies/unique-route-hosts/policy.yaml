@@ -35,13 +35,19 @@ spec:
     expression: object.?spec.?hostnames.orValue([])
   - name: added
     expression: variables.hosts.filter(host, !(host in oldObject.?spec.?hostnames.orValue([])))
-  - name: routes
-    expression: >-
-      resource.ListByHost('gateway.networking.k8s.io/v1', 'httproutes', '', 'spec.hostnames[*]', variables.added).items +
-      resource.ListByHost('gateway.networking.k8s.io/v1', 'grpcroutes', '', 'spec.hostnames[*]', variables.added).items +
-      resource.ListByHost('gateway.networking.k8s.io/v1', 'tlsroutes', '', 'spec.hostnames[*]', variables.added).items
   - name: ingresses
     expression: resource.ListByHost('networking.k8s.io/v1', 'ingresses', '', 'spec.rules[*].host', variables.added).items
+  - name: plainRoutes
+    expression: >-
+      resource.ListByHost('gateway.networking.k8s.io/v1', 'httproutes', '', 'spec.hostnames[*]', variables.added).items +
+      resource.ListByHost('gateway.networking.k8s.io/v1', 'grpcroutes', '', 'spec.hostnames[*]', variables.added).items
+  - name: routes
+    # A cluster that serves TLSRoutes only in an alpha version cannot answer for them. So they are read only if the others
+    # do not decide.
+    expression: >-
+      variables.plainRoutes + ((variables.plainRoutes + variables.ingresses).exists(other,
+          other.metadata.namespace != request.namespace && !(other.metadata.namespace in variables.shared)) ? [] :
+        resource.ListByHost('gateway.networking.k8s.io/v1', 'tlsroutes', '', 'spec.hostnames[*]', variables.added).items)
   - name: theirs
     # The hosts of those objects in other namespaces that have a host in common with this route. In a shared namespace, wildcards and
     # the short-lived routes by which cert-manager proves a host reserve none.

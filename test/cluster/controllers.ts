@@ -8,8 +8,10 @@ export const CONTROLLERS_VERSION = '1.34';
 
 const START_TIMEOUT_MS = 120_000;
 
+type Flags = Readonly<Record<string, string>>;
+
 /** Resolves when the controllers work. As in a real cluster, each acts as its own ServiceAccount. `serverFlags` are the API server's. */
-export async function startWithControllers(serverFlags: Readonly<Record<string, string>> = {}): Promise<Cluster> {
+export async function startWithControllers(serverFlags: Flags = {}, controllerFlags: Flags = {}): Promise<Cluster> {
   const cluster = await startVersion(CONTROLLERS_VERSION, serverFlags);
   await cluster.start('kube-controller-manager', {
     kubeconfig: 'kubeconfig',
@@ -18,6 +20,7 @@ export async function startWithControllers(serverFlags: Readonly<Record<string, 
     'use-service-account-credentials': 'true',
     'kube-api-qps': '500',
     'kube-api-burst': '500',
+    ...controllerFlags,
   });
   const deadline = performance.now() + START_TIMEOUT_MS;
   while (!(await cluster.kubectl(['get', 'serviceaccount', 'default']).catch(() => ''))) {

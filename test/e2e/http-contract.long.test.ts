@@ -157,7 +157,7 @@ describe.each(platforms)('%s', { shuffle: false }, (name, start) => {
   it('denies with the status of the API server', async () => {
     const { response } = await ask('validate', { object: pod({ securityContext: { privileged: true } }) });
     const cause =
-      "ValidatingAdmissionPolicy 'privileged-containers' with binding 'privileged-containers' denied request: privileged containers are not allowed: app, remove privileged and add the capabilities that are needed";
+      "ValidatingAdmissionPolicy 'privileged-containers' with binding 'privileged-containers' denied request: privileged containers are not allowed: app, remove privileged";
     const message = `pods "web" is forbidden: ${cause}`;
     expect(response).toEqual({
       uid: '705ab4f5-6393-11e8-b7cc-42010a800002',

@@ -64,7 +64,7 @@ describe('postern add', () => {
     await writeFile(file('params.yaml'), 'mine');
     await writeFile(
       file('policy.yaml'),
-      (await readFile(file('policy.yaml'), 'utf8')).replace(', "deployments/scale"', ''),
+      (await readFile(file('policy.yaml'), 'utf8')).replace('"deployments/scale"', ''),
     );
     const { code, out } = await run('add', 'replicas', 'probes', '--to', folder);
     expect(code).toBe(2);

@@ -7,9 +7,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { draftsOfViolators, judgeFor } from '#authoring/check';
+import { dependsOnWriter } from '#authoring/check/writers.ts';
 import { compileExceptions } from '#compiler/compile/exceptions.ts';
 import { manifestOf } from '#compiler/manifest';
-import { checksOf, OTHER_CHECKS } from '#engine/policy';
+import { checkOf, checksOf, OTHER_CHECKS } from '#engine/policy';
 import { completed } from '../cluster/complete-object.ts';
 import { compile } from '../compiler/prefilter/judge.ts';
 import { shippedDenying } from '../compiler/prefilter/workloads.ts';
@@ -152,6 +153,13 @@ it('a draft admits its violator, and nothing worse than it says', async () => {
     'protect-crds',
     'protect-namespaces',
     'protect-pods-from-exec',
-    'protect-volumes',
   ]);
+});
+
+it('only policies about users depend on the writer, so an audit counts the violators of all others', () => {
+  const all = compile(shippedDenying(names));
+  const depending = all.validating.filter(({ name, validations }) =>
+    validations.every((validation) => dependsOnWriter(all, { policy: name, check: checkOf(validation) })),
+  );
+  expect(depending.map(({ name }) => name)).toEqual(['deprecated-apis', 'owner-labels', 'pod-exec']);
 });

@@ -8,19 +8,18 @@ import { postern } from '#apps/cli/postern.ts';
 import { readLibrary } from '#authoring/catalog/library.ts';
 import { parseCheckControls, parseControls } from '#authoring/catalog/standards.ts';
 import { admission } from '#authoring/check/checked-admission.ts';
-import { compileSources } from '#authoring/files/compile-sources.ts';
 import { readDocument } from '#authoring/files/read-document.ts';
 import { assumedCluster, simulate } from '#authoring/simulate';
-import { readTestCase, readTestFile, type TestCase } from '#authoring/testing/test-file.ts';
+import { readTestCase, type TestCase } from '#authoring/testing/test-file.ts';
 import { runTest } from '#authoring/testing/test-run.ts';
 import type { TestResult } from '#authoring/testing/test-suite.ts';
 import type { Outcome } from '#engine/policy';
-import { type Engine, loadEngine } from '#runtime/review';
+import type { Engine } from '#runtime/review';
 import { testIo } from '../apps/cli/fake-io.ts';
+import { load } from './load.ts';
 
 const root = fileURLToPath(new URL('../../policies', import.meta.url));
 const library = await readLibrary(testIo());
-const TESTS = 'test/tests.yaml';
 
 describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
   const folder = join(root, name);
@@ -40,6 +39,11 @@ describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
     expect(facts.kubernetes).toMatch(/^1\.\d\d$/);
     expect(readme.Why).toMatch(/\]\(https:/);
     expect(readFileSync(join(folder, 'README.md'), 'utf8').match(/^- /gm)).toHaveLength(5);
+  });
+
+  it('says so if kube-system is exempt', () => {
+    const isExempt = readFileSync(join(folder, 'policy.yaml'), 'utf8').includes("request.namespace in ['kube-system']");
+    expect(!isExempt || /amespaces in the (first )?condition/.test(readme.Exceptions)).toBe(true);
   });
 
   it('carries only controls that exist', () => {
@@ -81,8 +85,9 @@ describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
       for (const index of file.tests.keys()) {
         const test = readTestCase(file, index, simulate({}, []));
         const [message] = test.expect.violations ?? [];
-        const isDenied = message !== undefined && !onlyWarns(folder, test);
-        const warnings = isDenied ? [] : (test.expect.violations ?? []).map(() => `${name}-workloads`);
+        const suffix = warningBinding(folder, test);
+        const isDenied = message !== undefined && suffix === undefined;
+        const warnings = isDenied ? [] : (test.expect.violations ?? []).map(() => `${name}-${suffix}`);
         const effect = { allowed: !isDenied, warnings };
         expect([test.name, await runTest(engine, { ...test, expect: { ...test.expect, ...effect } })]).toEqual([
           test.name,
@@ -113,34 +118,21 @@ it('docs/reference/policies.md is what `npm run docs` makes of the folders', asy
   expect(readFileSync(join(root, '../docs/reference/policies.md'), 'utf8')).toBe(io.output());
 });
 
-/** The tests of a folder, and an engine with some of its files. Params are among them, unless the tests have their own. */
-async function load(folder: string, names: readonly string[]) {
-  const path = join(folder, TESTS);
-  const file = readTestFile(path, readDocument(path, readFileSync(path, 'utf8')));
-  const hasParams = file.policies.includes('..') && existsSync(join(folder, 'params.yaml'));
-  const { compiled } = await compileSources(
-    [...names, ...(file.images ? ['test/attestor.yaml.off'] : []), ...(hasParams ? ['params.yaml'] : [])].map(
-      (name) => ({
-        name,
-        text: readFileSync(join(folder, name), 'utf8'),
-      }),
-    ),
-  );
-  if (!compiled) throw new Error(`${folder} does not compile`);
-  return { engine: loadEngine(compiled), file };
-}
-
 async function mutated(engine: Engine, { request, cluster }: TestCase): Promise<Outcome> {
   const result = await admission(engine, request, assumedCluster(cluster), { phases: ['mutate'] });
   if (result.kind === 'undecided') throw new Error(result.message);
   return result.outcome;
 }
 
-/** Whether the README says that such a request is only warned about. */
-function onlyWarns(folder: string, { request: { resource, operation } }: TestCase): boolean {
-  const readme = readFileSync(join(folder, 'README.md'), 'utf8');
-  return (
-    resource.resource !== 'pods' &&
-    (readme.includes('Workloads are still') || (operation === 'UPDATE' && readme.includes('Updates of workloads')))
-  );
+/** The suffix of the binding that only warns about such a request, if the README says that one does. */
+function warningBinding(folder: string, { request: { resource, operation, object } }: TestCase): string | undefined {
+  const says = (words: string): boolean => readFileSync(join(folder, 'README.md'), 'utf8').includes(words);
+  const isOfHelm = object?.metadata?.labels?.['app.kubernetes.io/managed-by'] === 'Helm';
+  if (operation === 'UPDATE' && isOfHelm && says("Updates of Helm's objects")) return 'helm';
+
+  const isWarned =
+    says('Workloads are still') ||
+    (operation === 'UPDATE' && says('Updates of workloads')) ||
+    (resource.resource === 'statefulsets' && says('New StatefulSets are still'));
+  return resource.resource !== 'pods' && isWarned ? 'workloads' : undefined;
 }

@@ -9,6 +9,7 @@ import { completed } from '../cluster/complete-object.ts';
 import { judgeOf } from '../compiler/prefilter/judge.ts';
 import { varied } from '../fuzz/prefilter-requests.ts';
 import { random } from '../fuzz/random.ts';
+import { documentsOf } from './all-denying.ts';
 
 it.for(readdirSync('policies'))('%s calls exactly when it does something', (name) => {
   const { tests, params = [] } = parse(readFileSync(`policies/${name}/test/tests.yaml`, 'utf8'));
@@ -52,4 +53,15 @@ it('a Pod with many volumes gets a label or a new image without a call', () => {
   const callsFor = (object) =>
     judge.sent(buildRequest({ operation: 'UPDATE', object, oldObject: pod({}) }, kindsOf({}))).calls;
   expect([pod({ a: 'b' }), pod({}, '1')].map(callsFor)).toEqual([[], []]);
+});
+
+it('all policies on Deny fit into one configuration, with room for the shards that keep the stall short', () => {
+  const { compiled } = compilePolicies(readdirSync('policies').flatMap(documentsOf));
+  const { obstacles, diagnostics } = judgeOf(compiled, {
+    kubernetes: '1.34',
+    excludedNamespaces: ['kube-system', 'kube-node-lease'],
+  });
+
+  expect(obstacles.filter((reason) => !/`(?:resource\.|images\.|namespaceObject)/.test(reason))).toEqual([]);
+  expect(diagnostics.map(({ code }) => code)).not.toContain('slow-prefilter');
 });

@@ -44,3 +44,11 @@ tests:
     metadata: {name: web, namespace: kube-system}
     spec: {containers: [{name: app, image: "app:1"}]}
   expect: {allowed: true, violations: []}
+
+- name: a Pod that Velero restores
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: db-0, labels: {velero.io/restore-name: nightly-1}}
+    spec: {containers: [{name: app, image: "app:1"}]}
+  expect: {allowed: true, violations: []}

@@ -95,3 +95,55 @@ tests:
     roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "cluster-admin"}
     subjects: [{kind: Group, name: "system:authenticated"}]
   expect: {allowed: true, violations: []}
+
+- name: a role that aggregates built-in roles
+  object: &aggregated
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule: {clusterRoleSelectors: [{matchLabels: {kubernetes.io/bootstrapping: rbac-defaults}}]}
+  expect: {violations: ["ClusterRole operators: its aggregationRule can take the rights of built-in roles"]}
+
+- name: a selector that only excludes
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchExpressions: [{key: example.com/secret, operator: DoesNotExist}]
+  expect: {violations: ["its aggregationRule"]}
+
+- name: a role that aggregates by labels of its own, and the role view
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchLabels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
+      - matchLabels: {example.com/aggregate-to-operators: "true"}
+  expect: {allowed: true, violations: []}
+
+- name: an older aggregated role is changed
+  oldObject: *aggregated
+  object: *aggregated
+  expect: {allowed: true, violations: []}
+
+- name: the role admin for the whole cluster
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRoleBinding
+    metadata: {name: team}
+    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin}
+    subjects: [{kind: User, name: jane}]
+  expect: {violations: ["ClusterRoleBinding team: User jane gets admin"]}
+
+- name: the role view for the whole cluster
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRoleBinding
+    metadata: {name: team}
+    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
+    subjects: [{kind: User, name: jane}]
+  expect: {allowed: true, violations: []}

@@ -42,3 +42,12 @@ tests:
     metadata: {name: web}
     spec: {maxUnavailable: 00%}
   expect: {violations: ['maxUnavailable is 00%']}
+
+- name: neither field
+  object: &empty {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}}}}
+  expect: {violations: ["PodDisruptionBudget web: it has neither minAvailable nor maxUnavailable"]}
+
+- name: an update drops the only field
+  oldObject: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {maxUnavailable: 1}}
+  object: *empty
+  expect: {violations: ["it has neither"]}

@@ -276,3 +276,100 @@ tests:
       managedFields: [{manager: kubectl, operation: Update}]
     spec: {replicas: 1, selector: {matchLabels: {app: api}}, template: {metadata: {labels: {app: api}}}}
   expect: {violations: ["1 of 1 Pods"]}
+
+- name: an autoscaler whose minimum is all that the budget wants
+  object: &autoscaler
+    apiVersion: autoscaling/v2
+    kind: HorizontalPodAutoscaler
+    metadata: {name: web, namespace: shop}
+    spec: {minReplicas: 2, maxReplicas: 9, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}
+  expect: {violations: ["PodDisruptionBudget web: minAvailable is 2 of 2 Pods"]}
+
+- name: a lower minimum
+  oldObject: &higher
+    apiVersion: autoscaling/v2
+    kind: HorizontalPodAutoscaler
+    metadata: {name: web, namespace: shop}
+    spec: {minReplicas: 3, maxReplicas: 9, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}
+  object: *autoscaler
+  expect: {violations: ["2 of 2 Pods"]}
+
+- name: an autoscaler that keeps one Pod more
+  object: *higher
+  expect: {allowed: true, violations: []}
+
+- name: an older autoscaler scales down
+  params:
+  - *autoscaler
+  - &web
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, namespace: shop}
+    spec: {replicas: 9, selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}}}
+  - &budget
+    apiVersion: policy/v1
+    kind: PodDisruptionBudget
+    metadata: {name: web, namespace: shop}
+    spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}
+  resource: deployments
+  subResource: scale
+  oldObject: {apiVersion: autoscaling/v1, kind: Scale, metadata: {name: web, namespace: shop}, spec: {replicas: 9}}
+  object: {apiVersion: autoscaling/v1, kind: Scale, metadata: {name: web, namespace: shop}, spec: {replicas: 2}}
+  expect: {allowed: true, violations: []}
+
+- name: a budget for a workload that is at its peak
+  params: [*autoscaler, *web]
+  object: *budget
+  expect: {violations: ["2 of 2 Pods"]}
+
+- name: neither field
+  object:
+    apiVersion: policy/v1
+    kind: PodDisruptionBudget
+    metadata: {name: web, namespace: shop}
+    spec: {selector: {matchLabels: {app: web}}}
+  expect: {violations: ["it has neither minAvailable nor maxUnavailable"]}
+
+- name: a second budget for a workload
+  object: &second
+    apiVersion: policy/v1
+    kind: PodDisruptionBudget
+    metadata: {name: all, namespace: shop}
+    spec: {maxUnavailable: 1, selector: {}}
+  expect: {violations: ["the PodDisruptionBudgets all, web select the same Pods"]}
+
+- name: a budget that comes to select more
+  oldObject: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: all, namespace: shop}, spec: {maxUnavailable: 1}}
+  object: *second
+  expect: {violations: ["all, web select the same Pods"]}
+
+- name: a workload after its two budgets
+  params: [*budget, *second]
+  object: *web
+  expect: {violations: ["select the same Pods"]}
+
+- name: an older autoscaler gets another maximum
+  params: [*autoscaler, *web, *budget]
+  oldObject: *autoscaler
+  object:
+    apiVersion: autoscaling/v2
+    kind: HorizontalPodAutoscaler
+    metadata: {name: web, namespace: shop}
+    spec: {minReplicas: 2, maxReplicas: 20, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}
+  expect: {allowed: true, violations: []}
+
+- name: an older autoscaler gets a lower minimum
+  params: [*higher, *web, *budget]
+  oldObject: *higher
+  object: *autoscaler
+  expect: {violations: ["2 of 2 Pods"]}
+
+- name: a budget is no second one to itself
+  params: [*web, *budget]
+  oldObject: *budget
+  object:
+    apiVersion: policy/v1
+    kind: PodDisruptionBudget
+    metadata: {name: web, namespace: shop}
+    spec: {maxUnavailable: 1, selector: {}}
+  expect: {allowed: true, violations: []}

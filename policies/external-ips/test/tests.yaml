@@ -12,7 +12,7 @@ tests:
     kind: Service
     metadata: {name: web}
     spec: {externalIPs: [203.0.113.7], ports: [{port: 80}]}
-  expect: {violations: ["Service web: externalIPs has 203.0.113.7, remove it and use type LoadBalancer"]}
+  expect: {violations: ["Service web: externalIPs has 203.0.113.7, remove it and use an Ingress"]}
 
 - name: a new port of a Service that had the address
   oldObject: *claims

@@ -121,3 +121,32 @@ tests:
       listeners:
       - {name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}
   expect: {allowed: true, violations: []}
+
+- name: selectors that every namespace fits
+  object:
+    apiVersion: gateway.networking.k8s.io/v1
+    kind: Gateway
+    metadata: {name: edge, namespace: gateways}
+    spec:
+      gatewayClassName: example
+      allowedListeners:
+        namespaces: &all
+          from: Selector
+          selector:
+            matchExpressions: [{key: kubernetes.io/metadata.name, operator: Exists}]
+      listeners:
+      - {name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: *all}}
+  expect: {violations: ["listener http: allowedRoutes takes all namespaces", "allowedListeners takes all namespaces"]}
+
+- name: selectors that demand a label
+  object:
+    apiVersion: gateway.networking.k8s.io/v1
+    kind: Gateway
+    metadata: {name: edge, namespace: gateways}
+    spec:
+      gatewayClassName: example
+      allowedListeners:
+        namespaces: &some {from: Selector, selector: {matchExpressions: [{key: edge, operator: Exists}]}}
+      listeners:
+      - {name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: *some}}
+  expect: {allowed: true, violations: []}

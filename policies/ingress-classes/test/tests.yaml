@@ -89,3 +89,13 @@ tests:
     spec:
       ingressClassName: public
   expect: {allowed: true, violations: []}
+
+- name: an update drops the class
+  oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {ingressClassName: internal}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {}}
+  expect: {violations: ["Ingress web: without its class it is served by the default one"]}
+
+- name: the same where all classes are open
+  oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {ingressClassName: internal}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {}}
+  expect: {allowed: true, violations: []}

@@ -75,3 +75,51 @@ tests:
     metadata: {name: web, namespace: shop}
     spec: {rules: [{host: "*.example.com"}]}
   expect: {allowed: true, violations: []}
+
+- name: a certificate for the host of another namespace
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog}
+    spec: {rules: [{host: blog.example.com}], tls: [{hosts: [shop.example.com], secretName: mine}]}
+  expect: {violations: ["a host in tls belongs to another namespace"]}
+
+- name: an older Ingress keeps such a certificate
+  oldObject: &certified
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog}
+    spec: {tls: [{hosts: [shop.example.com], secretName: mine}]}
+  object: *certified
+  expect: {allowed: true, violations: []}
+
+- name: its own domain below that of another namespace
+  params: &nested
+  - apiVersion: v1
+    kind: ConfigMap
+    metadata: {name: ingress-hosts, namespace: kube-system}
+    data: {example.com: platform, shop.example.com: shop}
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: shop}
+    spec: {rules: [{host: shop.example.com}, {host: api.shop.example.com}, {host: www.example.com}]}
+  expect: {violations: ["/^Ingress web: the host www.example.com belongs[^;]*$/"]}
+
+- name: the owner of the shorter domain
+  params: *nested
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: platform}
+    spec: {rules: [{host: www.example.com}, {host: shop.example.com}]}
+  expect: {violations: ["/^Ingress web: the host shop.example.com belongs[^;]*$/"]}
+
+- name: a shared certificate with a wildcard
+  params: *nested
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: shop}
+    spec: {rules: [{host: shop.example.com}], tls: [{hosts: [shop.example.com, "*.example.com"], secretName: shared}]}
+  expect: {allowed: true, violations: []}

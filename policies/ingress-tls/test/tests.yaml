@@ -118,3 +118,16 @@ tests:
   oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: a.example.com}], tls: [{hosts: ["*.example.com"]}]}}
   object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: a.example.com}]}}
   expect: {violations: ["Ingress web: the host a.example.com is not encrypted, write it into tls.hosts"]}
+
+- name: the redirect is turned off
+  object: &unredirected
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, annotations: {nginx.ingress.kubernetes.io/ssl-redirect: "false"}}
+    spec: {tls: [{secretName: tls}], rules: [{host: example.com}]}
+  expect: {violations: ["Ingress web: with ssl-redirect false, nginx can also serve it over plain HTTP"]}
+
+- name: an older Ingress keeps that annotation
+  oldObject: *unredirected
+  object: *unredirected
+  expect: {allowed: true, violations: []}

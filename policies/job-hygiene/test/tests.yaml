@@ -85,3 +85,13 @@ tests:
           containers: [{name: app, image: "app:1"}]
           restartPolicy: Never
   expect: {violations: ['ttlSecondsAfterFinished is not set']}
+
+- name: a hook of Argo CD
+  object:
+    apiVersion: batch/v1
+    kind: Job
+    metadata:
+      name: migrate
+      annotations: {argocd.argoproj.io/hook: PreSync, argocd.argoproj.io/hook-delete-policy: HookSucceeded}
+    spec: {template: {spec: {restartPolicy: Never, containers: [{name: app, image: "app:1"}]}}}
+  expect: {allowed: true, violations: []}

@@ -95,3 +95,18 @@ tests:
       containers: [{name: app, image: "app:1"}]
       tolerations: [{key: node-pool, value: arm}, {key: node-pool, value: gpu, effect: NoExecute}]
   expect: {patched: {spec: {tolerations: [{}, {}, {}, {}, {value: gpu, effect: NoSchedule}]}}}
+
+- name: a Pod whose affinity requires another pool
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web, namespace: ml}
+    spec:
+      containers: [{name: app, image: "app:1"}]
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions: [{key: kubernetes.io/arch, operator: In, values: [arm64]}]
+            - matchExpressions: [{key: node-pool, operator: In, values: [cpu]}]
+  expect: {allowed: true, unchanged: true}

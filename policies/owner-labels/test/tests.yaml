@@ -37,3 +37,8 @@ tests:
     kind: Namespace
     metadata: {name: web, labels: {team: b}}
   expect: {violations: ['the label team']}
+
+- name: the owner of a Service
+  oldObject: {apiVersion: v1, kind: Service, metadata: {name: web, labels: {team: shop}}}
+  object: {apiVersion: v1, kind: Service, metadata: {name: web, labels: {team: blog}}}
+  expect: {violations: ["Service web: the label team cannot change"]}

@@ -22,7 +22,7 @@ tests:
     namespace: shop
     userInfo: {username: jane, groups: ["system:authenticated"]}
     object: {apiVersion: v1, kind: PodExecOptions, command: [sh]}
-  expect: {violations: ["Pod web: you may not run commands in it, use `kubectl logs`, or join one of the groups system:masters"]}
+  expect: {violations: ["Pod web: you may not run commands in it, use `kubectl logs`, or ask a member of one of the groups system:masters"]}
 
 - name: a user without groups
   request:

@@ -41,7 +41,7 @@ tests:
     - "/^Pod: securityContext.windowsOptions.hostProcess is true, remove it$/"
     - "/^container app: securityContext.privileged is true, remove it$/"
     - "/^container app: securityContext.capabilities.add has SYS_ADMIN, remove it$/"
-    - "/^container app: securityContext.procMount is Unmasked, remove it or set the hostUsers of the Pod to false$/"
+    - "/^container app: securityContext.procMount is Unmasked, remove it$/"
     - "/^container app: securityContext.seccompProfile.type is Unconfined, write RuntimeDefault$/"
     - "/^container app: securityContext.appArmorProfile.type is Unconfined, write RuntimeDefault; annotation container.apparmor.security.beta.kubernetes.io.app is unconfined, write runtime.default$/"
     - "/^container app: securityContext.seLinuxOptions has role admin, type spc_t, remove user and role and write the type container_t$/"

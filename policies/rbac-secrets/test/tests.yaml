@@ -88,3 +88,76 @@ tests:
     metadata: {name: web}
     rules: null
   expect: {allowed: true, violations: []}
+
+- name: the role edit for the whole cluster
+  object: &everywhere
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRoleBinding
+    metadata: {name: ci}
+    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}
+    subjects: [{kind: User, name: jane}]
+  expect: {violations: ["ClusterRoleBinding ci: with the role edit it reads all Secrets"]}
+
+- name: an older binding keeps its subjects
+  oldObject: *everywhere
+  object: *everywhere
+  expect: {allowed: true, violations: []}
+
+- name: the role view for the whole cluster
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRoleBinding
+    metadata: {name: ci}
+    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
+    subjects: [{kind: User, name: jane}]
+  expect: {allowed: true, violations: []}
+
+- name: a role that aggregates the role edit
+  object: &aggregated
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule: {clusterRoleSelectors: [{matchLabels: {rbac.authorization.k8s.io/aggregate-to-edit: "true"}}]}
+  expect: {violations: ["ClusterRole operators: its aggregationRule can take the rights of built-in roles"]}
+
+- name: a selector that only excludes
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchExpressions: [{key: example.com/secret, operator: DoesNotExist}]
+  expect: {violations: ["its aggregationRule"]}
+
+- name: a role that aggregates by labels of its own, and the role view
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchLabels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
+      - matchLabels: {example.com/aggregate-to-operators: "true"}
+  expect: {allowed: true, violations: []}
+
+- name: an older aggregated role is changed
+  oldObject: *aggregated
+  object: *aggregated
+  expect: {allowed: true, violations: []}
+
+- name: a role that aggregates the role admin
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule: {clusterRoleSelectors: [{matchLabels: {rbac.authorization.k8s.io/aggregate-to-admin: "true"}}]}
+  expect: {violations: ["its aggregationRule"]}
+
+- name: a role that aggregates all built-in roles
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule: {clusterRoleSelectors: [{matchLabels: {kubernetes.io/bootstrapping: rbac-defaults}}]}
+  expect: {violations: ["its aggregationRule"]}

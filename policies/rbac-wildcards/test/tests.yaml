@@ -83,3 +83,37 @@ tests:
     - {apiGroups: ["apps"], resources: ["*/scale"], verbs: ["get"]}
     - {nonResourceURLs: ["/*"], verbs: [get]}
   expect: {violations: ['/resources has.*nonResourceURLs has/']}
+
+- name: a role that aggregates built-in roles
+  object: &aggregated
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule: {clusterRoleSelectors: [{matchLabels: {kubernetes.io/bootstrapping: rbac-defaults}}]}
+  expect: {violations: ["ClusterRole operators: its aggregationRule can take the rights of built-in roles"]}
+
+- name: a selector that only excludes
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchExpressions: [{key: example.com/secret, operator: DoesNotExist}]
+  expect: {violations: ["its aggregationRule"]}
+
+- name: a role that aggregates by labels of its own, and the role view
+  object:
+    apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRole
+    metadata: {name: operators}
+    aggregationRule:
+      clusterRoleSelectors:
+      - matchLabels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
+      - matchLabels: {example.com/aggregate-to-operators: "true"}
+  expect: {allowed: true, violations: []}
+
+- name: an older aggregated role is changed
+  oldObject: *aggregated
+  object: *aggregated
+  expect: {allowed: true, violations: []}

@@ -39,3 +39,14 @@ tests:
   namespace: kube-system
   object: *bare
   expect: {allowed: true, violations: []}
+
+- name: a rollback by Helm removes the label
+  oldObject:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/name: web}}
+  object:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, labels: {app.kubernetes.io/managed-by: Helm}}
+  expect: {violations: ["lacks the labels app.kubernetes.io/name"]}

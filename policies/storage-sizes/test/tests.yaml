@@ -83,3 +83,22 @@ tests:
       accessModes: [ReadWriteOnce]
       resources: {requests: {storage: 5Ti}}
   expect: {violations: ['the class fast']}
+
+- name: Kubernetes gives an older claim the default class
+  user: system:serviceaccount:kube-system:persistent-volume-binder
+  oldObject: {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {resources: {requests: {storage: 200Gi}}}}
+  object: *big
+  expect: {allowed: true, violations: []}
+
+- name: the claims of a StatefulSet
+  object:
+    apiVersion: apps/v1
+    kind: StatefulSet
+    metadata: {name: db}
+    spec:
+      selector: {matchLabels: {app: db}}
+      template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: "db:1"}]}}
+      volumeClaimTemplates:
+      - metadata: {name: data}
+        spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Ti}}}
+  expect: {violations: ["PersistentVolumeClaim data: storage is 10Ti, write at most 1Ti"]}

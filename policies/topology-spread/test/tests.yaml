@@ -10,7 +10,7 @@ tests:
       template:
         spec:
           topologySpreadConstraints:
-          - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}
+          - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: web}}}
   expect: {allowed: true, violations: []}
 
 - name: anti-affinity
@@ -86,3 +86,16 @@ tests:
         spec:
           containers: [{name: app, image: "app:2"}]
   expect: {allowed: true, violations: []}
+
+- name: a constraint without a selector
+  object:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web}
+    spec:
+      replicas: 3
+      template:
+        spec:
+          topologySpreadConstraints:
+          - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}
+  expect: {violations: ["and a labelSelector"]}

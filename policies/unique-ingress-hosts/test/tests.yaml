@@ -82,3 +82,11 @@ tests:
     metadata: {name: web, namespace: kube-system}
     spec: {rules: [{host: shop.example.com}]}
   expect: {allowed: true, violations: []}
+
+- name: the host of another namespace as an alias of nginx
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog, annotations: {nginx.ingress.kubernetes.io/server-alias: "www.example.com, Shop.example.com"}}
+    spec: {rules: [{host: blog.example.com}]}
+  expect: {violations: ["the host shop.example.com is used in another namespace"]}

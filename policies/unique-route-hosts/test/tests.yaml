@@ -81,13 +81,21 @@ tests:
     spec: {parentRefs: [{name: edge, namespace: gateways}], hostnames: ["shop.example.com"]}
   expect: {violations: ["TLSRoute web: the host shop.example.com"]}
 
-- name: the hosts of a GRPCRoute, a TLSRoute and an Ingress
+- name: the hosts of a GRPCRoute and an Ingress
   object:
     apiVersion: gateway.networking.k8s.io/v1
     kind: HTTPRoute
     metadata: {name: web, namespace: blog}
-    spec: {parentRefs: [{name: edge, namespace: gateways}], hostnames: ["rpc.example.com", "db.example.com", "old.example.com"]}
-  expect: {violations: ["rpc.example.com, db.example.com, old.example.com is used"]}
+    spec: {parentRefs: [{name: edge, namespace: gateways}], hostnames: ["rpc.example.com", "old.example.com"]}
+  expect: {violations: ["rpc.example.com, old.example.com is used"]}
+
+- name: the host of a TLSRoute
+  object:
+    apiVersion: gateway.networking.k8s.io/v1
+    kind: HTTPRoute
+    metadata: {name: web, namespace: blog}
+    spec: {parentRefs: [{name: edge, namespace: gateways}], hostnames: ["db.example.com"]}
+  expect: {violations: ["db.example.com is used"]}
 
 - name: a host below the wildcard of another namespace
   object:

@@ -13,11 +13,11 @@ is, too: \`kubectl apply -f policies/<policy>\`. Those that [verify images](../g
   in a cluster \`kubectl apply\` replaces it too, and a denial is not repeated as a warning.
 - **Workloads warn of their Pods.** A new or changed template whose Pods will be denied gets a warning. An update of a workload is
   never denied for a rule about Pods.
-- **Older objects keep working.** An update that does not touch what a policy is about passes.
+- **Older objects keep working.** An update that does not touch what a policy is about passes. [A restore](../guides/exceptions.md#restore-a-backup) creates them again.
+- **Each policy has limits.** Its "Exceptions" name the ways around it that stay open, and the ordinary work that it stops.
 - **Operators create objects that no chart shows.** Where a policy stops a common one, such as cert-manager's solver, the README in
   [its folder](../../policies) has the setting or a ready exception.
-- **To update a copy,** run \`postern add <policy>\` again. It prints the diff from your copy to this release, without \`params.yaml\`;
-  the diff also undoes your own edits. If your copy has a \`deny.yaml\`, delete the binding \`<policy>-deny\` from clusters afterwards.
+- **To update your copies,** run \`postern add --update\`. [It keeps your edits](../guides/policies.md#update-shipped-policies).
 - **Settings** are in \`params.yaml\`, a ConfigMap in \`kube-system\`, where only administrators can change it.
 - **Do not delete the last policy with settings** from a cluster that runs policies itself: its API server (seen in 1.36) does not
   notice changes of ConfigMaps after that, until it restarts. postern does.

@@ -1,0 +1,42 @@
+/** A simulated cluster with shipped policies, each with the bindings of its `deny.yaml.off`. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
+import { compilePolicies } from '#compiler/compile';
+import { loadManifests } from '#compiler/manifest';
+import { loadEngine } from '#runtime/review';
+
+export const VALIDATING = readdirSync('policies').filter((name) => existsSync(`policies/${name}/deny.yaml.off`));
+
+/** What a team fills in. Without it, these policies allow everything. */
+const SETTINGS = {
+  'ingress-classes': { public: 'site' },
+  'ingress-hosts': { 'site.example.com': 'site' },
+};
+
+export const readmeOf = (name) => readFileSync(`policies/${name}/README.md`, 'utf8');
+
+export function documentsOf(name) {
+  const binding = VALIDATING.includes(name) ? 'deny.yaml.off' : 'binding.yaml';
+  const paths = ['policy.yaml', binding, 'params.yaml', 'attestor.yaml'].map((file) => `policies/${name}/${file}`);
+  const sources = paths.filter(existsSync).map((path) => ({ name: path, text: readFileSync(path, 'utf8') }));
+  return loadManifests(sources).documents;
+}
+
+function withSettings(document) {
+  const data = document.kind === 'ConfigMap' && SETTINGS[document.name];
+  return data ? { ...document, object: { ...document.object, data } } : document;
+}
+
+/** Gives a function from a request, as in a `tests.yaml`, and the objects of the cluster to the denials and warnings. */
+export function clusterWith(names) {
+  const { compiled } = compilePolicies(names.flatMap(documentsOf).map(withSettings));
+  const engine = loadEngine(compiled);
+
+  return async (request, objects = []) => {
+    const { kinds, snapshot } = simulate(compiled, objects);
+    const submission = submit(request, kinds);
+    const result = await admission(engine, submission.request, assumedCluster(snapshot), submission);
+    if (result.kind === 'undecided') throw new Error(result.message);
+    return result.outcome.decisions.filter(({ action }) => action !== 'Audit');
+  };
+}

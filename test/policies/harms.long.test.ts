@@ -1,0 +1,357 @@
+/**
+ * What a README promises is tried by the ordinary other ways: the parent or the child, a subresource, a copy, an update
+ * that drops a field, a built-in or an aggregated role. The policy alone denies each, or its README names the gap.
+ */
+import { describe, expect, it } from 'vitest';
+import { readLibrary } from '#authoring/catalog/library.ts';
+import { once } from '#engine/values';
+import { testIo } from '../apps/cli/fake-io.ts';
+import { clusterWith, readmeOf, VALIDATING } from './all-denying.ts';
+import * as a from './compliant-objects.ts';
+
+const DENIED = { action: 'Deny' };
+const WARNED = { action: 'Warn' };
+
+const labelled = (labels) => ({ metadata: { labels } });
+const annotated = (annotations) => ({ metadata: { annotations } });
+const PROTECTED = labelled({ 'deletion-protection': 'true' });
+const RELEASED = { status: { phase: 'Released' } };
+const ALIAS = (host) => annotated({ 'nginx.ingress.kubernetes.io/server-alias': host });
+const inSite = { metadata: { namespace: 'site' } };
+const reclaiming = (persistentVolumeReclaimPolicy) => ({ spec: { persistentVolumeReclaimPolicy } });
+const byController = (name, request) => ({ ...request, user: `system:serviceaccount:kube-system:${name}` });
+const vault = a.pod(labelled({ exec: 'false' }));
+const routesOf = (matchExpressions) =>
+  a.gatewayWith({ allowedRoutes: { namespaces: { from: 'Selector', selector: { matchExpressions } } } });
+
+/** A container that breaks the rule, in each place where a Pod can have one. */
+const inEachContainer = (container) => [
+  ['an init container', a.pod({ spec: { initContainers: a.containersWith({ name: 'setup', ...container }) } }), DENIED],
+  ['a debug container', a.debugging(container), DENIED],
+  ['a copy without an owner', a.patched(a.podWith(container), { metadata: { ownerReferences: null } }), DENIED],
+  [
+    'an update of the parent',
+    a.update(a.deployment(), { spec: { template: { spec: { containers: a.containersWith(container) } } } }),
+    WARNED,
+  ],
+];
+const withImage = (image) => [
+  ...inEachContainer({ image }),
+  ['an update of the image', a.update(a.pod(), { spec: { containers: a.containersWith({ image }) } }), DENIED],
+  ['an image as a volume', a.pod({ spec: { volumes: [{ name: 'tools', image: { reference: image } }] } }), DENIED],
+];
+const PRIVILEGED = inEachContainer({ securityContext: { privileged: true } });
+
+const BY_BUILT_IN_ROLE = [
+  ...['edit', 'admin', 'system:aggregate-to-edit'].map((name) => [`the role ${name}`, a.boundEverywhere(name), DENIED]),
+  ['a further subject', a.update(a.boundEverywhere('edit'), { subjects: [{ kind: 'User', name: 'joe' }] }), DENIED],
+  [
+    'edit in one namespace',
+    a.roleBinding({ roleRef: { kind: 'ClusterRole', name: 'edit' } }),
+    'RoleBinding to `edit` or `admin`',
+  ],
+];
+const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
+const BY_AGGREGATION = [
+  ['an aggregation of all roles', a.aggregating({}), DENIED],
+  ['an aggregation of the built-in roles', a.aggregating(BOOTSTRAPPED), DENIED],
+  ['a changed aggregation', a.update(a.aggregating({ mine: 'true' }), a.aggregating(BOOTSTRAPPED)), DENIED],
+];
+const ofRights = (rule) => [
+  ...BY_BUILT_IN_ROLE,
+  ...BY_AGGREGATION,
+  ...['edit', 'admin'].map((name) => [
+    `an aggregation of ${name}`,
+    a.aggregating({ [`rbac.authorization.k8s.io/aggregate-to-${name}`]: 'true' }),
+    DENIED,
+  ]),
+  ['a wildcard', a.clusterRole(a.rule('*', '*', '*')), DENIED],
+  ['a rule that is added later', a.update(a.clusterRole(), rule), DENIED],
+  [
+    'a role that flows into view',
+    a.clusterRole({ ...rule, ...labelled({ 'rbac.authorization.k8s.io/aggregate-to-view': 'true' }) }),
+    DENIED,
+  ],
+  [
+    "a controller's role",
+    a.boundEverywhere('system:controller:generic-garbage-collector'),
+    "those of Kubernetes' controllers",
+  ],
+  ['the role cluster-admin', a.boundEverywhere('cluster-admin'), '`cluster-admins` guards'],
+];
+
+/** For each policy: the way, its request, and the verdict or the words of the README. Last come objects of the cluster. */
+const HARMS = {
+  'protect-volumes': [
+    ['the garbage collector', byController('generic-garbage-collector', { oldObject: a.claim(PROTECTED) }), DENIED],
+    ['the deletion of the namespace', byController('namespace-controller', { oldObject: a.claim(PROTECTED) }), DENIED],
+    ['the claim of a protected volume', { oldObject: a.claim() }, 'its claim can be deleted'],
+    ...['Delete', 'Recycle'].map((policy) => [
+      `the release under ${policy}`,
+      a.update(a.volume({ ...PROTECTED, ...reclaiming(policy) }), RELEASED, 'status'),
+      DENIED,
+    ]),
+    ['an update that drops Retain', a.update(a.volume({ ...PROTECTED, ...RELEASED }), reclaiming('Delete')), DENIED],
+    [
+      'an update of the StatefulSet',
+      a.update(a.statefulSet({ spec: { volumeClaimTemplates: [a.claim(PROTECTED)] } }), {
+        spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } },
+      }),
+      DENIED,
+    ],
+  ],
+  'protect-namespaces': [
+    ['the garbage collector', byController('generic-garbage-collector', { oldObject: a.namespace(PROTECTED) }), DENIED],
+    ['its objects', { oldObject: a.claim() }, 'deleted one by one', a.namespace(PROTECTED)],
+  ],
+  'protect-crds': [
+    ['the garbage collector', byController('generic-garbage-collector', { oldObject: a.definition() }), DENIED],
+  ],
+  'protect-pods-from-exec': [
+    ['attach', { subResource: 'attach', object: { ...a.exec.object, kind: 'PodAttachOptions' } }, DENIED, vault],
+    ['a debug container', a.debugging({}, vault), DENIED, vault],
+    ['an update that drops the label', a.update(vault, labelled({ exec: null })), 'can remove its label', vault],
+    ['a copy', a.pod({ metadata: { name: 'copy' } }), '`kubectl debug --copy-to`', vault],
+  ],
+  'pod-exec': [
+    ['attach', { subResource: 'attach', object: { ...a.exec.object, kind: 'PodAttachOptions' } }, DENIED],
+    ['a debug container', a.debugging({}), DENIED],
+    ['a copy', a.podWith({ command: ['env'] }), '`kubectl debug --copy-to`'],
+  ],
+  'long-lived-tokens': [
+    ['the subresource token', a.tokenFor(87_600 * 3_600), DENIED],
+    [
+      'a token that is bound to a Secret',
+      a.patched(a.tokenFor(87_600 * 3_600), { object: { spec: { boundObjectRef: { kind: 'Secret', name: 'web' } } } }),
+      DENIED,
+    ],
+    [
+      'a token that is bound to a Pod',
+      a.patched(a.tokenFor(87_600 * 3_600), { object: { spec: { boundObjectRef: { kind: 'Pod', name: 'web' } } } }),
+      'it ends with its Pod',
+    ],
+  ],
+  'default-service-account': [
+    ['an unnamed account', a.pod({ spec: { serviceAccountName: null, automountServiceAccountToken: null } }), DENIED],
+  ],
+
+  'anonymous-access': [
+    [
+      'a further subject',
+      a.update(a.roleBinding(), { subjects: [{ kind: 'User', name: 'system:anonymous' }] }),
+      DENIED,
+    ],
+    [
+      'a built-in role',
+      a.boundEverywhere('view', { subjects: [{ kind: 'Group', name: 'system:authenticated' }] }),
+      DENIED,
+    ],
+  ],
+  'cluster-admins': [
+    ...BY_BUILT_IN_ROLE,
+    ...BY_AGGREGATION,
+    ['a RoleBinding', a.roleBinding({ roleRef: { kind: 'ClusterRole', name: 'cluster-admin' } }), DENIED],
+    ['a copy of the role', a.clusterRole(a.rule('*', '*', '*')), 'A copy of the role'],
+  ],
+  'rbac-secrets': ofRights(a.rule('', 'secrets', 'watch')),
+  'rbac-escalation': ofRights(a.rule('', 'serviceaccounts', 'impersonate')),
+  'rbac-pod-creation': ofRights(a.rule('batch', 'cronjobs', 'patch')),
+  'rbac-cluster-control': [
+    ...ofRights(a.rule('', 'nodes/proxy', 'get')),
+    ["the role for the kubelet's API", a.boundEverywhere('system:kubelet-api-admin'), DENIED],
+  ],
+  'rbac-wildcards': [
+    ...BY_AGGREGATION,
+    ['the role cluster-admin', a.boundEverywhere('cluster-admin'), '`cluster-admins` guards'],
+  ],
+
+  'external-ips': [
+    ['an update', a.update(a.service(), { spec: { externalIPs: ['203.0.113.7'] } }), DENIED],
+    [
+      'the status',
+      a.update(a.service(), { status: { loadBalancer: { ingress: [{ ip: '203.0.113.7' }] } } }, 'status'),
+      '`services/status`',
+    ],
+  ],
+  'service-types': [['an update', a.update(a.service(), { spec: { type: 'LoadBalancer' } }), DENIED]],
+  'network-policies': [
+    ['the parent', a.deployment(), WARNED],
+    ['the deletion of the last one', { oldObject: a.networkPolicy() }, 'After the last NetworkPolicy is deleted'],
+  ],
+  'ingress-classes': [
+    ['an update that drops the class', a.update(a.ingress(), { spec: { ingressClassName: null } }), DENIED],
+    [
+      'the annotation, by the status',
+      a.update(a.ingress(), annotated({ 'kubernetes.io/ingress.class': 'public' }), 'status'),
+      DENIED,
+    ],
+    ['no class at all', a.ingress({ spec: { ingressClassName: null } }), 'If the cluster has none, it passes'],
+  ],
+  'ingress-hosts': [
+    ['a certificate', a.ingress({ spec: { tls: [{ hosts: ['site.example.com'] }] } }), DENIED],
+    ['a wildcard', a.ingress(a.hosts('*.example.com')), DENIED],
+    ['an alias, by the status', a.update(a.ingress(), ALIAS('site.example.com'), 'status'), DENIED],
+    ['a rule without a host', a.ingress({ spec: { rules: [{}] } }), 'A rule without a host passes'],
+  ],
+  'unique-ingress-hosts': [
+    ['an alias', a.ingress({ ...a.hosts('a.example.com'), ...ALIAS('shop.example.com') }), DENIED, a.ingress(inSite)],
+    [
+      'the alias of the other',
+      a.ingress(a.hosts('a.example.com')),
+      '`server-alias` of another Ingress',
+      a.patched(a.ingress(inSite), ALIAS('a.example.com')),
+    ],
+    ['a wildcard', a.ingress(a.hosts('*.example.com')), 'compared as strings', a.ingress(inSite)],
+  ],
+  'ingress-snippets': [
+    ['the status', a.update(a.ingress(), annotated({ 'nginx.org/server-snippets': 'a' }), 'status'), DENIED],
+  ],
+  'ingress-tls': [
+    ['an update that drops tls', a.update(a.ingress(), { spec: { tls: null } }), DENIED],
+    ['no redirect', a.update(a.ingress(), annotated({ 'nginx.ingress.kubernetes.io/ssl-redirect': 'False' })), DENIED],
+  ],
+  'gateway-tls': [['an update', a.update(a.gatewayWith({}), a.gatewayWith({ protocol: 'HTTP' })), DENIED]],
+  'gateway-allowed-routes': [
+    [
+      'the label that all namespaces have',
+      routesOf([{ key: 'kubernetes.io/metadata.name', operator: 'Exists' }]),
+      DENIED,
+    ],
+    [
+      'a selector that only excludes',
+      routesOf([{ key: 'env', operator: 'DoesNotExist' }]),
+      'A selector that only excludes',
+    ],
+    ['a ListenerSet', a.gatewayWith({}, { allowedListeners: { namespaces: { from: 'All' } } }), DENIED],
+  ],
+  'unique-route-hosts': [
+    ['an update that drops the hosts', a.update(a.route(), { spec: { hostnames: null } }), DENIED],
+    ['another kind of route', a.route({ kind: 'GRPCRoute' }), DENIED, a.route(inSite)],
+    ['an Ingress', a.ingress(), 'against other Ingresses only', a.route(inSite)],
+  ],
+
+  'privileged-containers': PRIVILEGED,
+  'pod-security-baseline': PRIVILEGED,
+  'pod-security-restricted': inEachContainer({ securityContext: { capabilities: null } }),
+  'read-only-root': inEachContainer({ securityContext: { readOnlyRootFilesystem: null } }),
+  'host-namespaces': [
+    [
+      'an init container',
+      a.pod({
+        spec: { initContainers: a.containersWith({ name: 'setup', ports: [{ containerPort: 80, hostPort: 80 }] }) },
+      }),
+      DENIED,
+    ],
+  ],
+  'host-path-volumes': [
+    [
+      'a path that leaves the folder',
+      a.volume({ spec: { csi: null, local: { path: '/opt/local-path-provisioner-old' } } }),
+      DENIED,
+    ],
+  ],
+  'plain-text-secrets': inEachContainer({ env: [{ name: 'DB_PASSWORD', value: 'a' }] }),
+  'secrets-in-env': inEachContainer({ envFrom: [{ secretRef: { name: 'db' } }] }),
+  'image-registries': withImage('elsewhere.example.org/shell:1'),
+  'image-digests': withImage('registry.example.com/shell:1'),
+  'latest-tag': withImage('registry.example.com/shell'),
+
+  'priority-classes': [
+    [
+      'the parent',
+      a.deployment({ spec: { template: { spec: { priorityClassName: 'system-node-critical' } } } }),
+      DENIED,
+    ],
+  ],
+  'owner-labels': [
+    ['the status of a Namespace', a.update(a.namespace(), labelled({ team: 'blog' }), 'status'), DENIED],
+    ['a Service', a.update(a.service(), labelled({ team: null })), DENIED],
+    ['a Pod', a.update(a.pod(), labelled({ team: 'blog' })), 'labels of Pods and of Pod templates can change'],
+  ],
+  'required-labels': [
+    ['an update that drops the label', a.update(a.deployment(), { metadata: { labels: null } }), DENIED],
+  ],
+  replicas: [
+    ['the subresource scale', a.scaling(2, 1), DENIED],
+    ['an update that drops the field', a.update(a.deployment(), { spec: { replicas: null } }), DENIED],
+    [
+      'an update by Helm',
+      a.update(a.deployment(labelled({ 'app.kubernetes.io/managed-by': 'Helm' })), { spec: { replicas: 1 } }),
+      WARNED,
+    ],
+    ['an autoscaler', byController('horizontal-pod-autoscaler', a.scaling(2, 1)), 'may scale to any number'],
+  ],
+  probes: [
+    [
+      'an update that drops the probe',
+      a.update(a.deployment(), {
+        spec: { template: { spec: { containers: a.containersWith({ readinessProbe: null }) } } },
+      }),
+      WARNED,
+    ],
+    [
+      'a probe on another container',
+      a.deployment({
+        spec: {
+          template: {
+            spec: {
+              containers: [...a.containersWith({ readinessProbe: null }), ...a.containersWith({ name: 'other' })],
+            },
+          },
+        },
+      }),
+      'A probe on any one container counts',
+    ],
+  ],
+  'disruption-budgets': [
+    ['an update that drops the field', a.update(a.budget(), { spec: { maxUnavailable: null } }), DENIED],
+    ['one of one', a.budget({ spec: { maxUnavailable: null, minAvailable: 1 } }), '`drainable-budgets`'],
+  ],
+  'drainable-budgets': [
+    [
+      'an autoscaler',
+      a.autoscaler({ spec: { minReplicas: null } }),
+      DENIED,
+      a.deployment(),
+      a.budget({ spec: { maxUnavailable: null, minAvailable: 1 } }),
+    ],
+    ['a second budget', a.budget({ metadata: { name: 'all' } }), DENIED, a.deployment(), a.budget()],
+  ],
+  'storage-sizes': [
+    [
+      'the parent',
+      a.statefulSet({
+        spec: { volumeClaimTemplates: [a.claim({ spec: { resources: { requests: { storage: '10Ti' } } } })] },
+      }),
+      WARNED,
+    ],
+    ['an expansion', a.update(a.claim(), { spec: { resources: { requests: { storage: '10Ti' } } } }), DENIED],
+  ],
+  'bare-pods': [
+    ['an update that drops the owner', a.update(a.pod(), { metadata: { ownerReferences: null } }), 'becomes bare'],
+  ],
+  'job-hygiene': [
+    ['an update that drops the field', a.update(a.cronJob(), { spec: { concurrencyPolicy: null } }), DENIED],
+    ['a run by hand', a.job(), '`kubectl create job --from`'],
+  ],
+};
+
+describe.for(Object.entries(HARMS))('%s', ([name, ways]) => {
+  const judge = once(() => clusterWith([name]));
+
+  it.for(ways)('%s', async ([, request, expected, ...objects]) => {
+    const decisions = await judge()(request.kind ? { object: request } : request, objects);
+
+    if (typeof expected === 'string')
+      expect([decisions, readmeOf(name)]).toEqual([[], expect.stringContaining(expected)]);
+    else expect(new Set(decisions.map(({ action }) => action))).toEqual(new Set([expected.action]));
+  });
+});
+
+it('each policy against a serious harm is tried', async () => {
+  const serious = (await readLibrary(testIo())).filter(({ severity }) => ['high', 'critical'].includes(severity));
+  // Those for signatures need a registry, and test/runtime/images tries them.
+  const untried = serious.filter(({ name }) => VALIDATING.includes(name) && !HARMS[name]).map(({ name }) => name);
+
+  expect(untried).toEqual(['image-provenance', 'image-signatures']);
+});
