@@ -33,6 +33,7 @@ import { editAt, type JsonObject, objectAt, stringAt, stringifyJson } from '#eng
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
+import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
 import { NOT_DECODED, publishedMessage } from './error-texts.ts';
 import { isUncovered } from './failing-containers.ts';
 import { failureCauses } from './failure-causes.ts';
@@ -137,7 +138,13 @@ export function judgeFor(
   };
   return async (given) => {
     const subject = isSkipped(given) ? given : placed(given, context);
-    return isSkipped(subject) ? subject : judge(subject, context);
+    if (isSkipped(subject)) return subject;
+
+    const result = await judge(subject, context);
+    const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
+    if (!before) return result;
+    const quiet = { kinds: { ...context.kinds, onUnknownField: () => undefined }, watch: undefined };
+    return withHookWarnings(result, await judge(subject, { ...context, ...quiet, facts: assumedCluster(before) }));
   };
 }
 
