@@ -1,30 +1,14 @@
 /** Copies policies of the library into a repository, and compares copies with the library. */
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
+import { BINDING, DENY_OFF, FILES, filesOf, OLD_DENY, SETTINGS } from './copy-files.ts';
 import { libraryFolder, readLibrary } from './library.ts';
-
-export const BINDING = 'binding.yaml';
-/** What replaces `BINDING` to deny. Neither postern nor kubectl reads it in a folder. */
-export const DENY_OFF = 'deny.yaml.off';
-/** Where copies made by the first releases have their denying binding. */
-export const OLD_DENY = 'deny.yaml';
-/** What users fill in. */
-const SETTINGS = ['params.yaml', 'attestor.yaml'];
-const FILES = [
-  'README.md',
-  'policy.yaml',
-  BINDING,
-  DENY_OFF,
-  OLD_DENY,
-  ...SETTINGS,
-  'test/tests.yaml',
-  'test/attestor.yaml.off',
-];
+import { recordCopy } from './origin.ts';
 
 export interface AddOptions {
   readonly names: readonly string[];
@@ -55,6 +39,7 @@ export async function addPolicies({ names, to, deny }: AddOptions, io: Io): Prom
       await mkdir(dirname(join(folder, name)), { recursive: true });
       await writeFile(join(folder, name), text, { flag: 'wx' });
     }
+    await recordCopy(folder, source);
   }
   return { added: copies.map(({ folder }) => folder), existing };
 }
@@ -90,11 +75,4 @@ async function shipped(source: string, deny: boolean): Promise<ReadonlyMap<strin
   const denying = files.get(DENY_OFF);
   if (deny && denying !== undefined) files.set(BINDING, denying).delete(DENY_OFF);
   return files;
-}
-
-export async function filesOf(folder: string): Promise<Map<string, string>> {
-  const names = FILES.filter((name) => existsSync(join(folder, name)));
-  return new Map(
-    await Promise.all(names.map(async (name) => [name, await readFile(join(folder, name), 'utf8')] as const)),
-  );
 }

@@ -6,11 +6,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, parse, parseAllDocuments } from 'yaml';
-import { withLineEndsOf, writeWhole } from '#authoring/files';
+import { type MergeVersions, withLineEndsOf, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, stringAt, valueAt } from '#engine/values';
-import { BINDING, DENY_OFF, filesOf, OLD_DENY, requireShipped } from './add.ts';
+import { requireShipped } from './add.ts';
+import { BINDING, DENY_OFF, filesOf, OLD_DENY } from './copy-files.ts';
 import { libraryFolder } from './library.ts';
 
 interface Switch {
@@ -46,27 +47,60 @@ async function planSwitch(name: string, folder: string, io: Io): Promise<Switch>
 
   const documents = documentsIn(path, current);
   const targets = documentsIn(join(folder, DENY_OFF), denying);
-  const own = documents.length === 1 ? documents[0] : documents.find((document) => nameOf(document) === name);
+  const own = ownBinding(name, documents);
   if (copy.has(OLD_DENY) || (own ? denies(own) : documents.some(denies))) return { folder, outcome: 'denies already' };
   if (!own) throw byHand(path, `it has no binding named \`${name}\``);
 
   const isUnedited = current === withLineEndsOf(current, library.get(BINDING) ?? '');
   if (isUnedited) return { folder, text: withLineEndsOf(current, denying), outcome: 'denies now' };
 
-  const base = parse(library.get(BINDING) ?? '');
+  const text = withTargets(documents, { binding: own, base: parse(library.get(BINDING) ?? ''), file: path }, targets);
+  const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
+  const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
+  return { folder, text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
+}
+
+/** Whether the binding of the shipped policy in a `binding.yaml` denies, as opposed to the team's further ones. */
+export function isDenying(name: string, text: string): boolean {
+  const documents = parseAllDocuments(text).filter((document) => !document.errors.length && isObject(document.toJS()));
+  const own = ownBinding(name, documents);
+  return own ? denies(own) : documents.some(denies);
+}
+
+/**
+ * For a release that splits one denying binding into several. Each gets the team's edits, such as a selector, which a
+ * merge by lines would give only to one. `undefined` for any other change, and if the edits collide.
+ */
+export function withNewBindings(name: string, versions: MergeVersions): string | undefined {
+  try {
+    const [documents = [], [base, ...others] = [], targets = []] = versions.map((text) => documentsIn(BINDING, text));
+    const own = ownBinding(name, documents);
+    if (!own || !base || others.length > 0) return undefined;
+
+    const isSplit = targets.length > 1 && targets.every((target) => documents.map(nameOf).includes(nameOf(target)));
+    return isSplit ? versions[0] : withTargets(documents, { binding: own, base: base.toJS(), file: BINDING }, targets);
+  } catch (error) {
+    if (error instanceof InputError) return undefined;
+    throw error;
+  }
+}
+
+function ownBinding(name: string, documents: readonly Document[]): Document | undefined {
+  return documents.length === 1 ? documents[0] : documents.find((document) => nameOf(document) === name);
+}
+
+/** The text of the documents, in which `own.binding` has become one binding for each target. Throws `InputError`. */
+function withTargets(documents: readonly Document[], own: Omit<Merge, 'target'>, targets: readonly Document[]): string {
   const switched = targets.map((target) => {
-    const binding = own.clone();
-    applyDifferences({ binding, base, target, file: path }, []);
+    const binding = own.binding.clone();
+    applyDifferences({ ...own, binding, target }, []);
     return binding;
   });
 
-  const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
-  const text = documents
-    .flatMap((document) => (document === own ? switched : document))
+  return documents
+    .flatMap((document) => (document === own.binding ? switched : document))
     .map(documentText)
     .join('---\n');
-  const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
-  return { folder, text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };
 }
 
 interface Merge {

@@ -2,6 +2,7 @@ export { addPolicies } from './add.ts';
 export { type ControlCoverage, coverageOf, type ProjectPolicies, policiesFor } from './coverage.ts';
 export { enforcePolicies } from './enforce.ts';
 export { byCategory, readLibrary, shippedPolicy } from './library.ts';
+export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';
 export {
   CHECK_CONTROLS_ANNOTATION,
@@ -14,3 +15,4 @@ export {
   standardNamed,
 } from './standards.ts';
 export { addTrustedRoots } from './trusted-root.ts';
+export { copiedPolicies, outdatedPolicies, updatePolicies } from './update.ts';

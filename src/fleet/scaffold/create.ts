@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { recordCopy } from '#authoring/catalog';
 import { InputError } from '#engine/diagnostics';
 import { namesOf, PROJECT_FILE, releasedImage, repositoryOf, SECRETS } from '#fleet/project';
 import { BUCKET_FORMS } from '#runtime/settings/schemes.ts';
@@ -148,8 +149,11 @@ async function writeTemplates(
 }
 
 async function writeFirstPolicies(source: string, folder: string, clusterFolder: string | undefined): Promise<void> {
-  for (const policy of [FIRST_POLICY, ...(clusterFolder ? [DENYING_POLICY] : [])])
+  for (const policy of [FIRST_POLICY, ...(clusterFolder ? [DENYING_POLICY] : [])]) {
+    const isNew = !existsSync(join(folder, policy));
     await cp(join(source, policy), join(folder, policy), { recursive: true, force: false });
+    if (isNew) await recordCopy(join(folder, policy), join(source, policy));
+  }
   if (clusterFolder === undefined) return;
 
   await writeNew(folder, `${clusterFolder}/README.md`, CLUSTERS_README);

@@ -10,6 +10,7 @@ import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';
 import { CONTEXT_FLAG } from './flags.ts';
 import { notify } from './notify.ts';
+import { policyUpdates } from './policy-updates.ts';
 
 export const doctor: Verb = defineVerb({
   name: 'doctor',
@@ -19,7 +20,7 @@ export const doctor: Verb = defineVerb({
     'Checks address, certificate, clock and latency of the function from this machine. Then it probes: a server-side dry run',
     'that the API server sends to the function, which answers with the revision that it serves and the state of its facts.',
     'Without a name it checks all clusters, and reads the whole store as the function would: signatures, digests and bundles.',
-    'It warns of exceptions that end within two weeks. It needs no key. Each failure says how to fix it.',
+    'It warns of exceptions that end within two weeks, and of shipped policies that have an update. It needs no key. Each failure says how to fix it.',
     'Exit code 1: a cluster is not proved to enforce its channel, or a notification was not sent.',
   ].join(' '),
   flags: {
@@ -46,8 +47,9 @@ export const doctor: Verb = defineVerb({
 
       const diagnosis = await diagnose(await openFleet(project, io), name, args.text('context'));
       const findings = allFindings(diagnosis, isAll);
-      if (args.text('output') === 'json') io.out(`${JSON.stringify(diagnosis, null, 2)}\n`);
-      else printFindings(findings, io);
+      const updates = await policyUpdates(project, io);
+      if (args.text('output') === 'json') io.out(`${JSON.stringify({ ...diagnosis, updates }, null, 2)}\n`);
+      else printFindings([...findings, ...updates], io);
 
       const isNotified = !args.given('notify') || (await notify(subject, findings, io));
       return isNotified && findings.every(({ result }) => result !== 'failed') ? 0 : 1;

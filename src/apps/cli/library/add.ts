@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import {
   addPolicies,
   addTrustedRoots,
+  copiedPolicies,
   enforcePolicies,
   policiesFor,
   readLibrary,
   STANDARDS,
   standardNamed,
+  updatePolicies,
 } from '#authoring/catalog';
 import type { ExitCode, Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -17,16 +19,18 @@ import { defineVerb, type Verb } from '../verb.ts';
 export const add: Verb = defineVerb({
   name: 'add',
   summary: 'copy policies that ship with postern into your repository',
-  usage: '[flags] <policy>... | --standard <name>',
+  usage: '[flags] <policy>... | --standard <name> | --update',
   description: [
     'Copies the folder of each policy: the policy, its bindings, its settings and its tests. They are yours from then on.',
     'Validating policies only warn and write into the audit log, unless --deny is given. Nothing is overwritten: for a',
     'policy that you have already, it prints the diff from your copy to this release, and ends with exit code 2.',
+    '--update merges that into your copies instead. Exit code 1: a copy is left as it was, as when your edits conflict.',
   ].join(' '),
   flags: {
     to: { value: 'folder', help: 'where the folders of policies are; by default `policies`' },
     deny: { help: 'deny from the start' },
     enforce: { help: 'copy nothing, but switch your copies from Warn to Deny; your edits stay' },
+    update: { help: 'merge this release into your copies, or into those named; edits, params and Deny stay' },
     standard: {
       value: 'name',
       help: `the validating policies for ${STANDARDS.map(({ id }) => id).join(', ')} that you do not have yet`,
@@ -41,10 +45,15 @@ export const add: Verb = defineVerb({
     ['postern add external-ips ingress-snippets --deny', 'two policies that deny'],
     ['postern add --standard cis', 'warn of all that breaks section 5 of the CIS benchmark'],
     ['postern add --standard cis --enforce', 'later, deny it'],
-    ['postern add latest-tag > update.patch', 'what has changed since I copied it?'],
+    ['postern add --update', 'after an upgrade, get the fixes for all my copies'],
   ],
   async run(args, io): Promise<ExitCode> {
     const [standard, to] = [args.text('standard'), args.text('to') ?? 'policies'];
+    const other = (['deny', 'enforce', 'trusted-root'] as const).find((flag) => args.given(flag));
+    if (args.given('update') && other)
+      throw new InputError(`--update and --${other} are two steps: run one after the other`);
+    if (args.given('update')) return update(args.paths, standard, to, io);
+
     const root = args.text('trusted-root');
     if (root !== undefined) {
       for (const line of await addTrustedRoots(root, to, io)) io.out(`${line}\n`);
@@ -61,7 +70,8 @@ export const add: Verb = defineVerb({
     const { added, existing } = await addPolicies({ names, to, deny: args.given('deny') }, io);
     for (const { folder, patch } of existing) {
       io.out(patch);
-      const state = patch === '' ? 'up to date' : 'differs from this release; `git apply -p0` takes the diff';
+      const state =
+        patch === '' ? 'up to date' : 'differs from this release; --update merges that, and keeps your edits';
       io.err(`postern: \`${folder}\` is there already, and ${state}\n`);
     }
     if (existing.length > 0) return 2;
@@ -86,6 +96,31 @@ async function enforce(named: readonly string[], standard: string | undefined, t
   for (const line of await enforcePolicies([...named, ...copied], to, io)) io.out(`${line}\n`);
   io.out('\n`postern sync --dry-run --impact` shows what that would deny.\n');
   return 0;
+}
+
+async function update(named: readonly string[], standard: string | undefined, to: string, io: Io): Promise<ExitCode> {
+  const names = [...named, ...(named.length === 0 || standard !== undefined ? await copiedFor(standard, to, io) : [])];
+  if (names.length === 0)
+    throw new InputError(`\`${to}\` has no copy to update; --to names the folder that has a folder for each policy`);
+
+  const states = new Set<string>();
+  for await (const { folder, state, outcome } of updatePolicies(names, to, io)) {
+    io.out(`${folder} ${outcome}\n`);
+    states.add(state);
+  }
+
+  if (states.has('updated'))
+    io.out('\nRun `postern test`. `postern sync --dry-run --impact` shows what the update would deny.\n');
+  return states.has('stopped') ? 1 : 0;
+}
+
+/** The copies in the folder `to`: all, or those for a standard. */
+async function copiedFor(standard: string | undefined, to: string, io: Io): Promise<readonly string[]> {
+  const copied = await copiedPolicies(to, io);
+  if (standard === undefined) return copied;
+
+  const { names, needAttestor } = policiesFor(standardNamed(standard), await readLibrary(io));
+  return copied.filter((name) => [...names, ...needAttestor].includes(name));
 }
 
 /** The policies for a standard that the folder `to` lacks. Says on standard error what is left out. */

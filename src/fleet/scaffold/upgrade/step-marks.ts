@@ -3,9 +3,7 @@
  * next one. A line between those steps, the same in all three versions, keeps the changes apart.
  */
 import { diffArrays } from 'diff';
-
-/** In the order of the arguments of `git merge-file`. */
-export type Versions = readonly [yours: string, oldTemplate: string, newTemplate: string];
+import type { MergeVersions as Versions } from '#authoring/files';
 
 const START_OF_STEP_OR_JOB = /^(?= {4}- | {2}[\w-]+:$)/m;
 const MARK = '# postern: before step';

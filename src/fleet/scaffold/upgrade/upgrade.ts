@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
-import { withLineEndsOf } from '#authoring/files';
+import { mergeText, withLineEndsOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from '../ci/systems.ts';
@@ -15,7 +15,7 @@ import { copyBuilt, copyOf, renderTemplates } from '../files.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
 import { writeRecord } from '../record.ts';
 import { type CiName, type ProjectValues, subfolderOf, targetOf } from '../values.ts';
-import { mergeText, mergeWorkflow, mergeYaml } from './merge.ts';
+import { mergeWorkflow, mergeYaml } from './merge.ts';
 import { type Present, readPresent } from './present.ts';
 
 export interface Upgraded {

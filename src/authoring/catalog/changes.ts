@@ -1,0 +1,95 @@
+/** How the verdicts of shipped policies have changed. `add --update` tells a team these lines. */
+
+export interface Change {
+  /** What is denied now, and passed before. */
+  readonly stricter?: string;
+  /** What passes now, or is only warned about. */
+  readonly looser?: string;
+  /** For a mutation. */
+  readonly changed?: string;
+}
+
+const WIDE_ROLES: Change = {
+  stricter: 'a ClusterRoleBinding to `edit` or `admin`, and a role that aggregates their rules',
+};
+const WARNS_OF_UPDATES = 'an update only warns, so a rollback passes';
+const WARNS_OF_HELM = 'an update by Helm only warns, so `helm rollback` passes';
+const SPARES_WINDOWS: Change = { changed: 'it recognises more Pods for Windows, and leaves out what they cannot run' };
+
+/**
+ * By the release after which the change came, the oldest first. A copy records how many changes of its policy it has. So
+ * after a release, begin a new section, and never remove an entry.
+ */
+const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
+  '0.5.0': {
+    'inject-sidecar': SPARES_WINDOWS,
+    'privileged-containers': { stricter: 'a new image for a privileged container of a running Pod' },
+    'protect-pods-from-exec': { looser: 'a Pod that the function does not know yet counts as unlabelled' },
+    replicas: { looser: 'the Deployments of Knative' },
+    'secure-defaults': SPARES_WINDOWS,
+    'security-context-defaults': SPARES_WINDOWS,
+  },
+  '0.6.0': {
+    'bare-pods': { looser: 'the Pods that Velero restores' },
+    'cluster-admins': {
+      stricter: 'a ClusterRoleBinding to `edit` or `admin`, and a role that aggregates `cluster-admin`',
+    },
+    'disruption-budgets': { stricter: 'a budget with neither `minAvailable` nor `maxUnavailable`' },
+    'drainable-budgets': {
+      stricter:
+        "a budget with neither field, two budgets for one workload, and an autoscaler's minimum that lets no Pod go",
+      looser: 'an autoscaled workload may always shrink',
+    },
+    'gateway-allowed-routes': { stricter: 'the selector `kubernetes.io/metadata.name Exists`' },
+    'ingress-classes': { stricter: 'an update that removes the class' },
+    'ingress-hosts': {
+      stricter: 'the domain of another namespace in `tls`',
+      looser: 'a namespace may use its own domain below that of another',
+    },
+    'ingress-tls': { stricter: "nginx's `ssl-redirect: false`" },
+    'job-hygiene': { looser: 'the hooks of Argo CD' },
+    'long-lived-tokens': {
+      stricter: '`kubectl create token` for more than 7 days',
+      looser: "the token of postern's own account",
+    },
+    'namespace-scheduling': { changed: 'a Pod whose node affinity requires a pool stays as it is' },
+    'owner-labels': { stricter: 'the labels of Services' },
+    probes: { looser: WARNS_OF_UPDATES },
+    'protect-volumes': {
+      stricter: 'the release that would erase a protected disk, and `whenScaled: Delete` for protected claims',
+    },
+    'rbac-cluster-control': {
+      stricter:
+        'a ClusterRoleBinding to `edit`, `admin` or `system:kubelet-api-admin`, and a role that aggregates their rules',
+    },
+    'rbac-escalation': WIDE_ROLES,
+    'rbac-pod-creation': WIDE_ROLES,
+    'rbac-secrets': WIDE_ROLES,
+    'rbac-wildcards': { stricter: 'a role that aggregates the built-in roles' },
+    replicas: { looser: `an autoscaler may scale to its own minimum, and ${WARNS_OF_HELM}` },
+    'required-labels': { looser: WARNS_OF_HELM },
+    'storage-sizes': {
+      stricter: 'a warning for a StatefulSet with too large claims',
+      looser: 'Kubernetes may give an older claim the default class',
+    },
+    'topology-spread': { stricter: 'a constraint without a `labelSelector`', looser: WARNS_OF_UPDATES },
+    'unique-ingress-hosts': { stricter: "nginx's `server-alias`" },
+    'unique-route-hosts': { stricter: 'a taken host in a cluster whose TLSRoutes have only an alpha version' },
+  },
+};
+
+/** All changes of a policy, the oldest first. With `release`, only those that its copies have. */
+export function changesOf(policy: string, release?: string): readonly Change[] {
+  const releases = Object.keys(CHANGES);
+  const earlier = release === undefined ? releases : releases.slice(0, releases.indexOf(release));
+  return earlier.flatMap((after) => CHANGES[after]?.[policy] ?? []);
+}
+
+/** One line, such as `stricter: …; looser: …`. */
+export function changesText(changes: readonly Change[]): string {
+  const parts = (['stricter', 'looser', 'changed'] as const).flatMap((direction) => {
+    const texts = changes.flatMap((change) => change[direction] ?? []);
+    return texts.length > 0 ? [`${direction}: ${texts.join(', and ')}`] : [];
+  });
+  return parts.join('; ') || 'neither stricter nor looser';
+}

@@ -1,0 +1,49 @@
+/** The files of a policy's folder. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { reasonOf } from '#authoring/files';
+import { InputError } from '#engine/diagnostics';
+
+export const POLICY = 'policy.yaml';
+export const BINDING = 'binding.yaml';
+/** What replaces `BINDING` to deny. Neither postern nor kubectl reads it in a folder. */
+export const DENY_OFF = 'deny.yaml.off';
+/** Where copies made by the first releases have their denying binding. */
+export const OLD_DENY = 'deny.yaml';
+/** What users fill in. */
+export const SETTINGS = ['params.yaml', 'attestor.yaml'];
+export const FILES = [
+  'README.md',
+  POLICY,
+  BINDING,
+  DENY_OFF,
+  OLD_DENY,
+  ...SETTINGS,
+  'test/tests.yaml',
+  'test/attestor.yaml.off',
+];
+
+/** Texts by their paths from the folder. */
+export type Files = ReadonlyMap<string, string>;
+
+/** Those of `FILES` that the folder has. Rejects with `InputError`. */
+export async function filesOf(folder: string): Promise<Map<string, string>> {
+  const files = new Map<string, string>();
+  for (const name of FILES) {
+    const path = join(folder, name);
+    if (!existsSync(path)) continue;
+    try {
+      files.set(name, await readFile(path, 'utf8'));
+    } catch (error) {
+      throw new InputError(`cannot read \`${path}\`: ${reasonOf(error)}`);
+    }
+  }
+  return files;
+}
+
+/** The same without what editors differ in: each text has Unix line ends, also at its end, and no byte order mark. */
+export function normalized(files: Files): Files {
+  const plain = (text: string): string => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
+  return new Map([...files].map(([name, text]) => [name, plain(text.endsWith('\n') ? text : `${text}\n`)]));
+}

@@ -1,0 +1,62 @@
+/** Merges the changes of the library into the files of one copy, in memory. */
+import { parseAllDocuments } from 'yaml';
+import { compileSources, type Merged, mergeText } from '#authoring/files';
+import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { BINDING, DENY_OFF, type Files, POLICY, SETTINGS } from './copy-files.ts';
+import { isDenying, withNewBindings } from './enforce.ts';
+import { withTouchingEdits } from './touching-edits.ts';
+
+export interface Versions {
+  readonly copy: Files;
+  readonly origin: Files;
+  readonly shipped: Files;
+}
+
+/** One file that the library has changed, and that the copy lacks the change of. */
+export interface Outdated {
+  readonly name: string;
+  /** The file of the library that it follows: a `binding.yaml` that denies follows `deny.yaml.off`. */
+  readonly source: string;
+}
+
+/** A file that the team has deleted stays so, and its settings are its own. */
+export function outdatedFiles(policy: string, { copy, origin, shipped }: Versions): readonly Outdated[] {
+  const denies = shipped.has(DENY_OFF) && isDenying(policy, copy.get(BINDING) ?? '');
+
+  return [...shipped.keys()]
+    .map((name) => ({ name, source: name === BINDING && denies ? DENY_OFF : name }))
+    .filter(({ name, source }) => {
+      if (!copy.has(name)) return !origin.has(source);
+      return !SETTINGS.includes(name) && ![origin.get(source), copy.get(name)].includes(shipped.get(source));
+    });
+}
+
+/** Rejects with `InputError` if that needs Git, and Git fails. */
+export async function mergeFile(
+  policy: string,
+  { name, source }: Outdated,
+  versions: Versions,
+  io: Io,
+): Promise<Merged> {
+  const yours = versions.copy.get(name) ?? '';
+  const [old, next] = [versions.origin.get(source) ?? '', versions.shipped.get(source) ?? ''];
+
+  const bindings = name !== source && yours !== old ? withNewBindings(policy, [yours, old, next]) : undefined;
+  if (bindings !== undefined) return { text: bindings, hasConflict: false };
+
+  const byLine = await mergeText([yours, old, next], io);
+  if (byLine === undefined) throw new InputError('cannot run `git merge-file`: install Git, and run this again');
+
+  const text = byLine.hasConflict ? withTouchingEdits(byLine.text) : byLine.text;
+  if (text === undefined) return byLine;
+
+  // Lines can merge into nonsense, as when the team uses a variable that the release has renamed.
+  const isBroken = !(await isSound(name, text)) && (await isSound(name, yours));
+  return isBroken ? { text: byLine.text, hasConflict: true } : { text, hasConflict: false };
+}
+
+async function isSound(name: string, text: string): Promise<boolean> {
+  if (name === POLICY) return (await compileSources([{ name, text }])).compiled !== undefined;
+  return !name.includes('.yaml') || parseAllDocuments(text).every(({ errors }) => errors.length === 0);
+}

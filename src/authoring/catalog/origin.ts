@@ -1,0 +1,119 @@
+/** The shipped files that a copy came from. An update needs them to tell the team's edits from changes of the library. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import * as v from 'valibot';
+import { writeWhole } from '#authoring/files';
+import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { changesOf } from './changes.ts';
+import { type Files, filesOf, normalized, POLICY } from './copy-files.ts';
+import { libraryFolder } from './library.ts';
+
+/** It is JSON. With that extension, `kubectl apply -f` would read it. */
+const RECORD_FILE = '.origin';
+
+const RECORD = v.object({
+  format: v.literal(1),
+  changes: v.pipe(v.number(), v.integer(), v.minValue(0)),
+  files: v.record(v.string(), v.string()),
+});
+
+/** These releases kept no record, so the package has their policies: `deploy/policies-<release>.json.gz`. */
+const UNRECORDED = ['0.5.0', '0.6.0'];
+
+export interface Origin {
+  readonly files: Files;
+  /** How many of the policy's `changesOf` these files have. */
+  readonly changes: number;
+}
+
+export async function shippedOrigin(name: string, io: Io): Promise<Origin> {
+  return { files: normalized(await filesOf(join(libraryFolder(io), name))), changes: changesOf(name).length };
+}
+
+/** Rejects with `InputError`. */
+export function writeOrigin(folder: string, { files, changes }: Origin): Promise<void> {
+  const record = { format: 1, changes, files: Object.fromEntries(files) };
+  return writeWhole(join(folder, RECORD_FILE), `${JSON.stringify(record, null, 2)}\n`);
+}
+
+/** For a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`. */
+export async function recordCopy(folder: string, source: string): Promise<void> {
+  const changes = changesOf(basename(folder)).length;
+  await writeOrigin(folder, { files: normalized(await filesOf(source)), changes });
+}
+
+/**
+ * Gives a function that finds the origin of a copy: its record, or else the release that it differs least from. That
+ * resolves to `undefined` for a team's own policy that only has the name of a shipped one, and rejects with `InputError`.
+ */
+export function originFinder(io: Io): (folder: string, copy: Files) => Promise<Origin | undefined> {
+  let archives: Promise<readonly Archive[]> | undefined;
+
+  return async (folder, copy) => {
+    const path = join(folder, RECORD_FILE);
+    if (existsSync(path)) return readRecord(path);
+
+    const name = basename(folder);
+    archives ??= Promise.all(UNRECORDED.map((release) => readArchive(release, io)));
+    const older = (await archives).map(({ release, policies }) => ({
+      files: new Map(Object.entries(policies[name] ?? {})),
+      changes: changesOf(name, release).length,
+    }));
+
+    const candidates = [...older, await shippedOrigin(name, io)].filter(({ files }) => isCopyOf(files, copy));
+    return candidates.sort((a, b) => distance(a.files, copy) - distance(b.files, copy))[0];
+  };
+}
+
+async function readRecord(path: string): Promise<Origin> {
+  const text = await readFile(path, 'utf8').catch(() => '');
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), RECORD), text.replace(/^\uFEFF/, ''));
+  if (result.success) return { files: new Map(Object.entries(result.output.files)), changes: result.output.changes };
+  throw new InputError(`\`${path}\` is damaged, or from a newer postern: restore it from Git, or delete it`);
+}
+
+interface Archive {
+  readonly release: string;
+  /** By the name of the policy, and the path of the file. */
+  readonly policies: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
+
+async function readArchive(release: string, io: Io): Promise<Archive> {
+  const bytes = await readFile(join(libraryFolder(io), `../deploy/policies-${release}.json.gz`));
+  return { release, policies: JSON.parse(gunzipSync(bytes).toString()) };
+}
+
+/** In characters. Any two policies share shorter lines, such as their kind and their rules. */
+const DISTINCTIVE_LENGTH = 60;
+
+function isCopyOf(shipped: Files, copy: Files): boolean {
+  const own = linesOf(copy, POLICY);
+  return [...linesOf(shipped, POLICY)].some((line) => line.length > DISTINCTIVE_LENGTH && own.has(line));
+}
+
+/** The number of lines that only one of the two has, in the files of the copy. */
+function distance(shipped: Files, copy: Files): number {
+  let lines = 0;
+  for (const name of copy.keys()) {
+    const [original, own] = [linesOf(shipped, name), linesOf(copy, name)];
+    lines += countMissing(original, own) + countMissing(own, original);
+  }
+  return lines;
+}
+
+/** Without indentation, which a formatter may have changed. */
+function linesOf(files: Files, name: string): ReadonlySet<string> {
+  return new Set(
+    files
+      .get(name)
+      ?.split('\n')
+      .map((line) => line.trim()),
+  );
+}
+
+function countMissing(lines: ReadonlySet<string>, from: ReadonlySet<string>): number {
+  return [...lines].filter((line) => !from.has(line)).length;
+}

@@ -1,0 +1,133 @@
+/**
+ * Brings the changes of the library into a team's copies. A copy gets all of them or none, since its tests and bindings
+ * must fit its policy. A run that was killed can be repeated.
+ */
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type Merged, withLineEndsOf, writeWhole } from '#authoring/files';
+import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { requireShipped } from './add.ts';
+import { changesOf, changesText } from './changes.ts';
+import { FILES, type Files, filesOf, normalized, OLD_DENY, POLICY } from './copy-files.ts';
+import { readLibrary } from './library.ts';
+import { mergeFile, type Outdated, outdatedFiles, type Versions } from './merge-copy.ts';
+import { type Origin, originFinder, shippedOrigin, writeOrigin } from './origin.ts';
+
+export interface Updated {
+  readonly folder: string;
+  /** `stopped`: the copy is unchanged, and somebody must act. */
+  readonly state: 'updated' | 'current' | 'foreign' | 'stopped';
+  /** For the user. It completes a sentence that begins with the folder. */
+  readonly outcome: string;
+}
+
+interface Copy {
+  readonly name: string;
+  readonly folder: string;
+  /** As they are on the disk. */
+  readonly files: Files;
+  /** `undefined` for a team's own policy. */
+  readonly origin: Origin | undefined;
+  readonly shipped: Origin;
+}
+
+/** The names of the shipped policies that have a folder in `to`. Rejects with `InputError`. */
+export async function copiedPolicies(to: string, io: Io): Promise<readonly string[]> {
+  return (await readLibrary(io)).map(({ name }) => name).filter((name) => existsSync(join(to, name, POLICY)));
+}
+
+/** Those of them that `updatePolicies` would change. Rejects with `InputError`. */
+export async function outdatedPolicies(to: string, io: Io): Promise<readonly string[]> {
+  const copies = await readCopies(await copiedPolicies(to, io), to, io);
+  const isOutdated = (copy: Copy): boolean =>
+    copy.origin !== undefined &&
+    !isNewer(copy) &&
+    conflictsIn(copy.folder).length + outdatedFiles(copy.name, versionsOf(copy, copy.origin)).length > 0;
+  return copies.filter(isOutdated).map(({ name }) => name);
+}
+
+/** Gives the outcome of each policy as soon as it has one. Throws `InputError`; for a wrong name, before it changes a file. */
+export async function* updatePolicies(names: readonly string[], to: string, io: Io): AsyncGenerator<Updated> {
+  await requireShipped(names, io);
+  const missing = names.find((name) => !existsSync(join(to, name, POLICY)));
+  if (missing !== undefined)
+    throw new InputError(`${join(to, missing, POLICY)} does not exist; \`postern add ${missing}\` copies the policy`);
+
+  for (const copy of await readCopies([...new Set(names)], to, io))
+    yield { folder: copy.folder, ...(await update(copy, io)) };
+}
+
+async function readCopies(names: readonly string[], to: string, io: Io): Promise<readonly Copy[]> {
+  const originOf = originFinder(io);
+  const copies: Copy[] = [];
+  for (const name of names) {
+    const folder = join(to, name);
+    const files = await filesOf(folder);
+    const origin = await originOf(folder, normalized(files));
+    copies.push({ name, folder, files, origin, shipped: await shippedOrigin(name, io) });
+  }
+  return copies;
+}
+
+async function update(copy: Copy, io: Io): Promise<Omit<Updated, 'folder'>> {
+  const { name, folder, files, origin, shipped } = copy;
+  if (origin === undefined) return { state: 'foreign', outcome: 'is skipped: it is no copy of the shipped policy' };
+  const obstacle = obstacleOf(copy);
+  if (obstacle !== undefined) return { state: 'stopped', outcome: `is unchanged: ${obstacle}` };
+
+  const versions = versionsOf(copy, origin);
+  const merges: (Outdated & Merged)[] = [];
+  for (const file of outdatedFiles(name, versions))
+    merges.push({ ...file, ...(await mergeFile(name, file, versions, io)) });
+
+  // The markers go into a file of their own, so that the project works until somebody has time for them.
+  const conflicts = merges.filter(({ hasConflict }) => hasConflict);
+  if (conflicts.length > 0) {
+    for (const { name: file, text } of conflicts) await write(folder, `${file}.conflict`, text, files.get(file));
+    // Whoever resolves a conflict has seen the new file, so the next merge starts from that.
+    const seen = conflicts.map(({ source }) => [source, shipped.files.get(source) ?? ''] as const);
+    await writeOrigin(folder, { ...origin, files: new Map([...origin.files, ...seen]) });
+    return { state: 'stopped', outcome: `is unchanged: ${obstacleOf(copy)}` };
+  }
+
+  // Once a file is replaced, only the record tells a repeated run where the copy came from.
+  if (merges.length > 0) await writeOrigin(folder, origin);
+  for (const { name: file, text } of merges) await write(folder, file, text, files.get(file));
+  await writeOrigin(folder, shipped);
+
+  const changes = changesOf(name).slice(origin.changes);
+  if (merges.length + changes.length === 0) return { state: 'current', outcome: 'is up to date' };
+  return { state: 'updated', outcome: `is updated, ${changesText(changes)}` };
+}
+
+function obstacleOf(copy: Copy): string | undefined {
+  const { name, folder, files } = copy;
+  if (isNewer(copy)) return 'it is from a newer postern, so upgrade this command';
+  if (files.has(OLD_DENY))
+    return `it is older than 0.5.0. \`postern add ${name}\` prints a diff for \`git apply -p0\`; then delete the binding \`${name}-deny\` from your clusters`;
+
+  const conflicts = conflictsIn(folder);
+  if (conflicts.length === 0) return undefined;
+  return `your edits conflict with this release. Resolve ${conflicts.join(' and ')}, move that over its file, and run this again`;
+}
+
+function isNewer({ origin, shipped }: Copy): boolean {
+  return origin !== undefined && origin.changes > shipped.changes;
+}
+
+function versionsOf({ files, shipped }: Copy, origin: Origin): Versions {
+  return { copy: normalized(files), origin: origin.files, shipped: shipped.files };
+}
+
+function conflictsIn(folder: string): readonly string[] {
+  return FILES.map((name) => join(folder, `${name}.conflict`)).filter(existsSync);
+}
+
+/** With the line ends of `before`. */
+async function write(folder: string, name: string, text: string, before = ''): Promise<void> {
+  const path = join(folder, name);
+  await mkdir(dirname(path), { recursive: true });
+  await writeWhole(path, withLineEndsOf(before, text));
+}
