@@ -155,8 +155,9 @@ const PATTERNS: readonly (readonly [string, readonly string[]])[] = [
   ['[0-9]*$', ['$0']],
 ];
 
+/** The number in its name chooses the pattern, so that a batch has each. */
 export function rewritingDocuments(name: string, { pick }: Random): Documents {
-  const [pattern, groups] = pick(PATTERNS);
+  const [pattern, groups] = PATTERNS[Number(name.slice(1)) % PATTERNS.length] ?? pick(PATTERNS);
   const reference = (): string => pick([...groups, ...groups.map((one) => `\${${one.slice(1)}}x`), '$9', '$1x']);
   const call = pick(['regex_replace_all', 'regex_replace_all', 'regex_replace_all_literal']);
   const text = pick(['element.image', "'{{ element.image }}'"]);

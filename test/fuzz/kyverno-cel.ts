@@ -16,7 +16,7 @@ import {
 import { randomObject } from './kyverno-objects.ts';
 import { type Random, random } from './random.ts';
 
-const BATCH = 30;
+const BATCH = 40;
 
 /** Compares `count` policies. Half of them validate. */
 export async function fuzzKyvernoCel(seed: number, count: number, kyverno: string): Promise<readonly Finding[]> {

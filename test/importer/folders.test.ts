@@ -42,21 +42,6 @@ it.each<[string, Record<string, readonly object[]>, number]>([
     2,
   ],
   [
-    'an exception that ends',
-    {
-      policy: [clusterPolicy(NEEDS_TEAM)],
-      exception: [
-        yaml(`apiVersion: kyverno.io/v2, kind: PolicyException, metadata: {name: e, labels: {cleanup.kyverno.io/ttl: 1s}},
-          spec: {exceptions: [{policyName: p, ruleNames: [r]}], match: {any: [{resources: {names: [a]}}]}}`),
-      ],
-      pods: [pod(), pod('name: b')],
-      'kyverno-test': [
-        { ...kyvernoTest(`${result('a', 'skip')}, ${result('b', 'fail')}`), exceptions: ['exception.yaml'] },
-      ],
-    },
-    2,
-  ],
-  [
     'a mutation',
     {
       policy: [clusterPolicy('mutate: {patchStrategicMerge: {metadata: {labels: {a: b}}}}')],
@@ -157,4 +142,23 @@ it('lint warnings of the result are shown', async () => {
     ],
   });
   expect((await run('import', folder)).err).toContain('warning[');
+});
+
+it('the tests of an exception that ends still pass after that day', async () => {
+  const exception =
+    yaml(`apiVersion: kyverno.io/v2, kind: PolicyException, metadata: {name: e, labels: {cleanup.kyverno.io/ttl: 1d}},
+    spec: {exceptions: [{policyName: p, ruleNames: [r]}], match: {any: [{resources: {names: [a]}}]}}`);
+  const suite = { ...kyvernoTest(`${result('a', 'skip')}, ${result('b', 'fail')}`), exceptions: ['exception.yaml'] };
+  const folder = await folderWith({
+    policy: [clusterPolicy(NEEDS_TEAM)],
+    exception: [exception],
+    pods: [pod(), pod('name: b')],
+    'kyverno-test': [suite],
+  });
+
+  const imported = await run('import', folder, '--out', join(folder, 'out'));
+  const later = { ...testIo(), now: () => Date.parse('2099-01-01') };
+
+  expect(imported).toMatchObject({ code: 0, err: expect.not.stringContaining('the case') });
+  expect([await postern(['test', join(folder, 'out')], later), later.output()]).toEqual([0, '2 passed, 0 failed\n']);
 });

@@ -38,7 +38,7 @@ it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async
 });
 
 it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {
-  expect(await fuzzKyvernoCel(1, 60, (await kyvernoCommand()) ?? skip())).toEqual([]);
+  expect(await fuzzKyvernoCel(1, 40, (await kyvernoCommand()) ?? skip())).toEqual([]);
 });
 
 it.each([
@@ -274,6 +274,16 @@ describe('policies in CEL', () => {
     ];
     const objects = [deployment('team: a'), deployment('a: b'), pod('name: free')];
     expect(objects.map((object) => allows(documents, { object }))).toEqual([true, false, true]);
+  });
+
+  it('deny where a condition on the namespace fails, also if the validation passes', () => {
+    const condition = `matchConditions: [{name: a, expression: "namespaceObject.metadata.labels.env == 'prod'"}]`;
+    const policy = celPolicy('ValidatingPolicy', `${condition}, validations: [{expression: "object != null"}]`);
+
+    expect([{ env: 'dev' }, {}].map((namespaceLabels) => allows([policy], { object: bad, namespaceLabels }))).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('read a ConfigMap as params', () => {

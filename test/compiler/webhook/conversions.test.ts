@@ -9,7 +9,7 @@ import { compile, policy, requestOf } from '../../fleet/operations/manifests.ts'
 function policiesFor(texts) {
   const ruleOf = (text) => {
     const [group, version, resource] = text.trim().split(' ');
-    const apiGroups = [group.replace('core', '')];
+    const apiGroups = group.replace('core', '').split(',');
     return { operations: ['CREATE'], apiGroups, apiVersions: [version], resources: [resource] };
   };
   const specOf = (text) => ({ matchConstraints: { resourceRules: text.split('+').map(ruleOf) } });
@@ -64,9 +64,10 @@ it.each([
 });
 
 it('a webhook that sends Events of both groups does not cover a new policy for one of them', () => {
-  const routing = routingFor(['* v1 events']);
+  const both = 'core,events.k8s.io v1 events';
+  const routing = routingFor([both]);
 
-  expect(uncoveredBindings(routing, policiesFor(['* v1 events', 'core v1 events']))).toEqual(['p1']);
+  expect(uncoveredBindings(routing, policiesFor([both, 'core v1 events']))).toEqual(['p1']);
 });
 
 it.each([
