@@ -28,6 +28,7 @@ const autoscalers = (version: string) => rule('autoscaling', version, 'horizonta
 /** One for each kind of difference that was found. */
 export const KNOWN_SETS: readonly (readonly Member[])[] = [
   [warning(claims('v1')), warning(rule('*', '*', '*'))],
+  [{ ...warning(claims('v1')), action: 'Deny' }, warning(rule('*', '*', '*'))],
   [warning(claims('v1', 'resourceclaims/status')), warning(claims('v1beta1', '*/status'))],
   [warning(events('')), warning(events('events.k8s.io'))],
   [warning(claims('v1'), autoscalers('v2')), warning(autoscalers('v1'), rule('example.com', 'v2', 'widgets'))],
