@@ -247,6 +247,16 @@ it('a new copy has a record, from which a later release merges', async () => {
   expect(read('probes/policy.yaml')).toBe(`${shipped('probes/policy.yaml')}# Reviewed.\n`);
 });
 
+it('params stay also where the release has changed their default', async () => {
+  copy('replicas');
+  edit('replicas/params.yaml', '"2"', '"3"');
+  const files = { ...RELEASES['0.6.0'].replicas, 'params.yaml': read('replicas/params.yaml') };
+  write('replicas/.origin', JSON.stringify({ format: 1, changes: 1, files }));
+
+  expect((await update()).code).toBe(0);
+  expect(read('replicas/params.yaml')).toContain('"3"');
+});
+
 const NEWER = JSON.stringify({ format: 1, changes: 99, files: {} });
 
 it.each([

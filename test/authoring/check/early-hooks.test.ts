@@ -16,7 +16,7 @@ function check(ofJob, ofPolicy, isUpdate = false) {
   ];
   return judgeFor({ compiled, objects: ofPolicy ? [other] : [] }, () => {})({
     object,
-    ...(isUpdate && { oldObject: object }),
+    ...(isUpdate && { oldObject: job({ spec: { suspend: true } }) }),
   });
 }
 
