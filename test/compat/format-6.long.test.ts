@@ -16,7 +16,7 @@ import { createWorld } from '../fleet/operations/world.ts';
 const FIXTURE = 'test/compat/fixtures/format-6';
 const { time, project, webhooks } = JSON.parse(readFileSync(`${FIXTURE}/recorded.json`, 'utf8'));
 
-it('a frozen store denies by a withdrawn snapshot and admits nothing by it, and has the copy', async () => {
+it('a frozen store decides by a withdrawn snapshot with a warning, and has the copy', async () => {
   const world = await createWorld({}, time);
   Object.assign(world.project, project);
   const store = signedStore(fileStore(`${FIXTURE}/store`), { trusted: project.publicKeys });
@@ -24,7 +24,9 @@ it('a frozen store denies by a withdrawn snapshot and admits nothing by it, and 
   const { put, create } = world.cluster('prod');
   put(...webhooks);
   expect(await create(object('ConfigMap', 'taken'))).toMatchObject({ allowed: false });
-  expect((await create(object('ConfigMap', 'free'))).warnings).toEqual([expect.stringContaining('was not decided')]);
+  expect((await create(object('ConfigMap', 'free'))).warnings).toEqual([
+    expect.stringMatching(/decided by the last state.*Unauthorized/),
+  ]);
   const fleet = world.fleet({ store, archive: createArchive(store), cluster: () => NO_ACCESS });
   expect((await fleetStatus(fleet, true)).clusters).toMatchObject([
     { state: 'failing', reason: 'its sender cannot renew its facts: Unauthorized', copy: { uid: 'drill' } },

@@ -25,7 +25,7 @@ const WIDER = [...POLICIES, policy('secrets', NOT_BAD, { resources: ['secrets'] 
 const VALIDATING = 'ValidatingWebhookConfiguration postern';
 const SECRETS_FILE = '.postern/clusters/prod.yaml';
 /** These only help to find a cause. Certificates have their own tests. */
-const OTHERS = /does not fire|is pending|is failing|is refused|certificate/;
+const OTHERS = /was denied|are slow|does not fire|is pending|is failing|is refused|certificate/;
 const headings = [
   ...readFileSync(new URL('../../../docs/operate/troubleshooting.md', import.meta.url), 'utf8').matchAll(/^## (.*)/gm),
 ]
