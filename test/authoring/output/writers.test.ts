@@ -85,7 +85,7 @@ it('text stays text in every writer', { timeout: 120_000 }, async () => {
     withoutControls(piped).out(REPORTS.json(all, ''));
     expect(JSON.parse(piped.output())[0].object).toBe(text);
 
-    const line = { resource: 'roles', namespace: text, name: text, operation: 'CREATE', digest: '', decisions: [] };
+    const line = { resource: 'roles', namespace: text, name: text, operation: 'CREATE', digest: '', reasons: [] };
     const [, words] = /^ {2}kubectl (.*) -o yaml \|/m.exec(withoutObject(line).message) ?? [];
     commands.set(text, `printf '%s\\0' ${words}`);
 
