@@ -170,12 +170,14 @@ export async function testRelease(
       expect(got.status).toBe(status);
       if (!answer) return;
       const effect = ({ response: { patch = btoa('[]'), warnings = [], ...rest } }) => [
-        // A probe's report may gain fields, which older commands ignore.
-        { ...rest, warnings: warnings.filter((text) => !text.startsWith('postern probe: format=')) },
+        { ...rest, warnings },
         fastJsonPatch.applyPatch(structuredClone(review.request.object), JSON.parse(moved(atob(patch)))).newDocument,
       ];
       const [response, object] = effect(answer);
-      expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
+      const [now, patched] = effect(JSON.parse(got.body));
+      // A probe's report may gain fields, which older commands ignore.
+      const warnings = now.warnings.filter((text) => !text.startsWith('postern probe: format='));
+      expect([{ ...now, warnings }, patched]).toEqual([kept(response), object]);
     }
 
     it.each(reviews.filter(({ waits }) => !waits))('review: $name', replay);
