@@ -1,7 +1,7 @@
 /** What the records say about one object and its Pods. */
 import { notedExceptions } from '#engine/policy';
-import { order } from '#engine/values';
-import type { PatchRecord, RequestRecord, Violation } from '#runtime/bundle';
+import { groupsOf, order } from '#engine/values';
+import { joinRecords, type PatchRecord, type RequestRecord, type Violation } from '#runtime/bundle';
 import { type AskedObject, concerns } from './asked-object.ts';
 import type { ClusterViolations } from './summary.ts';
 
@@ -32,10 +32,22 @@ const RESULTS: Readonly<Record<Violation['action'], ObjectEvent['result']>> = {
 export function eventsOf(clusters: readonly ClusterViolations[], asked: AskedObject): readonly ObjectEvent[] {
   const isOwn = (record: RequestRecord): boolean => concerns(asked, record);
   const events = clusters.flatMap(({ cluster, batch: { violations, patches = [] } }) => [
-    ...violations.filter(isOwn).map((violation) => ofViolation(cluster, violation)),
+    ...byWorkload(violations.filter(isOwn)).map((violation) => ofViolation(cluster, violation)),
     ...patches.filter(isOwn).map((patch) => ofPatch(cluster, patch)),
   ]);
   return events.sort((a, b) => order(b.time, a.time));
+}
+
+/** A controller gives each attempt at a Pod a new name. Those that fared alike on one day become one record without a name. */
+function byWorkload(violations: readonly Violation[]): readonly Violation[] {
+  const keyOf = ({ time, last: _last, count: _count, name, ...rest }: Violation): string =>
+    JSON.stringify([time.slice(0, 'YYYY-MM-DD'.length), rest.workload === undefined ? name : '', rest]);
+
+  return groupsOf(violations, keyOf).map((group) => {
+    const joined = group.reduce(joinRecords);
+    const { name: _, ...unnamed } = joined;
+    return group.every(({ name }) => name === joined.name) ? joined : unnamed;
+  });
 }
 
 function ofViolation(cluster: string, { time, last = time, action, ...rest }: Violation): ObjectEvent {

@@ -160,3 +160,11 @@ it.each([
 ])('%s, and a record of %s %s with the workload %s: %s', (asked, resource, name, workload, expected) => {
   expect(concerns(askedObject(asked), { resource, name, workload })).toBe(expected);
 });
+
+it('counts the denied Pods of a workload together, though each has another name', async () => {
+  const { run, send } = await recordingProject([failing('tags', 'write a tag')]);
+  for (const suffix of ['x2k9z', 'b4n7q', 'm7w2d']) await send(named(WEB, `web-5d8f7c9b6d-${suffix}`));
+
+  const { out } = await run('why', 'deploy/web', '-n', 'shop');
+  expect(out.match(/CREATE .*/g)).toEqual(['CREATE pods of Deployment/web, 3 times since 09:01:00Z']);
+});
