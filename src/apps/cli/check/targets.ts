@@ -5,7 +5,7 @@ import { sourceOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { clusterInfo, kubectlClient, providerByMarks } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import type { FactSource, FactsScope } from '#runtime/facts';
+import { FactError, type FactSource, type FactsScope } from '#runtime/facts';
 import { readFacts } from '#snapshots';
 import type { Arguments, Flag } from '../arguments.ts';
 import { EXCLUDE_FLAG } from '../exclude-flag.ts';
@@ -65,6 +65,9 @@ async function factsOf(context: string, needed: FactsScope, io: Io): Promise<Fac
   const marks = needed.access ? await client.list({ resource: 'namespaces', name: 'kube-system' }).catch(() => []) : [];
   const provider = providerByMarks(await clusterInfo(io, context), marks);
   const { document, failures } = await readFacts(client, needed, provider);
-  if (failures.length > 0) throw new InputError(failures.map(({ message }) => message).join('; '));
+
+  // An object that is too deep or too large affects only the requests that read it, as in the function.
+  const unreadable = failures.filter((error) => !(error instanceof FactError && error.code === 'too-large'));
+  if (unreadable.length > 0) throw new InputError(unreadable.map(({ message }) => message).join('; '));
   return sourceOf(document);
 }
