@@ -4,5 +4,5 @@ export { createProber } from './prober.ts';
 export { runSender } from './run.ts';
 export { createAuditor } from './send-audit.ts';
 export { type SentProbe, sendProbe } from './send-probe.ts';
-export { snapshotSender } from './send-snapshot.ts';
+export { pushSnapshot, snapshotSender } from './send-snapshot.ts';
 export { readSenderSettings } from './settings.ts';

@@ -1,19 +1,13 @@
 /** The sender's snapshots. Each says how soon a change follows it, and which of its sources are old. */
 
 import { timeSince } from '#engine/values';
-import { type Sent, sendFacts } from '#fleet/operations/facts/send.ts';
+import { GRACE_MS, type Sent, sendFacts, sendFactsOnce } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { StoreError } from '#runtime/bundle';
 import { createSendSnapshot, type Mirrors } from '#snapshots';
 import { requireOwnCluster } from './identity.ts';
 import { LEAST_PAUSE_MS } from './pauses.ts';
 import { type ReaderWatch, watchReaders } from './readers.ts';
-
-/**
- * Without mirrors, sends must fail for so long before a source is stored as old. That is two retries, so that one lost
- * connection changes nothing. A mirror has the same time of its own.
- */
-const GRACE_MS = 4_000;
 
 export interface SnapshotOptions {
   readonly context?: string | undefined;
@@ -38,7 +32,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
       const sent = await sendFacts(fleet, name, context, {
         check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
         mirrors,
-        keepsLastState: mirrors !== undefined || isPastGrace,
+        isPastGrace: mirrors !== undefined || isPastGrace,
         // A change waits for the pause, and then for a send. Only mirrors show that no change was missed.
         delayMs: mirrors?.isWatching() && lastSendMs !== undefined ? LEAST_PAUSE_MS + 2 * lastSendMs : undefined,
         readers: readerWatch.readers,
@@ -54,4 +48,11 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
       throw error;
     }
   };
+}
+
+/** One snapshot, for `facts push`. It rejects like the sends of `snapshotSender`. */
+export function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<Sent> {
+  return sendFactsOnce(fleet, name, context, {
+    check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
+  });
 }

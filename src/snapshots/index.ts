@@ -10,7 +10,7 @@ export { type Mirrors, startMirrors } from './mirrors.ts';
 export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces.ts';
 export { cutterFor, listsNamespaces, queriesOf, RBAC_GROUP } from './queries.ts';
 export { readFacts } from './read.ts';
-export { createSendSnapshot, type SendSnapshot } from './send.ts';
+export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';
 export { MAX_CAUSE } from './source-states.ts';
 export { putFacts, readHead, readStored } from './stored.ts';
 export type { Readers } from './target.ts';

@@ -21,11 +21,21 @@ export interface SnapshotRequest {
   readonly named: ReadonlyMap<string, boolean | undefined>;
   readonly reader: ListReader;
   readonly lister: Lister;
-  /**
-   * Lets a source that fails keep its last state. It gives the stored snapshot, if there is one that can be used. Without
-   * this, a failure that may pass stops the send.
-   */
-  readonly stored?: (() => Promise<Snapshot | undefined>) | undefined;
+  /** The stored snapshot, if there is one that can be used. It has the last state of a source that fails. */
+  readonly stored: () => Promise<Snapshot | undefined>;
+  /** A failure that may pass has lasted, so its source is stored as old. Without this, it stops the send with `ListFailure`. */
+  readonly isPastGrace: boolean;
+}
+
+/** A list has failed for a reason that may pass, and nothing was stored. */
+export class ListFailure extends InputError {
+  /** Other lists work, so the API server does answer. */
+  readonly isPartial: boolean;
+
+  constructor(contents: readonly Content[]) {
+    super(messagesOf(contents).join('; '));
+    this.isPartial = contents.some(({ error }) => !error);
+  }
 }
 
 export interface SentSnapshot {
@@ -46,16 +56,15 @@ export function createSendSnapshot(): SendSnapshot {
   /** A mirror keeps its parts, so the stored snapshot is read once for one that fails from the start. */
   const lastStates = new WeakMap<Part, LastState | undefined>();
 
-  return async ({ scope, newest, otherAuthorizers, named, reader, lister, stored }, target) => {
+  return async ({ scope, newest, otherAuthorizers, named, reader, lister, stored, isPastGrace }, target) => {
     const listed = await contentsOf(await reader.read(listsOf(scope)), lister, named, target.now);
-    if (!stored && listed.some(({ error }) => error && !isLasting(error)))
-      throw new InputError(messagesOf(listed).join('; '));
+    if (!isPastGrace && listed.some(({ error }) => error && !isLasting(error))) throw new ListFailure(listed);
 
-    const readOnce = stored && once(stored);
+    const readOnce = once(stored);
     const withLastState = async (content: Content): Promise<Content> => {
       const { part, table, error } = content;
       if (hasCode(error, 'forbidden') && !isNeededBy(newest, part)) return { ...content, table: undefined };
-      if (table || !readOnce) return content;
+      if (table) return content;
 
       if (!lastStates.has(part)) {
         const snapshot = await readOnce();

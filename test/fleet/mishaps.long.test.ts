@@ -306,7 +306,7 @@ const MISHAPS = [
     steps: [failingLists(new ClusterError('forbidden', 'serviceaccounts is forbidden'))],
     violator: 'late',
     gets: 'warned',
-    says: /lacks facts.*serviceaccounts is forbidden/,
+    says: /"look-up of serviceaccounts.*read by taken.*serviceaccounts is forbidden/,
     fix: [restoreAccess],
   },
   {

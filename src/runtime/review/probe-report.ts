@@ -12,6 +12,8 @@ export interface ProbeReport {
   readonly digest: string;
   /** Why the function cannot get the facts that this routing needs. */
   readonly facts?: string;
+  /** All that `facts` is about are sources whose lists fail, and whose last state it has. */
+  readonly old?: true;
   /** Why its last check of the store failed. */
   readonly store?: string;
   /** The revision that it took from its reserve, if it has lately started without its store. */
@@ -38,7 +40,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
   const fields = [...text.matchAll(/postern probe: (\w+)=(.*)$/gm)].map(
     ([, field = '', value]) => [field, value] as const,
   );
-  const { cluster, routing, revision, digest, facts, store, reserve, format } = Object.fromEntries(fields);
+  const { cluster, routing, revision, digest, facts, old, store, reserve, format } = Object.fromEntries(fields);
   if (!cluster || !routing || !revision || !digest) return undefined;
   return {
     cluster,
@@ -46,6 +48,7 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     revision: Number(revision),
     digest,
     ...(facts ? { facts } : {}),
+    ...(old ? { old: true } : {}),
     ...(store ? { store } : {}),
     ...(reserve ? { reserve: Number(reserve) } : {}),
     ...(format ? { format: Number(format) } : {}),

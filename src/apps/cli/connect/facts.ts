@@ -3,7 +3,7 @@
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { type Audit, FACTS_MAX_AGE_SECONDS, isComplete, type Sent } from '#fleet/operations';
-import { createAuditor, readSenderSettings, runSender, type SentProbe, sendProbe, snapshotSender } from '#sender';
+import { createAuditor, pushSnapshot, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
 import { queriesOf } from '#snapshots';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -41,7 +41,7 @@ export const facts: Verb = defineVerb({
     const target = { name, context, readProject: () => readProject(args, name) };
     if (action === 'push') {
       const fleet = await (await readSenderSettings(target, io)).open();
-      const code = print(name, await snapshotSender(fleet, name, { context })(), io);
+      const code = print(name, await pushSnapshot(fleet, name, context), io);
       const ofProbe = printProbe(name, await sendProbe(fleet, name, context), io);
       return printAudit(name, await createAuditor(fleet, name, { context })(), io) || ofProbe || code;
     }
@@ -65,7 +65,12 @@ export const facts: Verb = defineVerb({
 function print(name: string, result: Sent | Error, io: Io): ExitCode {
   const failures = result instanceof Error ? [result.message] : result.failures;
   for (const failure of failures) io.err(`postern: ${failure}\n`);
-  if (result instanceof Error || failures.length > 0) return 1;
+  if (result instanceof Error) return 1;
+  if (failures.length > 0) {
+    io.err(`sent the other facts of ${name}\n`);
+    return 1;
+  }
+
   const resources = new Set(queriesOf(result.scope).map(({ resource }) => resource));
   if (resources.size === 0) io.out(`the webhooks of ${name} need no snapshot of facts\n`);
   else io.err(`sent facts of ${name}: ${[...resources].join(', ')}\n`);

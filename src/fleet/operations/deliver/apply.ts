@@ -28,7 +28,7 @@ import { withRenewal } from './live-facts.ts';
 import { DELIVERED_IN_OUTAGE, loosen, outageDelivery, showsOutage, unneededNative } from './loosen.ts';
 import { applyNative, pruneNative } from './native-order.ts';
 import type { Delivery, Preparation, Verify } from './prepare.ts';
-import { applyRights, prepareFunction } from './prepare.ts';
+import { applyRights, prepareFunction, withOldSources } from './prepare.ts';
 import { endRotation, isSaved, record } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
 
@@ -42,8 +42,9 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   const plan = prepared.failure ? prepared.plan : await withFreshReserve(fleet, prepared.plan);
   if (plan !== prepared.plan) await applyRights(fleet, plan);
   const { connection, served, backstop, changes } = plan;
-  const explain = (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
-    explainFailure(fleet, name, cluster, failure, { token: plan.secrets.callerToken, routing: served.routing });
+  const caller = { token: plan.secrets.callerToken, routing: served.routing };
+  const explain = async (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
+    failure.isFacts ? failure.reason : explainFailure(fleet, name, cluster, failure, caller);
 
   if (prepared.failure) {
     const reason = await explain(prepared.cluster, prepared.failure);
@@ -64,11 +65,15 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   const checked = await withRenewal(fleet, plan, await applyObjects(fleet, plan, prepared.cluster), () =>
     awaitServing(fleet, () => probeCluster(client, 'installed'), served),
   );
-  const done = { plan, actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions };
+  const failure = checked.failure?.isOld ? undefined : checked.failure;
+  const done = {
+    plan: checked.failure?.isOld ? withOldSources(plan, checked.failure) : plan,
+    actions: prepared.isRenewed || checked.isRenewed ? [...actions, RENEW_CREDENTIALS] : actions,
+  };
 
   // A policy leaves the API server only after the function has proved that it runs the revision.
-  await pruneNative(fleet, client, checked.failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
-  if (checked.failure) return { ...done, failure: await explain(checked.cluster, checked.failure) };
+  await pruneNative(fleet, client, failure ? unneededNative(plan, changes.native.prune) : changes.native.prune);
+  if (failure) return { ...done, failure: await explain(checked.cluster, failure) };
 
   const cluster = await record(fleet, name, checked.cluster, {
     native: nativeReferences(plan),
@@ -98,10 +103,16 @@ async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<P
     !hasChanges &&
     (await isSaved(fleet, name, before, document)) &&
     !isExpired(published.channel, fleet.now()) &&
-    !snapshotProblem({ name, cluster: before, now: fleet.now() }, await observeSnapshot(fleet.store, name, before));
+    !(await needsNewSnapshot(fleet, name, before));
   if (isSettled) return { plan, cluster: before, failure: undefined };
   const needsPreflight = changes.webhooks.apply.length > 0 || hasNewRanges(plan);
   return prepareFunction(fleet, plan, needsPreflight ? preflight : async () => undefined);
+}
+
+async function needsNewSnapshot(fleet: Fleet, name: string, cluster: Cluster): Promise<boolean> {
+  const snapshot = await observeSnapshot(fleet.store, name, cluster);
+  const hasFailingSource = snapshot?.kind === 'stored' && snapshot.sources.some(({ failure }) => failure !== undefined);
+  return hasFailingSource || snapshotProblem({ name, cluster, now: fleet.now() }, snapshot) !== undefined;
 }
 
 /** The record names the native copies before they exist, so a run that is killed loses none. */

@@ -7,7 +7,7 @@ import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
 import { rightsChanges } from '../diff/diff.ts';
-import { sendFacts } from '../facts/send.ts';
+import { sendFactsOnce } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
 import { readObjects } from '../objects/objects.ts';
@@ -78,6 +78,7 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
 
   if (failure?.code === 'needs-certificate')
     return { plan: withWarning(plan, NOT_PROBED), cluster, failure: undefined };
+  if (failure?.isOld) return { plan: withOldSources(plan, failure), cluster, failure: undefined };
   // The user was warned of the Secrets, and all other bindings work.
   return { plan, cluster, isRenewed, failure: failure?.isFacts && plan.lacksSecrets ? undefined : failure };
 }
@@ -125,7 +126,7 @@ async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
   if (facts.interim) await applyRights(fleet, plan);
 
   if ([cluster, before].some((stored) => stored?.facts?.source === 'snapshot'))
-    await sendFacts(fleet, request.name, connection.context);
+    await sendFactsOnce(fleet, request.name, connection.context);
   return cluster;
 }
 
@@ -142,6 +143,18 @@ async function withSnapshots(fleet: Fleet, { request, published }: Plan, { reaso
     severity: 'warning',
     code: 'live-facts',
     message: `${request.name} gets snapshots, because ${reason}`,
+  });
+}
+
+/** For a failure that `isOld`. A delivery can probe twice, and warns once. */
+export function withOldSources(plan: Plan, { reason }: ProbeFailure): Plan {
+  if (plan.diagnostics.some(({ code }) => code === 'old-source')) return plan;
+
+  return withWarning(plan, {
+    severity: 'warning',
+    code: 'old-source',
+    message: `a source of the facts of ${plan.request.name} is old: ${reason}`,
+    help: '`postern status` names the policies that read it',
   });
 }
 

@@ -8,6 +8,7 @@ import {
   createSendSnapshot,
   directReader,
   findNamespaces,
+  ListFailure,
   type Mirrors,
   namedNamespaces,
   type Readers,
@@ -35,14 +36,20 @@ export interface Sent {
 
 const MOST_ATTEMPTS = 3;
 
+/**
+ * A list must fail for so long before its source is stored as old. That is two retries of a sender, so that one lost
+ * connection changes nothing. A mirror has the same time of its own.
+ */
+export const GRACE_MS = 4_000;
+
 /** What a sender adds to the snapshot of a command. */
 export interface SendOptions {
   /** Rejects to stop the send. */
   readonly check?: (cluster: Cluster, client: ClusterClient) => Promise<unknown>;
   /** By default each snapshot lists everything. */
   readonly mirrors?: Mirrors | undefined;
-  /** A list that fails is stored with its last state. By default the send fails, and the stored snapshot stays. */
-  readonly keepsLastState?: boolean;
+  /** Lists have failed for `GRACE_MS`, so they are stored as old. By default the send fails, and the stored snapshot stays. */
+  readonly isPastGrace?: boolean;
   /** As in `SenderNote`. */
   readonly delayMs?: number | undefined;
   /** By default the function is asked. */
@@ -58,7 +65,7 @@ export async function sendFacts(
   options: SendOptions = {},
 ): Promise<Sent> {
   const { store, project } = fleet;
-  const { check, mirrors, keepsLastState = false, delayMs, send = createSendSnapshot() } = options;
+  const { check, mirrors, isPastGrace = false, delayMs, send = createSendSnapshot() } = options;
   const { readers = (cluster: Cluster) => askFunction(fleet, name, cluster) } = options;
 
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
@@ -75,7 +82,7 @@ export async function sendFacts(
 
     // An export cannot see for itself where Roles can be applied (render/namespace-roles.ts).
     const { provider, secretParams, record } = connectionOf(name, cluster);
-    const named = await findNamespaces(client, record.out === undefined ? [] : namedNamespaces(scope), keepsLastState);
+    const named = await findNamespaces(client, record.out === undefined ? [] : namedNamespaces(scope), isPastGrace);
 
     const stored = () => readStored(store, name, cluster).catch((error: unknown) => void unusable(error));
     const reader = mirrors ?? directReader(client, fleet.now);
@@ -86,7 +93,8 @@ export async function sendFacts(
       named,
       reader,
       lister: client,
-      stored: keepsLastState ? stored : undefined,
+      stored,
+      isPastGrace,
     };
     const sent = await send(request, {
       store,
@@ -109,6 +117,29 @@ export async function sendFacts(
       return { scope: sent.failures.length > 0 ? scope : sent.scope, context, failures: sent.failures };
   }
   throw new InputError(`somebody else keeps sending facts of the cluster \`${name}\` at the same time`);
+}
+
+/**
+ * `sendFacts` for a command, which has no next turn. If a list still fails after `GRACE_MS`, the other sources are sent
+ * without it. An older function would then take all sources for old, so for that the send fails.
+ */
+export async function sendFactsOnce(
+  fleet: Fleet,
+  name: string,
+  context?: string,
+  options: Pick<SendOptions, 'check'> = {},
+): Promise<Sent> {
+  try {
+    return await sendFacts(fleet, name, context, options);
+  } catch (error) {
+    if (!(error instanceof ListFailure && error.isPartial)) throw error;
+
+    const readers = await askFunction(fleet, name, await existingCluster(fleet.store, name));
+    if (!readers?.knowFormat8) throw error;
+
+    await fleet.sleep(GRACE_MS);
+    return sendFacts(fleet, name, context, { ...options, isPastGrace: true, readers: async () => readers });
+  }
 }
 
 /** What is provided for some routings: all that they need, but Secrets only for a cluster that allows it. */

@@ -130,6 +130,8 @@ export interface ProbeFailure extends ProbeCause {
   readonly kind?: 'failed' | 'uncalled' | 'unknown';
   /** The function serves what it should, and only lacks facts. */
   readonly isFacts: boolean;
+  /** It has the last state of each source that fails. That holds up no delivery. */
+  readonly isOld?: true;
   /** The HTTP status with which the cluster's API refused the function, when that asked for live facts. */
   readonly factsStatus?: number;
 }
@@ -176,6 +178,8 @@ function failureOf(report: ProbeReport, { routing, revision, digest }: Wanted): 
   if (report.digest !== digest || report.revision < revision)
     return { reason: report.store ?? `the function serves revision ${report.revision}`, isFacts: false };
   if (report.facts === undefined) return undefined;
+  if (report.old) return { reason: report.facts, isFacts: true, isOld: true };
+
   // Functions of all versions report the status inside the message.
   const [, status] = /\((40[13])\)/.exec(report.facts) ?? [];
   return {

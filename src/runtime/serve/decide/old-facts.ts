@@ -7,7 +7,12 @@ export interface OldSource {
   readonly ageMs: number;
   /** Why its list fails. Absent if its time is beyond the `maxAgeSeconds`, as when the sender is away. */
   readonly failure: string | undefined;
+  /** The failure is that of its own list, and the sender renews the other sources. */
+  readonly failsAlone: boolean;
 }
+
+/** The error for a source that `failsAlone`. */
+export class OldSourceError extends FactError {}
 
 /** `undefined` for a source that is current. `now` is in milliseconds since the epoch. */
 export function oldSource(
@@ -25,7 +30,8 @@ export function oldSource(
   const failure = isBeyondLimit(time) ? undefined : (behind?.failure ?? sender?.failure);
 
   const isOld = failure !== undefined || isBeyondLimit(confirmedAt);
-  return isOld ? { name, ageMs: now - confirmedAt, failure } : undefined;
+  const failsAlone = failure !== undefined && sender?.failure === undefined;
+  return isOld ? { name, ageMs: now - confirmedAt, failure, failsAlone } : undefined;
 }
 
 /** For a request that the old state has decided. */
@@ -35,12 +41,13 @@ export function oldSourceText({ name, ageMs, failure }: OldSource): string {
 }
 
 /** For a request that must not be decided by the old state. */
-export function oldSourceError({ name, failure }: OldSource, maxAgeSeconds: number | undefined): FactError {
+export function oldSourceError({ name, failure, failsAlone }: OldSource, maxAgeSeconds: number | undefined): FactError {
   const cause =
     failure === undefined
       ? `the cluster's facts are older than the ${maxAgeSeconds} seconds allowed`
       : `the cluster's sender cannot renew its facts: ${failure}`;
-  return new FactError('stale', `${cause} (source "${name}")`);
+  const message = `${cause} (source "${name}")`;
+  return failsAlone ? new OldSourceError('stale', message) : new FactError('stale', message);
 }
 
 function ageText(ms: number): string {

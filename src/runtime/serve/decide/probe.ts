@@ -5,6 +5,7 @@ import { FactError, type FactSource, type FactsScope, paramNeedOf, separateNeeds
 import type { RegistryReport } from '#runtime/images';
 import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/review';
 import type { ReviewAnswer } from './answer-review.ts';
+import { OldSourceError } from './old-facts.ts';
 
 export interface ProbeTask {
   readonly report: ProbeReport;
@@ -22,10 +23,7 @@ export async function answerProbe(
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
   const facts = scope && (await failuresOf(source, sampleOf(scope, namespace)));
-  const warnings = [
-    ...probeWarnings({ ...report, ...(facts === undefined ? {} : { facts }) }),
-    ...registryWarnings(registries),
-  ];
+  const warnings = [...probeWarnings({ ...report, ...facts }), ...registryWarnings(registries)];
   return {
     body: encodeReview(review, {
       verdict: { allowed: true, warnings, rawWarnings: warnings, auditAnnotations: {} },
@@ -35,8 +33,8 @@ export async function answerProbe(
 }
 
 /** Each source is asked alone, and named if it fails. If there are several and all fail, the cause is the cluster's, and is said once. */
-async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<string | undefined> {
-  if (!facts) return 'the cluster has no facts';
+async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<Pick<ProbeReport, 'facts' | 'old'>> {
+  if (!facts) return { facts: 'the cluster has no facts' };
 
   const asked = separateNeeds(needs).map(async (need) => ({
     name: sourcesOf(need)[0],
@@ -46,23 +44,26 @@ async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<
   const failed = results.flatMap(({ name, failure }) => (failure === undefined ? [] : [{ name, failure }]));
 
   const [first] = failed;
-  if (!first) return undefined;
-  if (failed.length === results.length && new Set(failed.map(({ name }) => name)).size > 1) return first.failure;
+  if (!first) return {};
 
-  const texts = failed.map(({ name, failure }) =>
-    failure.includes(`"${name}"`) ? failure : `${failure} (source "${name}")`,
+  const old = failed.every(({ failure }) => failure instanceof OldSourceError) && { old: true as const };
+  if (failed.length === results.length && new Set(failed.map(({ name }) => name)).size > 1)
+    return { facts: first.failure.message, ...old };
+
+  const texts = failed.map(({ name, failure: { message } }) =>
+    message.includes(`"${name}"`) ? message : `${message} (source "${name}")`,
   );
-  return [...new Set(texts)].join('; ');
+  return { facts: [...new Set(texts)].join('; '), ...old };
 }
 
-async function failureOf(source: FactSource, needs: Needs): Promise<string | undefined> {
+async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly message: string } | undefined> {
   try {
     const { namespaces, params, access, objects } = await source.answer(needs);
     return [...namespaces.values(), ...params.values(), ...access.values(), ...(objects?.values() ?? [])].find(
       (fact) => fact.kind === 'unknown',
-    )?.message;
+    );
   } catch (error) {
-    if (error instanceof FactError) return error.message;
+    if (error instanceof FactError) return error;
     throw error;
   }
 }
