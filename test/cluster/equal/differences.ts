@@ -58,7 +58,8 @@ export async function differenceOf(native, joined, fault, cluster) {
   if (haveSameOutcome(native, joined) && remarks.length === 0) return undefined;
 
   const excuse = await excuseFor({ native, joined, fault, remarks }, cluster);
-  return { native, joined, ...(BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED ? excuse : {}) };
+  const hasRow = BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED;
+  return { native, joined, ...(hasRow ? excuse : { snapshots: await cluster.snapshotsOf(joined) }) };
 }
 
 /** The result is right for an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
@@ -135,7 +136,8 @@ function possibleFacts({ native, joined }, snapshots, cluster) {
     const history = joined.changes.filter(({ change }) => change === fact);
     const isFresh = joined.sentAt - history.at(-1).at < WINDOW_MS / 2;
     const inInformer = isOfApiServer(fact, cluster) && isFresh ? [history.at(-2)?.value] : [];
-    const inSnapshots = snapshots.flatMap(({ facts }) => (facts && fact in facts ? [facts[fact]] : []));
+    // An access check does not wait for the namespace. A snapshot from before that has no RoleBinding in it.
+    const inSnapshots = snapshots.flatMap(({ facts = { right: undefined } }) => (fact in facts ? [facts[fact]] : []));
 
     // A snapshot counts only with a value that the fact has had.
     const had = [undefined, ...history.map(({ value }) => value)];

@@ -121,10 +121,11 @@ function describeFault({ story, suspects }) {
   return [
     `the story ${story.seed} ends differently:`,
     ...[story.facts, ...story.steps].map((step) => `  ${JSON.stringify(step)}`),
-    ...suspects.flatMap(({ native, joined, row = 'no row' }) => [
+    ...suspects.flatMap(({ native, joined, row = 'no row', snapshots = [] }) => [
       `${JSON.stringify(native.request)} (${row})`,
       `  native: ${outcome(native)}`,
       `  joined: ${outcome(joined)}`,
+      ...snapshots.map(({ facts }) => `  by a snapshot with ${JSON.stringify(facts) ?? 'no such namespace'}`),
     ]),
   ].join('\n');
 }
