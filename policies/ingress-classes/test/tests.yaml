@@ -22,7 +22,7 @@ tests:
   expect: {allowed: true, violations: []}
 
 - name: no class
-  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {rules: [{host: wiki.example.com}]}}
   expect: {allowed: true, violations: []}
 
 - name: a class for others
@@ -38,7 +38,7 @@ tests:
     apiVersion: networking.k8s.io/v1
     kind: Ingress
     metadata: {name: web, namespace: wiki, annotations: {kubernetes.io/ingress.class: public}}
-    spec: {}
+    spec: {rules: [{host: wiki.example.com}]}
   expect: {violations: ["the class public is not for the namespace wiki"]}
 
 - name: a change that keeps the class is not checked
@@ -92,10 +92,10 @@ tests:
 
 - name: an update drops the class
   oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {ingressClassName: internal}}
-  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: wiki}, spec: {rules: [{host: wiki.example.com}]}}
   expect: {violations: ["Ingress web: without its class it is served by the default one"]}
 
 - name: the same where all classes are open
   oldObject: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {ingressClassName: internal}}
-  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {}}
+  object: {apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop}, spec: {rules: [{host: wiki.example.com}]}}
   expect: {allowed: true, violations: []}
