@@ -13,11 +13,14 @@ const RATE = 10;
 const CPU_MS = { worker: 2, lambda: 4 };
 /** How often a cluster with changing Pods gets a new one. */
 const POD_EVERY_SECONDS = 4;
+/** The function's CPU time for one change of a cluster with 10,000 namespaces, from `npm run bench -- facts 10000`. */
+const LARGE_CHANGE_CPU_MS = 50;
 const S3_READ_MS = 25;
 /** Lambda's own START, END and REPORT lines. New projects turn them off. */
 const PLATFORM_LOG_BYTES = 270;
 
-type Billed = Usage & { readonly writes: number };
+/** `moreCpuMs` is added to `CPU_MS`. */
+type Billed = Usage & { readonly writes: number; readonly moreCpuMs: number };
 type Bill = Record<'requests' | 'compute' | 'store' | 'logs', number>;
 
 /** Of a month of 30 days, in millions. */
@@ -26,7 +29,7 @@ const HOURS = 720 / 1e6;
 /** Adds the calls of the senders to the reviews. Each counts with the CPU time of a review, and waits for each use of the store. */
 function withSenders(reviews: number, usage: Billed, hours: number, hour): readonly [millions: number, usage: Billed] {
   const millions = reviews + hours * hour.calls;
-  const ofSenders = { reads: hour.reads, writes: hour.writes, waits: hour.reads + hour.writes };
+  const ofSenders = { ...hour, waits: hour.reads + hour.writes };
   const averages = Object.entries(usage).map(([what, each]) => [
     what,
     (reviews * each + hours * (ofSenders[what] ?? 0)) / millions,
@@ -37,10 +40,10 @@ function withSenders(reviews: number, usage: Billed, hours: number, hour): reado
 const totalOf = (bill: Bill): number => Object.values(bill).reduce((sum, part) => sum + part);
 const beyond = (included: number, used: number): number => Math.max(0, used - included);
 
-function workerBill(millions: number, { reads, lists, writes, logLines }: Billed, isTuned: boolean): Bill {
+function workerBill(millions: number, { reads, lists, writes, logLines, moreCpuMs }: Billed, isTuned: boolean): Bill {
   return {
     requests: 5 + 0.3 * beyond(10, millions),
-    compute: 0.02 * beyond(30, millions * CPU_MS.worker),
+    compute: 0.02 * beyond(30, millions * (CPU_MS.worker + moreCpuMs)),
     store: 0.36 * beyond(10, millions * reads) + 4.5 * beyond(1, millions * (lists + writes)),
     // New projects turn off the invocation log.
     logs: 0.6 * beyond(20, millions * (logLines + (isTuned ? 0 : 1))),
@@ -52,10 +55,10 @@ const LAMBDA_MB = 1_024;
 
 function lambdaBill(
   millions: number,
-  { reads, lists, writes, waits, logBytes, metricBytes }: Billed,
+  { reads, lists, writes, waits, logBytes, metricBytes, moreCpuMs }: Billed,
   isTuned: boolean,
 ): Bill {
-  const milliseconds = (CPU_MS.lambda * 1_769) / LAMBDA_MB + (waits + lists) * S3_READ_MS;
+  const milliseconds = ((CPU_MS.lambda + moreCpuMs) * 1_769) / LAMBDA_MB + (waits + lists) * S3_READ_MS;
   return {
     requests: 0.2 * millions,
     compute: 0.0000133334 * (LAMBDA_MB / 1_024) * milliseconds * 1_000 * millions,
@@ -71,6 +74,8 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
   const rows: object[] = [];
   const senders = [await idleHour(false), await idleHour(true)];
   const changingPods = await idleHour(true, sized(POD_EVERY_SECONDS, 600));
+  // A change is one call and one write whatever the cluster's size, so a large one adds only CPU time.
+  const changingLarge = { ...changingPods, moreCpuMs: (3_600 / POD_EVERY_SECONDS) * LARGE_CHANGE_CPU_MS };
   for (const [platform, billOf] of Object.entries({ worker: workerBill, lambda: lambdaBill })) {
     for (const [clusters, isTuned, hasSnapshots = false, filtered = 0] of sampled([
       [3, true],
@@ -98,14 +103,12 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
       });
       // New projects record violations. At most, each denial is a new record with a write of its own.
       const writes = isTuned ? DENIED / sent : 0;
-      const usage = { ...counted, writes, waits: counted.waits + writes };
+      const usage = { ...counted, writes, waits: counted.waits + writes, moreCpuMs: 0 };
       const hour = senders[Number(hasSnapshots)];
-      const bill = billOf(...withSenders(clusters * MILLIONS * sent, usage, clusters * HOURS, hour), isTuned);
-      const idle = billOf(...withSenders(0, usage, clusters * HOURS, hour), isTuned);
-      const allPods = billOf(
-        ...withSenders(clusters * MILLIONS * sent, usage, clusters * HOURS, changingPods),
-        isTuned,
-      );
+      const billWith = (reviews: number, senderHour): Bill =>
+        billOf(...withSenders(reviews, usage, clusters * HOURS, senderHour), isTuned);
+      const reviews = clusters * MILLIONS * sent;
+      const bill = billWith(reviews, hour);
       rows.push({
         platform,
         clusters,
@@ -114,8 +117,11 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         filtered,
         ...bill,
         total: totalOf(bill),
-        idle: totalOf(idle),
-        ...(hasSnapshots && { allPods: totalOf(allPods) }),
+        idle: totalOf(billWith(0, hour)),
+        ...(hasSnapshots && {
+          allPods: totalOf(billWith(reviews, changingPods)),
+          large: totalOf(billWith(reviews, changingLarge)),
+        }),
       });
     }
   }
