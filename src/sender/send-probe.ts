@@ -15,6 +15,7 @@ import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { type Cluster, DOCUMENT_FORMAT, probeKey } from '#runtime/bundle';
 import { type Proof, type SenderReport, type SenderStatus, senderReportText } from '#runtime/report-schemas';
+import { PROBE_FORMAT } from '#runtime/review';
 import { OtherCluster, requireOwnCluster, storeCopyNotice } from './identity.ts';
 import type { FindLostRevision } from './lost-revisions.ts';
 import { replaceReport } from './replace-report.ts';
@@ -43,7 +44,7 @@ export async function sendProbe(
   const time = iso(fleet.now());
   const { uid, version, kubernetes, provider, installed } = await observe(client, name);
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
-  const probed = await probeCluster(client, 'installed');
+  const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   const proof = withoutTokens(
     {
       time,

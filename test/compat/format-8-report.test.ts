@@ -1,7 +1,11 @@
 /** Format 8: a sender's report names the native policies of others, and the format that the function reads. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { senderReportIn } from '#runtime/report-schemas';
+import { sendProbe } from '#sender';
+import { policy } from '../fleet/operations/manifests.ts';
+import { createWorld } from '../fleet/operations/world.ts';
 
 it('the frozen report opens whole', () => {
   const frozen = JSON.parse(readFileSync('test/compat/fixtures/format-8/report.json', 'utf8'));
@@ -10,4 +14,13 @@ it('the frozen report opens whole', () => {
     foreign: { validating: [{ name: 'maps', hasWildcard: false }], mutating: [] },
     probed: { report: { format: 8 } },
   });
+});
+
+it("only the sender's probe asks for the format, so that any other gets the answer of earlier releases", async () => {
+  const world = await createWorld({ prod: { sender: true } });
+  await world.sync([policy('maps')]);
+
+  const { proof } = await sendProbe(world.fleet(), 'prod');
+  expect(proof.probed.report.format).toBe(8);
+  expect((await probeCluster(world.cluster('prod').client, 'installed')).report).not.toHaveProperty('format');
 });

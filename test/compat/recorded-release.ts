@@ -174,10 +174,7 @@ export async function testRelease(
         fastJsonPatch.applyPatch(structuredClone(review.request.object), JSON.parse(moved(atob(patch)))).newDocument,
       ];
       const [response, object] = effect(answer);
-      const [now, patched] = effect(JSON.parse(got.body));
-      // A probe's report may gain fields, which older commands ignore.
-      const warnings = now.warnings.filter((text) => !text.startsWith('postern probe: format='));
-      expect([{ ...now, warnings }, patched]).toEqual([kept(response), object]);
+      expect(effect(JSON.parse(got.body))).toEqual([kept(response), object]);
     }
 
     it.each(reviews.filter(({ waits }) => !waits))('review: $name', replay);

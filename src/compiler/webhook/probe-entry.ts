@@ -31,8 +31,10 @@ export function probeWebhook(kind: ProbeKind, address: WebhookAddress): Webhook 
   };
 }
 
-export function probeObject(kind: ProbeKind): JsonObject {
-  const metadata = { name: 'postern-probe', labels: { [LABEL]: kind } };
+/** `question` is the key of an annotation that asks the function for more than its usual report. */
+export function probeObject(kind: ProbeKind, question?: string): JsonObject {
+  const annotations = question !== undefined && { annotations: { [question]: 'true' } };
+  const metadata = { name: 'postern-probe', labels: { [LABEL]: kind }, ...annotations };
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'IngressClass',

@@ -3,6 +3,7 @@ export { type Engine, type LoadPolicies, loadEngine } from './engine.ts';
 export { type DenialContext, explainedDenial } from './explained-denial.ts';
 export { PATCHES_ANNOTATION, type PolicyPatch, policyPatches } from './policy-patches.ts';
 export {
+  PROBE_FORMAT,
   PROBE_REGISTRIES,
   type ProbeReport,
   parseProbeReport,

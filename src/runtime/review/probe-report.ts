@@ -18,7 +18,7 @@ export interface ProbeReport {
   readonly store?: string;
   /** The revision that it took from its reserve, if it has lately started without its store. */
   readonly reserve?: number;
-  /** The newest store format that it reads. Absent before format 8. */
+  /** The newest store format that it reads. Only for a probe with `PROBE_FORMAT`, and absent before format 8. */
   readonly format?: number;
 }
 
@@ -54,6 +54,9 @@ export function parseProbeReport(text: string): ProbeReport | undefined {
     ...(format ? { format: Number(format) } : {}),
   };
 }
+
+/** A probe with this annotation gets the `format`. Other probes keep the answer that they have always had. */
+export const PROBE_FORMAT = 'postern/probe-format';
 
 /** A probe with this annotation makes the function call its registries. */
 export const PROBE_REGISTRIES = 'postern/probe-registries';

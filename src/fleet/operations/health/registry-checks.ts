@@ -3,16 +3,13 @@ import type { ClusterClient } from '#cluster-client';
 import { RENEW_ROOT, rootStateOf } from '#compiler/compile/attestors';
 import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
-import { editAt, once } from '#engine/values';
+import { once } from '#engine/values';
 import { PROBE_REGISTRIES, parseRegistryReports } from '#runtime/review';
 import { type Check, Skipped } from './checks.ts';
 
 /** One check for each registry. Only the function can try a registry: it has the credentials. */
 export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly Check[] {
-  const probe = editAt(probeObject('installed'), ['metadata'], (metadata) => ({
-    ...metadata,
-    annotations: { [PROBE_REGISTRIES]: 'true' },
-  }));
+  const probe = probeObject('installed', PROBE_REGISTRIES);
   const reports = once(async () => parseRegistryReports((await client.dryRun(probe)).text));
   return [...new Set(attestors.flatMap(registriesOf))].map(
     (host): Check => [

@@ -32,9 +32,9 @@ export type ProbeResult =
    */
   | ({ readonly kind: 'failed' | 'uncalled' | 'unknown' } & ProbeCause);
 
-/** Never rejects. */
-export async function probeCluster(client: ClusterClient, kind: ProbeKind): Promise<ProbeResult> {
-  const { isAdmitted, text } = await client.dryRun(probeObject(kind));
+/** `question` is as for `probeObject`. Never rejects. */
+export async function probeCluster(client: ClusterClient, kind: ProbeKind, question?: string): Promise<ProbeResult> {
+  const { isAdmitted, text } = await client.dryRun(probeObject(kind, question));
   const report = parseProbeReport(text);
   if (report) return { kind: 'answered', report };
   if (isAdmitted) return { kind: 'uncalled', reason: 'the API server does not call the probe webhook' };

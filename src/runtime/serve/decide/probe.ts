@@ -1,9 +1,17 @@
 /** Answers a probe: says what the function serves, after it has tried each kind of fact that the routing needs. */
 
 import type { Needs } from '#engine/policy';
+import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { FactError, type FactSource, type FactsScope, paramNeedOf, separateNeeds, sourcesOf } from '#runtime/facts';
 import type { RegistryReport } from '#runtime/images';
-import { decodeReview, encodeReview, type ProbeReport, probeWarnings, registryWarnings } from '#runtime/review';
+import {
+  decodeReview,
+  encodeReview,
+  PROBE_FORMAT,
+  type ProbeReport,
+  probeWarnings,
+  registryWarnings,
+} from '#runtime/review';
 import type { ReviewAnswer } from './answer-review.ts';
 import { OldSourceError } from './old-facts.ts';
 
@@ -23,7 +31,8 @@ export async function answerProbe(
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
   const facts = scope && (await failuresOf(source, sampleOf(scope, namespace)));
-  const warnings = [...probeWarnings({ ...report, ...facts }), ...registryWarnings(registries)];
+  const format = text.includes(PROBE_FORMAT) && { format: DOCUMENT_FORMAT };
+  const warnings = [...probeWarnings({ ...report, ...facts, ...format }), ...registryWarnings(registries)];
   return {
     body: encodeReview(review, {
       verdict: { allowed: true, warnings, rawWarnings: warnings, auditAnnotations: {} },

@@ -1,6 +1,6 @@
 /** What a decider must know of a review's cluster. Plain values: on Node they can go to another thread. */
 import { clusterVersion } from '#engine/kubernetes';
-import { DOCUMENT_FORMAT, type Served, urlRoutingOf } from '#runtime/bundle';
+import { type Served, urlRoutingOf } from '#runtime/bundle';
 import { type ClusterState, clusterOf, isFailing } from '../clusters/state.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import type { ProbeTask } from '../decide/probe.ts';
@@ -49,7 +49,6 @@ function probeTaskOf(
       routing: routing ?? '',
       revision,
       digest,
-      format: DOCUMENT_FORMAT,
       ...store,
       ...reserveNote(state),
     },
