@@ -20,7 +20,7 @@ export interface Content {
   readonly isUnserved?: true;
 }
 
-/** Its first listing has not ended. That is no failure, so a state from before may still count as current. */
+/** Its first listing has not ended. That is not a failure, so a state from before may still count as current. */
 export class StillListing extends InputError {}
 
 /** `named` says which namespaces of the scope the cluster has, as far as that is known. `now` is in milliseconds since the epoch. */

@@ -161,7 +161,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     budget.release(list.parts);
     budget.count(tables ?? []);
 
-    // An API server restarts, a connection is cut, or a version expires. Once in a row that is no failure.
+    // An API server restarts, a connection is cut, or a version expires. It counts as a failure only if it happens again.
     const isExpired = error instanceof StatusError && error.status === 410;
     const isOrdinary = error instanceof WatchEnded || isExpired || isBrokenConnection(error);
     if (error instanceof ListAgain || (isOrdinary && wasWatching && listings === 1)) return;

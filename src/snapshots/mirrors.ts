@@ -11,7 +11,7 @@ import { fromByteText } from './table.ts';
 export interface Mirrors extends ListReader {
   /** For small lists beside the facts. The first `list` of a query starts its mirror. `watch` reports the changes of all mirrors. */
   readonly client: ClusterClient;
-  /** Stops the mirrors that nobody has asked for since the last call. */
+  /** Stops each mirror that was not used since the last call. */
   dropUnused(): void;
   /** Whether a change of any list that works would be noticed now. */
   isWatching(): boolean;

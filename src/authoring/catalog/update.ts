@@ -73,7 +73,7 @@ async function readCopies(names: readonly string[], to: string, io: Io): Promise
 
 async function update(copy: Copy, io: Io): Promise<Omit<Updated, 'folder'>> {
   const { name, folder, files, origin, shipped } = copy;
-  if (origin === undefined) return { state: 'foreign', outcome: 'is skipped: it is no copy of the shipped policy' };
+  if (origin === undefined) return { state: 'foreign', outcome: 'is skipped: it is not a copy of the shipped policy' };
   const obstacle = obstacleOf(copy);
   if (obstacle !== undefined) return { state: 'stopped', outcome: `is unchanged: ${obstacle}` };
 

@@ -13,7 +13,7 @@ const EARLY_HOOKS = [
   ['argocd.argoproj.io/hook', 'PreSync', 'argocd.argoproj.io/sync-wave'],
 ] as const;
 
-/** The lowest is created first. An object that is no early hook comes after all of them. */
+/** The lowest is created first. Objects that are not early hooks come last. */
 function weightOf(object: JsonObject): number {
   const annotation = (key: string): string => stringAt(object, 'metadata', 'annotations', key);
 

@@ -53,7 +53,7 @@ function deletionTime(exception: Input, now: number): number {
   return (creationOf(exception) || now) + durationOf(ttlOf(exception));
 }
 
-/** NaN for a string that is no duration such as `2d` or `1h30m`. */
+/** NaN for a string that is not a duration such as `2d` or `1h30m`. */
 function durationOf(text: string): number {
   if (text === '0') return 0;
   if (!/^(?:\d+(?:\.\d+)?[a-z]+)+$/i.test(text)) return Number.NaN;

@@ -85,7 +85,7 @@ export function withOnlyAnnotations(object: JsonObject, keys: readonly string[] 
 
 /**
  * Fields of namespaces and params that policies hardly ever read. The first three change with each write, and controllers
- * keep writing the last. Without them, a write that changes nothing else is no change of the snapshot.
+ * keep writing the last. Without them, a write that changes nothing else does not change the snapshot.
  */
 export const VOLATILE_FIELDS = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation', 'status'];
 

@@ -111,7 +111,7 @@ describe('without a record', () => {
 
   it.each([
     [['deploy/web'], 'there are records of this name in shop'],
-    [['deplyo/web', '-n', 'shop'], '`deplyo` is no built-in kind'],
+    [['deplyo/web', '-n', 'shop'], '`deplyo` is not a built-in kind'],
   ])('%j gets a hint', async (args, hint) => {
     expect((await (await story()).run('why', ...args)).out).toContain(hint);
   });

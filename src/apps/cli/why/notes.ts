@@ -27,7 +27,7 @@ export function reasonsForNothing({ asked, clusters, found, elsewhere }: Search)
     namespaces.length > 0 &&
       `It is in another namespace: there are records of this name in ${someOf(namespaces, 'namespaces')}.`,
     !isKnownKind &&
-      `\`${asked.kind}\` is no built-in kind or short name. For a custom resource, write its kind or its plural.`,
+      `\`${asked.kind}\` is not a built-in kind or a short name. For a custom resource, write its kind or its plural.`,
     silent.length > 0
       ? `Records may be off: there is none at all of ${someOf(silent, 'clusters')} in this time. ${TURN_ON}`
       : 'Records were off at that moment. Other requests are recorded, so this is unlikely.',

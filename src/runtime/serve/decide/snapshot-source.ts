@@ -111,7 +111,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
   };
 }
 
-/** A probe fails for an old source. What a namespace has stored beyond a limit is no fault of the cluster. */
+/** A probe fails for an old source. What a namespace has stored beyond a limit does not make it fail. */
 export function probeSource(stored: StoredFacts): SnapshotSource {
   const { snapshot } = stored;
   const sources = snapshot?.sender?.sources?.map(({ leftOut, tooDeep, ...state }) => state);

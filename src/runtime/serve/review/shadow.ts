@@ -30,7 +30,7 @@ export async function compareShadow(
   };
 }
 
-/** The same patch from a policy with another name is no difference. */
+/** The same patch from a policy with another name does not count as a difference. */
 function isSameResponse(one: ReviewAnswer, other: ReviewAnswer): boolean {
   if (one.body === other.body) return true;
   if (!one.subject?.patches || !other.subject?.patches) return false;

@@ -11,7 +11,7 @@ export type WaitCause = 'snapshot' | 'lookup' | 'registry' | 'store';
 /** Seconds by cause. It is plain data, so it can go from thread to thread. */
 export type Waited = { readonly [cause in WaitCause]?: number };
 
-/** An answer from memory also takes a millisecond or two when the machine is busy. That is no wait. */
+/** An answer from memory also takes a millisecond or two when the machine is busy. That does not count as a wait. */
 const SHORTEST_MS = 5;
 
 export class Waits {
