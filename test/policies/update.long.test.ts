@@ -265,7 +265,7 @@ it.each([
     () => write('probes/policy.yaml', shipped('replicas/policy.yaml')),
     [],
     0,
-    'is no copy',
+    'is not a copy',
   ],
   ['a copy of a newer release', () => write('probes/.origin', NEWER), [], 1, 'from a newer postern'],
   ['a copy from before 0.5.0', () => write('probes/deny.yaml', ''), [], 1, 'older than 0.5.0'],
