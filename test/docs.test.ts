@@ -82,6 +82,12 @@ it('messages, templates and comments name pages that exist', () => {
   expect(named.filter((link) => isBroken(...link.split('#')))).toEqual([]);
 });
 
+it('each link that a release prints leads to its page, or is listed as moved', () => {
+  const released = textOf('test/compat/fixtures/manual-links.txt').match(/^docs\S+/gm);
+  const moved = textOf('docs/reference/moved.md');
+  expect(released.filter((link) => isBroken(...link.split('#')) && !moved.includes(`| \`${link}\` |`))).toEqual([]);
+});
+
 it('the sources and the manual name earlier releases by version or store format, not by commit', () => {
   const commits = readdirSync(join(root, 'test/compat/fixtures')).filter((name) => /^[\da-f]{7}$/.test(name));
   const pattern = new RegExp(`${commits.join('|')}|store format`, 'g');

@@ -17,7 +17,7 @@ const PAGES = [
   'guides/ci',
   'operate/upgrade',
   'guides/exceptions',
-  'reference/limits',
+  'reference/webhooks',
 ];
 const clusters = {};
 
@@ -65,7 +65,7 @@ it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (pa
   await write('pod.yaml', 'apiVersion: v1\nkind: Pod\nmetadata: {name: web}\n');
   await declare({
     dev: { labels: { env: 'dev' } },
-    ...(page !== 'reference/limits' && { prod: { labels: { env: 'prod' } } }),
+    ...(page !== 'reference/webhooks' && { prod: { labels: { env: 'prod' } } }),
   });
   // Two bundles, so that there is one to go back to. A comment makes another one.
   await run("postern publish && echo '# later' >> policies/latest-tag/policy.yaml && postern sync");

@@ -146,7 +146,7 @@ describe.each(POLICIES)('with %s', (_, documentsOf, grants) => {
       const verdicts = {
         function: judge.decided(request).isDenied,
         outage: errors[0] ?? calls.includes('fail'),
-        // A native copy sees the whole old object (docs/reference/limits.md).
+        // A native copy sees the whole old object (docs/guides/exceptions.md).
         ...(!(isDenied && request.oldObject) && { native: denies(native, request) }),
       };
       for (const [decider, verdict] of Object.entries(verdicts))

@@ -1,6 +1,6 @@
 /**
  * A routing: the entries of a cluster's two webhook configurations, without address, token and CA. The API server sends what some
- * bound policy matches, and nothing else. What each field is for is in docs/reference/limits.md.
+ * bound policy matches, and nothing else. What each field is for is in docs/reference/webhooks.md.
  */
 
 import { lowestVersionOfExpression } from '#compiler/compile';

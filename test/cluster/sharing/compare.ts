@@ -36,7 +36,7 @@ function manifestsOf(members: readonly Member[], namespace: string) {
   });
 }
 
-/** Behind a webhook, a wildcard does not cover Events (docs/reference/limits.md). */
+/** Behind a webhook, a wildcard does not cover Events (docs/reference/webhooks.md). */
 function sparesEvents({ match }: Member): boolean {
   return (match.resourceRules ?? []).some(({ apiGroups, resources }) => String([apiGroups, resources]).includes('*'));
 }

@@ -151,7 +151,7 @@ const constantPattern: Domain = ([, { node }]) => {
 
 /**
  * The one guard that is not exact and still counts as such. No pattern tells where Go's `ParseFloat` overflows, so a filter takes
- * `1e100` for a failure, and also `0x1p3`, `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/reference/limits.md says so.
+ * `1e100` for a failure, and also `0x1p3`, `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/guides/fail-modes.md says so.
  */
 const DECIMAL = '^[-+]?([0-9]{1,99}([.][0-9]*)?|[.][0-9]+)([eE](-[0-9]+|[+]?[0-9]{1,2}))?$';
 const DURATION = '^(0|([0-9]{1,5}([.][0-9]{1,6})?h|[0-9]{1,7}([.][0-9]{1,6})?(m|[mun]?s)){1,6})$';

@@ -75,7 +75,9 @@ function howToDelete(
   const gaps = [
     ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
     ...(hasWildcard
-      ? ['for what its wildcard does not send, such as nodes and leases (docs/reference/limits.md#what-is-never-sent)']
+      ? [
+          'for what its wildcard does not send, such as nodes and leases (docs/reference/webhooks.md#what-is-never-sent)',
+        ]
       : []),
     ...(isSkippedInOutage ? ['while the function is down (docs/guides/fail-modes.md)'] : []),
   ];

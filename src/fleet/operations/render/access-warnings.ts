@@ -17,6 +17,6 @@ export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolici
     severity: 'warning',
     code: 'unknown-right',
     message: `the webhooks cannot answer each \`authorizer\` check of \`${name}\`, so rights from the provider's IAM do not count for it, and a request that needs one can be denied`,
-    help: 'grant that right by RBAC, use live facts, or rewrite the check: docs/reference/limits.md#access-checks',
+    help: 'grant that right by RBAC, use live facts, or rewrite the check: docs/guides/facts.md#access-checks',
   }));
 }

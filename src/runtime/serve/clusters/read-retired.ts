@@ -1,5 +1,5 @@
 /**
- * What answers through a routing that the cluster's document does not list (docs/reference/limits.md, "Old webhooks").
+ * What answers through a routing that the cluster's document does not list (docs/operate/rollouts.md, "Old webhooks").
  */
 import {
   type BundleStore,
