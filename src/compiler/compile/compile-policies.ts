@@ -37,7 +37,7 @@ import { paramsWithoutNamespace, policyNameOf, repeated, unbound, withoutParams 
 import { customResource, isDefinition } from './custom-resources.ts';
 import { DEFAULT_FAILURE_POLICY, withMatchDefaults } from './defaults.ts';
 import { compileExceptions } from './exceptions.ts';
-import { annotationErrors, isBackstop } from './fleet-annotations.ts';
+import { annotationErrors, wantsNativeCopy } from './fleet-annotations.ts';
 import { GATEWAY_RESOURCES } from './gateway-resources.ts';
 import { helpOf } from './help.ts';
 import { impossibleNames } from './impossible-names.ts';
@@ -211,7 +211,7 @@ function compileValidating(document: PolicyDocument, bindings: Bindings, context
   const base = compileBase(document, spec, compiler, context);
   const compiled: CompiledValidatingPolicy = {
     ...base,
-    ...(isBackstop(document) ? { backstop: true } : {}),
+    ...(wantsNativeCopy(document) ? { backstop: true } : {}),
     ...helpOf(document),
     bindings: bindingsOf(document, spec, bindings).map(compileValidatingBinding),
     validations: (spec.validations ?? []).map(({ expression, message, messageExpression, reason }, index) => ({

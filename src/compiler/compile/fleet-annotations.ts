@@ -7,7 +7,7 @@ import { HELP_FIELDS } from './help.ts';
 import type { PolicyDocument } from './policy-document.ts';
 
 const PREFIX = 'postern/';
-const BACKSTOP_ANNOTATION = 'postern/native';
+const NATIVE_ANNOTATION = 'postern/native';
 
 /** What is wrong with the annotation on a document of a kind, if anything. */
 const FAULTS: Readonly<Record<string, (value: string, kind: string) => string | undefined>> = {
@@ -17,7 +17,7 @@ const FAULTS: Readonly<Record<string, (value: string, kind: string) => string | 
     const selector = parseSelectorText(value);
     return 'error' in selector ? `must be a label selector: ${selector.error}` : undefined;
   },
-  [BACKSTOP_ANNOTATION]: (value, kind) => {
+  [NATIVE_ANNOTATION]: (value, kind) => {
     if (kind !== 'ValidatingAdmissionPolicy') return 'belongs on a ValidatingAdmissionPolicy';
     return value === 'true' || value === 'false' ? undefined : 'must be "true" or "false", in quotes';
   },
@@ -31,8 +31,8 @@ const DESCRIPTIVE =
   );
 
 /** Whether a policy is marked to run in the API servers too. */
-export function isBackstop({ object }: PolicyDocument): boolean {
-  return stringAt(object, 'metadata', 'annotations', BACKSTOP_ANNOTATION) === 'true';
+export function wantsNativeCopy({ object }: PolicyDocument): boolean {
+  return stringAt(object, 'metadata', 'annotations', NATIVE_ANNOTATION) === 'true';
 }
 
 /** The mistakes in the annotations of a document, and postern's annotations in other places. */

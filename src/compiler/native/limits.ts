@@ -1,7 +1,7 @@
 /** Exceptions and params make a native copy larger than the policy that was compiled. */
 import { encodeUtf8, type JsonObject, objectsAt, stringAt, stringifyJson } from '#engine/values';
 
-/** The limits of the API server that an object of a backstop exceeds. */
+/** The limits of the API server that an object of a native copy exceeds. */
 export function exceededLimits(object: JsonObject): readonly string[] {
   const name = stringAt(object, 'metadata', 'name');
   const conditions = objectsAt(object, 'spec', 'matchConditions');

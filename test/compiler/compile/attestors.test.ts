@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { lintAll } from '#authoring/lint/lint-sources.ts';
 import { rootStateOf } from '#compiler/compile/attestors';
 import { isPublicKey } from '#compiler/compile/attestors/public-key.ts';
-import { backstopOf, nativeFiles } from '#compiler/native';
+import { nativeCopiesOf, nativeFiles } from '#compiler/native';
 import { isInScope, parseImage } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { runChecks } from '#fleet/operations/health/checks.ts';
@@ -155,9 +155,9 @@ it('export leaves out such policies by name', () => {
   expect(leftOut).toEqual(['image-pinning: only the function has `images.inScope`, `images.digest`']);
 });
 
-it('so does the backstop', () => {
+it('so do native copies', () => {
   const compiled = compiledOf([attestor(), ...policy('p', "images.verify('a', 'image-signatures').verified", NATIVE)]);
-  expect(backstopOf(compiled, '1.36', [])).toEqual({
+  expect(nativeCopiesOf(compiled, '1.36', [])).toEqual({
     objects: [],
     policies: [],
     leftOut: ['p: only the function has `images.verify`'],

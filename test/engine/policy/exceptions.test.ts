@@ -1,6 +1,6 @@
 /** Exceptions in the engine, and the same ones as conditions for an API server. */
 import { describe, expect, it } from 'vitest';
-import { backstopOf } from '#compiler/native';
+import { nativeCopiesOf } from '#compiler/native';
 import { loadPolicies, viewOf } from '#engine/policy';
 import {
   compilation,
@@ -90,7 +90,7 @@ const restored = (kind, name, labels = [], more = {}) =>
     labels: { ...RESTORE, ...Object.fromEntries(labels.map((key) => [key, '1'])) },
     ...more,
   });
-const native = compile(backstopOf(view, '1.30', []).objects, { kubernetes: '1.30' });
+const native = compile(nativeCopiesOf(view, '1.30', []).objects, { kubernetes: '1.30' });
 
 it.each([
   ['the object itself', DEBUG, true],
@@ -197,7 +197,7 @@ it('many exceptions become several conditions that an API server can compile', (
   const many = Array.from({ length: 600 }, (_, at) =>
     exception(`e${at}`, { ...SPEC, namespaces: ['shop'], objects: [{ kind: 'Deployment', name: `app${at}` }] }),
   );
-  const copy = compile(backstopOf(viewOf(compile([DENY_ALL, many]), { now: 0 }), '1.30', []).objects);
+  const copy = compile(nativeCopiesOf(viewOf(compile([DENY_ALL, many]), { now: 0 }), '1.30', []).objects);
   expect(copy.validating[0].matchConditions.length).toBeGreaterThan(1);
   expect([0, 99, 600].map((at) => verdictOf(copy, pod('ReplicaSet', `app${at}-5d8f`)).allowed)).toEqual([
     true,

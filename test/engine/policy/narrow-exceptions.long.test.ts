@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { backstopOf } from '#compiler/native';
+import { nativeCopiesOf } from '#compiler/native';
 import { checksOf, keepingNote, loadPolicies, matchesName, notedExceptions, regexOfName, viewOf } from '#engine/policy';
 import { bundleFormatOf } from '#runtime/bundle';
 import {
@@ -42,7 +42,7 @@ const privileged = (...names) => names.map((name) => ({ name, image: 'a', workin
 /** For a request, the outcome of the engine. Its denial must be that of the native copy. */
 function judgeOf(documents) {
   const view = viewOf(compile(documents), { now: 0 });
-  const native = compile(backstopOf(view, '1.30', []).objects, { kubernetes: '1.30' });
+  const native = compile(nativeCopiesOf(view, '1.30', []).objects, { kubernetes: '1.30' });
   const sets = [view, native].map((one) => loadPolicies(one));
   return (sent) => {
     const [own, copy] = sets.map((set) => decide(set, 'validate', sent.uid ? sent : requestOf(sent)));
@@ -127,13 +127,13 @@ describe('images and match conditions', () => {
 
   it('a condition with an error is not met', () => {
     const view = viewOf(compile([pods(), excepting(when('object.absent == 1'))]), { now: 0 });
-    const sets = [view, compile(backstopOf(view, '1.30', []).objects)].map((one) => loadPolicies(one));
+    const sets = [view, compile(nativeCopiesOf(view, '1.30', []).objects)].map((one) => loadPolicies(one));
     expect(sets.map((set) => decide(set, 'validate', requestOf(pod(HOST))).verdict.allowed)).toEqual([false, false]);
   });
 
   it('a native copy needs a version that has the CEL of the conditions', () => {
     const view = viewOf(compile([pods(), excepting(when('[1].all(k, v, v > k)'))]), { now: 0 });
-    expect(backstopOf(view, '1.30', []).leftOut).toEqual([expect.stringContaining('two variables')]);
+    expect(nativeCopiesOf(view, '1.30', []).leftOut).toEqual([expect.stringContaining('two variables')]);
   });
 
   it.each([[AGENT], [ON_A]])('%j needs bundle format 5', (spec) => {
@@ -221,7 +221,7 @@ it('many narrow exceptions become several variables that an API server can compi
       at,
     ),
   );
-  const [{ spec }] = backstopOf(viewOf(compile([pods(), many]), { now: 0 }), '1.30', []).objects;
+  const [{ spec }] = nativeCopiesOf(viewOf(compile([pods(), many]), { now: 0 }), '1.30', []).objects;
   expect(spec.variables.map(({ name }) => name)).toContain('posternExceptions0');
   const judge = judgeOf([pods(), many]);
   expect([0, 99, 400].map((at) => judge(pod(HOST, `p${at}`)).verdict.allowed)).toEqual([true, true, false]);

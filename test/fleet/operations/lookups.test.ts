@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { sourceOf } from '#authoring/files';
 import { ClusterError } from '#cluster-client';
-import { backstopOf, nativeFiles } from '#compiler/native';
+import { nativeCopiesOf, nativeFiles } from '#compiler/native';
 import { liveRights } from '#fleet/operations/facts/rights.ts';
 import { bundleFormatOf, decodeBundle } from '#runtime/bundle';
 import { projection, scopeOf } from '#runtime/facts';
@@ -145,7 +145,7 @@ it('gets exact rights, passes a prefilter, and is never native', () => {
     { kind: 'Role', metadata: { namespace: 'a' }, rules: [{ verbs: ['get'], resourceNames: ['x'] }] },
   ]);
   expect(judgeOf(compiled).sent(request, 'validate').calls).toHaveLength(1);
-  for (const { leftOut } of [nativeFiles(compiled, '1.36'), backstopOf(compiled, '1.36', [])])
+  for (const { leftOut } of [nativeFiles(compiled, '1.36'), nativeCopiesOf(compiled, '1.36', [])])
     expect(leftOut).toEqual(['p: only the function has `resource.Get`']);
 });
 

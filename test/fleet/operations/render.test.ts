@@ -42,7 +42,7 @@ function rendered({ policies = [MAPS], settings = {}, project = {}, observed = {
 const objectsOf = (target) => [
   ...target.facts.objects,
   ...wantedWebhooks(target),
-  ...target.backstop.objects.map(marked),
+  ...target.nativeCopies.objects.map(marked),
 ];
 const WEBHOOK = 'ValidatingWebhookConfiguration postern';
 

@@ -111,7 +111,7 @@ it.each([
   expect(outcomes(await world.sync([MAPS])).filter((one) => one !== 1)).toEqual([expect.stringMatching(message)]);
 });
 
-it('notices a new version of Kubernetes, and installs the backstop that it can run', async () => {
+it('notices a new version of Kubernetes, and installs the native copies that it can run', async () => {
   world.cluster('prod').kubernetes = '1.29';
   await world.sync(EVERYTHING);
   expect(kindsIn('prod')).not.toContain('ValidatingAdmissionPolicy');

@@ -51,7 +51,7 @@ export async function runMove(
   const isJson = args.text('output') === 'json';
   (isJson ? io.err : io.out)(`${lines.join('\n')}\n`);
   if (!isJson) return 0;
-  const { channel, content, changes, pending, unconfirmed, backstopDue } = plan;
+  const { channel, content, changes, pending, unconfirmed, nativeCopiesDue } = plan;
   const { digest, clusters: canary }: { readonly digest: string; readonly clusters?: readonly string[] } =
     content.candidate ?? content;
   const report = {
@@ -61,7 +61,7 @@ export async function runMove(
     canary,
     pending,
     unconfirmed,
-    backstopDue,
+    backstopDue: nativeCopiesDue,
     channel: isDryRun && !plan.isUnchanged ? null : channel,
   };
   io.out(`${JSON.stringify(report, null, 2)}\n`);
@@ -105,7 +105,7 @@ export function moveLines(
 /** Names every cluster that does not follow within seconds. */
 export function clusterLines(
   { project }: Fleet,
-  { pending, unconfirmed, backstopDue, unreadable, sync }: MovePlan,
+  { pending, unconfirmed, nativeCopiesDue, unreadable, sync }: MovePlan,
 ): readonly string[] {
   const byHand = pending.filter((name) => !declaredIn(project, name));
   return [
@@ -115,7 +115,7 @@ export function clusterLines(
     ),
     ...group(`pending for new webhooks, and not in postern.yaml: ${ADOPT_FIX}`, byHand),
     ...group('pending unless their last webhook file has been applied; `postern status` tells', unconfirmed),
-    ...group(`native policies stay as they are until ${sync}`, backstopDue),
+    ...group(`native policies stay as they are until ${sync}`, nativeCopiesDue),
     ...[...unreadable].map(([name, why]) => `${name} keeps what it runs: ${why}`),
   ];
 }

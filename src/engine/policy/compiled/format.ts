@@ -158,7 +158,7 @@ export type Help = TypeOf<typeof help>;
 const compiledValidatingPolicy = object({
   ...policyMembers,
   bindings: listOf(compiledValidatingBinding),
-  /** Also installed in the API servers that can run it. */
+  /** It gets a native copy in the API servers that can run it. Stored bundles keep this older name. */
   backstop: optional(boolean),
   /** Where a user whom it denies gets help. It changes no verdict. */
   help: optional(help),

@@ -41,7 +41,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   // The fallback to snapshots can bring other webhooks.
   const plan = prepared.failure ? prepared.plan : await withFreshReserve(fleet, prepared.plan);
   if (plan !== prepared.plan) await applyRights(fleet, plan);
-  const { connection, served, backstop, changes } = plan;
+  const { connection, served, nativeCopies, changes } = plan;
   const caller = { token: plan.secrets.callerToken, routing: served.routing };
   const explain = async (cluster: Cluster, failure: ProbeFailure): Promise<string> =>
     failure.isFacts ? failure.reason : explainFailure(fleet, name, cluster, failure, caller);
@@ -77,7 +77,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
 
   const cluster = await record(fleet, name, checked.cluster, {
     native: nativeReferences(plan),
-    backstop: backstop.digest,
+    backstop: nativeCopies.digest,
     applied: served.routing,
     mayFailClosed: true,
   });
@@ -136,8 +136,8 @@ async function applyObjects(fleet: Fleet, plan: Plan, saved: Cluster): Promise<C
   return cluster;
 }
 
-function nativeReferences({ backstop }: Plan): readonly ObjectReference[] {
-  return backstop.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
+function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
+  return nativeCopies.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
 /**

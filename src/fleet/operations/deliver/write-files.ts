@@ -68,12 +68,12 @@ function stale({ input: { given } }: Plan): Preconditions['facts'] {
 }
 
 async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Delivery> {
-  const { request, changes, backstop, keepsWebhooks } = plan;
+  const { request, changes, nativeCopies, keepsWebhooks } = plan;
   // Before the files: a routing that is wrongly taken for unwritten would lose its facts.
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
   const ofSecrets = isJoined(request.settings) ? [] : await writeSecrets(fleet, plan);
-  await record(fleet, request.name, cluster, { backstop: backstop.digest });
+  await record(fleet, request.name, cluster, { backstop: nativeCopies.digest });
   return { plan, actions: [...changeLines(request, changes), ...ofSecrets] };
 }
 
@@ -100,7 +100,7 @@ function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
 
 /** A policy leaves the API server only once the function can take it over. */
 function stillNeededNative(plan: Plan, { native }: Exported): readonly JsonObject[] {
-  const wanted = indexObjects(plan.backstop.objects);
+  const wanted = indexObjects(plan.nativeCopies.objects);
   const gone = new Map(
     native
       .map((object) => [referenceOf(object), object] as const)

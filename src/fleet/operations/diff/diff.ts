@@ -41,7 +41,7 @@ export function diff(target: ClusterTarget, present: Present): Changes {
     settings: settingChanges(target, present),
     rights: objects ? rightsChanges(target, { ...present, objects }) : NO_CHANGES,
     webhooks: compare(wantedWebhooks(target), ownedWebhooks(target)),
-    native: compare(target.backstop.objects.map(marked), joinReferences(record.native, natives)),
+    native: compare(target.nativeCopies.objects.map(marked), joinReferences(record.native, natives)),
     files: exported ? fileChanges(target, { ...present, exported }) : [],
   };
 }

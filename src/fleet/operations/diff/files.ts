@@ -39,12 +39,12 @@ export function fileChanges(
   { exported, routing }: Pick<Present, 'routing'> & { readonly exported: Exported },
   keptNative: readonly JsonObject[] = [],
 ): readonly FileChange[] {
-  const { request, facts, backstop, document, waitsFor } = target;
+  const { request, facts, nativeCopies, document, waitsFor } = target;
   const webhooks = target.keepsWebhooks ? keptWebhooks(target, exported, routing) : newWebhooks(target);
   const resources = {
     [FACTS]: withHeader(facts.areDelivered ? yamlOf(facts.objects.map(withoutSubstitution)) : ''),
     [WEBHOOKS]: webhooks,
-    [NATIVE]: withHeader(yamlOf([...backstop.objects.map(marked).map(withoutSubstitution), ...keptNative])),
+    [NATIVE]: withHeader(yamlOf([...nativeCopies.objects.map(marked).map(withoutSubstitution), ...keptNative])),
   };
 
   const kustomization = {

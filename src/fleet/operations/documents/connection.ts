@@ -47,10 +47,10 @@ const RECORD = v.object({
   mayFailClosed: v.exactOptional(v.boolean()),
   /** The digest of a previous bundle that routings need not cover. */
   forgotten: v.exactOptional(v.string()),
-  /** What postern made in the cluster, and deletes when it is no longer needed: for facts, and for the backstop. */
+  /** What postern made in the cluster, and deletes when it is no longer needed: for facts, and for native copies. */
   rights: v.exactOptional(REFERENCES),
   native: v.exactOptional(REFERENCES),
-  /** The digest of the backstop that was last applied or exported. */
+  /** The digest of the native copies that were last applied or exported. Stored documents keep this older name. */
   backstop: v.exactOptional(v.string()),
 });
 export type ClusterRecord = Read<typeof RECORD>;

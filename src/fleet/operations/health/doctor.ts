@@ -10,7 +10,7 @@ import { existingCluster, readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
-import { nativeTwins, type TwinSource } from '../objects/native-twins.ts';
+import { findOriginals, type OriginalSource } from '../objects/originals.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
@@ -144,14 +144,14 @@ async function clusterChecks(
       ...conditions,
       ...(reported.isSilent
         ? []
-        : await twinChecks(fleet, { reported: state.observed.foreign }, name, cluster, channel)),
+        : await originalChecks(fleet, { reported: state.observed.foreign }, name, cluster, channel)),
       ...reportedSenderChecks(state),
       ...roots,
     ];
   return [
     ['cluster', version],
     ...conditions,
-    ...(await twinChecks(fleet, { client }, name, cluster, channel)),
+    ...(await originalChecks(fleet, { client }, name, cluster, channel)),
     ...senderChecks(state, client),
     ...(await lookupChecks(cluster, client)),
     ...registryChecks(attestors, client),
@@ -160,9 +160,9 @@ async function clusterChecks(
 }
 
 /** Empty if no native policy has a copy in postern. A missing right skips the check; any other error fails it. */
-async function twinChecks(
+async function originalChecks(
   { archive }: Fleet,
-  source: TwinSource,
+  source: OriginalSource,
   name: string,
   cluster: Cluster,
   channel: Channel,
@@ -174,7 +174,7 @@ async function twinChecks(
   try {
     const served = (await presentPins(archive, channel, name, cluster)).at(-1);
     if (!served) throw new Error('the store does not say what the cluster runs');
-    const { found, needed, unchecked } = await nativeTwins(source, archive, served);
+    const { found, needed, unchecked } = await findOriginals(source, archive, served);
     return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new Skipped(text))].map(
       check,
     );

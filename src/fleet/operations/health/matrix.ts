@@ -8,7 +8,7 @@ import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, labelsOf } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { ClusterStatus, FleetStatus } from '../health/status.ts';
-import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
+import { areNativeCopiesDue, wantedNativeCopies } from '../objects/native-copies.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
 import { reminders } from './reminders.ts';
@@ -71,11 +71,11 @@ async function cellsOf(fleet: Fleet, row: ClusterStatus, cluster: Cluster, chann
     viewOf(await fleet.archive.policies(await servedDigest(fleet, row, cluster, channel)), viewpoint),
   );
   const view = wantedView(channel, name, firstLabels(name, cluster));
-  const backstop = await wantedBackstop(fleet, name, cluster, view);
-  const isDue = row.state !== 'enforcing' && (await isBackstopDue(fleet, name, cluster, view));
+  const nativeCopies = await wantedNativeCopies(fleet, name, cluster, view);
+  const isDue = row.state !== 'enforcing' && (await areNativeCopiesDue(fleet, name, cluster, view));
   return [...new Map([...served, ...wanted])].map(([key, { content, ...cell }]) => {
     if (!wanted.has(key)) return { ...cell, action: 'removed', native: false, pending: true };
-    const native = cell.action !== 'mutate' && backstop.policies.includes(cell.policy);
+    const native = cell.action !== 'mutate' && nativeCopies.policies.includes(cell.policy);
     return { ...cell, native, pending: content !== served.get(key)?.content || (native && isDue) };
   });
 }

@@ -1,4 +1,4 @@
-/** The native policies of a cluster that postern did not make, as far as `nativeTwins` needs them. A sender reports the same. */
+/** The native policies of a cluster that postern did not make, as far as `findOriginals` needs them. A sender reports the same. */
 import { hash } from 'node:crypto';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';

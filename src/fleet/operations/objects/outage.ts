@@ -8,7 +8,7 @@ import type { Cluster } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { wantedBackstop } from '../objects/backstop.ts';
+import { wantedNativeCopies } from '../objects/native-copies.ts';
 
 export interface ClusterOutage extends Outage {
   /** One sentence for people. */
@@ -29,7 +29,7 @@ export async function outageIn(
   const routing = await unlessLost(fleet.archive.routing(served.routing));
   const compiled = routing?.prefilter && (await unlessLost(fleet.archive.policies(served.digest)));
   if (!routing || !compiled) return {};
-  const { policies } = await wantedBackstop(fleet, name, cluster, served);
+  const { policies } = await wantedNativeCopies(fleet, name, cluster, served);
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
   const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
   const isOld = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);

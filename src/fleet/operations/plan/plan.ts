@@ -23,8 +23,8 @@ import { readExport, secretsPath } from '../gitops/folder.ts';
 import { checkExportFolder } from '../gitops/foreign.ts';
 import { newFolderWarnings } from '../gitops/new-folder.ts';
 import { recoverExport } from '../gitops/recover.ts';
-import { nativeTwins } from '../objects/native-twins.ts';
 import { refuseForeign } from '../objects/objects.ts';
+import { findOriginals } from '../objects/originals.ts';
 import type { ClusterRequest, Published, RenderInput } from '../render/input.ts';
 import { roleNamespaces } from '../render/namespace-roles.ts';
 import { without } from '../without.ts';
@@ -191,14 +191,14 @@ async function planExport(
 
   const target = renderTarget(input);
   const { foreign: reported } = known.observed;
-  const { found = [], needed = [] } = reported ? await nativeTwins({ reported }, fleet.archive, target.served) : {};
-  const twins = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
+  const { found = [], needed = [] } = reported ? await findOriginals({ reported }, fleet.archive, target.served) : {};
+  const originals = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
 
   return planOf(input, target, { document: before, ...known.given.lastRendered, exported }, [
     ...advice,
     ...unmet,
     ...revertWarnings(input),
-    ...twins.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message })),
+    ...originals.map((message): Diagnostic => ({ severity: 'warning', code: 'native-twin', message })),
   ]);
 }
 
@@ -248,11 +248,11 @@ async function adviceFor(
   const client = fleet.cluster(connection.context);
   const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
   const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
-  const { found = [], needed = [] } = request.isByHand ? {} : await nativeTwins({ client }, fleet.archive, served);
-  const twins = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
+  const { found = [], needed = [] } = request.isByHand ? {} : await findOriginals({ client }, fleet.archive, served);
+  const originals = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
   return [
     ...unserved.map((message) => warning('unserved-look-up', message)),
     ...(await platformWarnings(client, connection, observed)),
-    ...twins.map((message) => warning('native-twin', message)),
+    ...originals.map((message) => warning('native-twin', message)),
   ];
 }

@@ -23,11 +23,11 @@ export async function readPresent(
   document: Cluster | undefined,
   isDryRun: boolean,
 ): Promise<Present> {
-  const { request, observed, connection, facts, backstop } = target;
+  const { request, observed, connection, facts, nativeCopies } = target;
   const client = fleet.cluster(connection.context);
 
   const natives = request.isByHand ? [] : await nativesIfListed(client);
-  const others = request.isByHand ? [] : [...wantedWebhooks(target), ...backstop.objects];
+  const others = request.isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
   const ownedOthers = request.isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
 
   const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);

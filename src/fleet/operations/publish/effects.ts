@@ -8,7 +8,7 @@ import { unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-import { isBackstopDue } from '../objects/backstop.ts';
+import { areNativeCopiesDue } from '../objects/native-copies.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
 import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
@@ -24,7 +24,7 @@ export interface Effects {
   /** The same unless somebody has applied the webhooks that were last written for them. */
   readonly unconfirmed: readonly string[];
   /** Clusters whose native policies stay as they are until a sync. */
-  readonly backstopDue: readonly string[];
+  readonly nativeCopiesDue: readonly string[];
   /** Clusters whose documents cannot be read, each with the reason. They keep what they run. */
   readonly unreadable: StoredClusters['unreadable'];
   readonly diagnostics: readonly Diagnostic[];
@@ -41,7 +41,7 @@ export async function effectsOf(
   const { archive } = fleet;
   const current = found?.channel;
   const groups = new Map<string, Pin & { readonly clusters: string[] }>();
-  const [pending, unconfirmed, backstopDue]: [string[], string[], string[]] = [[], [], []];
+  const [pending, unconfirmed, nativeCopiesDue]: [string[], string[], string[]] = [[], [], []];
   const warnings = new Map<string, readonly Diagnostic[]>();
   let needsPins = (current?.pins?.length ?? 0) > 0;
 
@@ -87,7 +87,7 @@ export async function effectsOf(
     const mayBeRetired = possible.length >= MOST_ROUTINGS;
     if (pins.slice(-1).some(isBehind)) pending.push(name);
     else if (mayBeRetired || possible.some(isBehind)) unconfirmed.push(name);
-    if (await isBackstopDue(fleet, name, cluster, view)) backstopDue.push(name);
+    if (await areNativeCopiesDue(fleet, name, cluster, view)) nativeCopiesDue.push(name);
   }
 
   // A cluster whose document cannot be read keeps its pins.
@@ -98,5 +98,5 @@ export async function effectsOf(
   const pins = [...groups.values(), ...kept.filter((pin) => pin.clusters.length > 0)];
 
   const diagnostics = [...new Map([...warnings.values()].flat().map((warning) => [warning.message, warning])).values()];
-  return { pins, needsPins, pending, unconfirmed, backstopDue, unreadable, diagnostics };
+  return { pins, needsPins, pending, unconfirmed, nativeCopiesDue, unreadable, diagnostics };
 }

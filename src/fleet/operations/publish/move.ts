@@ -26,7 +26,7 @@ import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { exportFolder, syncCommand } from '../hints.ts';
-import { refuseLargeBackstop } from '../objects/backstop.ts';
+import { refuseLargeNativeCopies } from '../objects/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
 import { wantedView } from '../rollout/views.ts';
@@ -97,7 +97,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     refuseLoss(differences, compiled, intent.allowDeletion);
   if (!target.restored)
     for (const { name, first } of members)
-      await refuseLargeBackstop(fleet, name, stored.clusters.get(name), wantedView(content, name, first));
+      await refuseLargeNativeCopies(fleet, name, stored.clusters.get(name), wantedView(content, name, first));
 
   // Make the revision.
   const changesLabels = relabels || relabelled.length > 0;

@@ -77,7 +77,7 @@ export function warningsOf(
   made: MadeRouting,
 ): readonly Diagnostic[] {
   const { request, published, given } = input;
-  const { connection, document, backstop, facts } = wanted;
+  const { connection, document, nativeCopies, facts } = wanted;
   const view = viewOf(published.wanted.compiled, connection);
   const isNewRouting = published.before?.routings?.at(-1)?.routing !== document.routings?.at(-1)?.routing;
 
@@ -97,7 +97,7 @@ export function warningsOf(
     ...(facts.source === 'snapshot' && request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
-    ...(request.isByHand ? [] : [...backstop.leftOut.map(notNative), ...senderWarning(input, wanted)]),
+    ...(request.isByHand ? [] : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
     ...rotationWarning(input, connection),
   ];
 }

@@ -12,8 +12,8 @@ import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { canDeploySender, connectionOf, isAudited, isJoined, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
-import { backstopAt } from '../objects/backstop.ts';
 import { isLate } from '../objects/installed.ts';
+import { nativeCopiesAt } from '../objects/native-copies.ts';
 import { indexObjects, joinReferences } from '../objects/objects.ts';
 import { tokenDigest } from '../tokens.ts';
 import { addressOf, orderedConfigurations, preflightConfiguration } from './configurations.ts';
@@ -85,7 +85,7 @@ export function render(input: RenderInput): Wanted {
     reserve,
     facts: factsOf(input, { ...design, installation: { ...design.installation, reserve } }, stage),
     configurations: [...orderedConfigurations(published, made.routing, address, connection), ...preflight],
-    backstop: backstopAt(now, name, document, published.wanted),
+    nativeCopies: nativeCopiesAt(now, name, document, published.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
   };
   return { ...wanted, diagnostics: [...warningsOf(input, wanted, made), ...copyWarnings(input, copy, reserve)] };

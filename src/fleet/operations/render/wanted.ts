@@ -6,7 +6,7 @@ import type { JsonObject } from '#engine/values';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import type { Connection } from '../documents/connection.ts';
-import type { WantedBackstop } from '../objects/backstop.ts';
+import type { WantedNativeCopies } from '../objects/native-copies.ts';
 import type { FactsSource } from './facts.ts';
 import type { WantedReserve } from './local-copy.ts';
 import type { Stage } from './stages.ts';
@@ -32,7 +32,7 @@ export interface Wanted extends Stage {
   /** The objects come in this order: those for facts, the webhooks, the native policies. */
   readonly facts: WantedFacts;
   readonly configurations: readonly CommentedDocument[];
-  readonly backstop: WantedBackstop;
+  readonly nativeCopies: WantedNativeCopies;
   /** Bindings name Secrets, and the cluster does not allow that. */
   readonly lacksSecrets: boolean;
   readonly diagnostics: readonly Diagnostic[];

@@ -4,7 +4,7 @@
  */
 
 import { referenceOf } from '#cluster-client';
-import { backstopOf } from '#compiler/native';
+import { nativeCopiesOf } from '#compiler/native';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
@@ -144,7 +144,7 @@ function grantsIn(role: JsonObject): readonly Grant[] {
 
 /** k8s: whoever writes a policy with a `paramKind` must be allowed to get all objects of that kind. */
 function nativeGrants(view: CompiledPolicies): readonly Grant[] {
-  const { objects } = backstopOf(view, DEFAULT_VERSION, []);
+  const { objects } = nativeCopiesOf(view, DEFAULT_VERSION, []);
   return view.validating.flatMap(({ paramKind }) => {
     if (!paramKind?.resource) return [];
     const { apiVersion, kind, resource } = paramKind;

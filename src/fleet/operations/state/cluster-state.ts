@@ -32,7 +32,7 @@ export interface ClusterState extends ObservedCluster {
   /** What the newest webhooks that were made for it serve. */
   readonly newest?: Pin | undefined;
   /** The native policies that were last applied or exported are not those of `wanted`. */
-  readonly isBackstopDue?: boolean;
+  readonly areNativeCopiesDue?: boolean;
   /** Present when its webhooks were read, and still follow the channel. */
   readonly drift?: Drift | undefined;
   /** By the routing in the cluster, if that has a prefilter. */

@@ -12,8 +12,8 @@ import type { FleetRouting } from '../bundles/routings.ts';
 import { ownedWebhooks, wantedWebhooks } from '../diff/diff.ts';
 import { declaredChanges } from '../diff/settings.ts';
 import { connectionOf, declarationOf, declaredIn } from '../documents/connection.ts';
-import { backstopAt } from '../objects/backstop.ts';
 import { asObject, endpointOf, type Installed, isLate, removableNatives } from '../objects/installed.ts';
+import { nativeCopiesAt } from '../objects/native-copies.ts';
 import { indexObjects, marked, type ObjectChanges, objectChanges } from '../objects/objects.ts';
 import { addressOf, clusterConfigurations } from '../render/configurations.ts';
 import { declaredConnection } from '../render/connection.ts';
@@ -74,7 +74,7 @@ export function driftOf(input: DriftInput): Drift {
   const isMoving = changes.some(({ setting }) => setting === 'address' || setting === 'certificate');
   const newToken = settings.credentials?.at(-1)?.token;
   const lacksToken = newToken !== undefined && !cluster.tokens.includes(newToken);
-  const backstop = backstopAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
+  const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
   const firstOf = ({ apply, prune }: ObjectChanges): ObjectReference | undefined =>
     apply.map(referenceOf)[0] ?? prune[0];
   const webhooks = objectChanges(
@@ -97,7 +97,7 @@ export function driftOf(input: DriftInput): Drift {
       firstOf(
         objectChanges(
           indexObjects(natives),
-          backstop.objects.map(marked),
+          nativeCopies.objects.map(marked),
           removableNatives(natives),
           connection.provider,
         ),

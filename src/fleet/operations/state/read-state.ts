@@ -7,8 +7,8 @@ import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
-import { isBackstopDue, wantedBackstop } from '../objects/backstop.ts';
 import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
+import { areNativeCopiesDue, wantedNativeCopies } from '../objects/native-copies.ts';
 import { joinReferences } from '../objects/objects.ts';
 import { type ClusterOutage, outageIn } from '../objects/outage.ts';
 import { uidOf } from '../observe/directly.ts';
@@ -64,7 +64,8 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
       drift,
       sourceReaders: await readSourceReaders(fleet, state),
       newest: (await presentPins(fleet.archive, channel, name, cluster)).at(-1),
-      isBackstopDue: !(drift && observed.natives) && (await isBackstopDue(fleet, name, cluster, state.wanted)),
+      areNativeCopiesDue:
+        !(drift && observed.natives) && (await areNativeCopiesDue(fleet, name, cluster, state.wanted)),
     };
   } catch (error) {
     return { ...state, storeProblem: error instanceof Error ? error.message : String(error) };
@@ -135,7 +136,7 @@ function readNatives(
   return nativeObjectsIn(client).catch(async (error: unknown) => {
     if (!hasCode(error, 'forbidden')) throw error;
     const view = wantedView(channel, name, firstLabels(name, cluster));
-    const { objects } = await wantedBackstop(fleet, name, cluster, view);
+    const { objects } = await wantedNativeCopies(fleet, name, cluster, view);
     return client.get(joinReferences(objects.map(referenceOf), connectionOf(name, cluster).record.native));
   });
 }

@@ -44,9 +44,9 @@ function isExempting({ name, cluster }: ClusterState, { configurations }: Instal
 }
 
 /** The store alone can show that a cluster is behind, and never that it is not. */
-function byStoreAlone({ channel, wanted, newest, isBackstopDue, fix }: ClusterState): Problem | undefined {
+function byStoreAlone({ channel, wanted, newest, areNativeCopiesDue, fix }: ClusterState): Problem | undefined {
   if (newest && !isSameView(newest, wanted)) return pending(`revision ${channel.revision} needs new webhooks: ${fix}`);
-  return isBackstopDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
+  return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
 }
 
 /** `report` is absent when the probe was not answered, as when another policy refuses it. */

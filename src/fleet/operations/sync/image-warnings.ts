@@ -26,7 +26,7 @@ export function imageWarnings(
 }
 
 /**
- * No backstop can verify an image, so only a webhook that fails closed keeps unsigned ones out while the function is
+ * No native copy can verify an image, so only a webhook that fails closed keeps unsigned ones out while the function is
  * down.
  */
 function openImagePolicies(

@@ -14,8 +14,8 @@ import { contextOf, declaredIn } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { WAITING, WEBHOOKS } from '../gitops/folder.ts';
 import { webhooksIn } from '../gitops/webhooks-file.ts';
-import { isBackstopDue } from '../objects/backstop.ts';
 import { type Installed, installedAmong, installedIn } from '../objects/installed.ts';
+import { areNativeCopiesDue } from '../objects/native-copies.ts';
 import { outageIn } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { SyncRequest } from './plan-channels.ts';
@@ -77,5 +77,5 @@ async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster,
 
   const { exceptions = [] } = (await unlessLost(fleet.archive.policies(served.digest))) ?? {};
   const isAnyExpired = exceptions.some(({ expires }) => Date.parse(expires) <= fleet.now());
-  return isAnyExpired && isBackstopDue(fleet, name, cluster, served);
+  return isAnyExpired && areNativeCopiesDue(fleet, name, cluster, served);
 }

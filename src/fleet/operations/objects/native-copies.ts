@@ -1,7 +1,7 @@
 /** The native policies that a cluster should have. They change only with a sync, so the fleet must know when one is due. */
 
 import { createHash } from 'node:crypto';
-import { type Backstop, backstopOf, exceededLimits } from '#compiler/native';
+import { exceededLimits, type NativeCopies, nativeCopiesOf } from '#compiler/native';
 import { excludedNamespacesOf } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
@@ -15,56 +15,56 @@ import { connectionOf, declaredIn, routingOptionsOf } from '../documents/connect
 import type { Fleet } from '../fleet.ts';
 
 /** Its `digest` is empty when it has no objects. */
-export type WantedBackstop = Backstop & { readonly digest: string };
+export type WantedNativeCopies = NativeCopies & { readonly digest: string };
 
-type BackstopSettings = Pick<Cluster, 'connection' | 'kubernetes'>;
+type NativeCopySettings = Pick<Cluster, 'connection' | 'kubernetes'>;
 
-/** `backstopAt` for a stored bundle and the present time. Rejects with `StoreError` or `BundleError`. */
-export async function wantedBackstop(
+/** `nativeCopiesAt` for a stored bundle and the present time. Rejects with `StoreError` or `BundleError`. */
+export async function wantedNativeCopies(
   { archive, now }: Fleet,
   name: string,
-  cluster: BackstopSettings,
+  cluster: NativeCopySettings,
   { digest, labels = {} }: View,
-): Promise<WantedBackstop> {
-  return backstopAt(now(), name, cluster, { digest, labels, compiled: await archive.policies(digest) });
+): Promise<WantedNativeCopies> {
+  return nativeCopiesAt(now(), name, cluster, { digest, labels, compiled: await archive.policies(digest) });
 }
 
-const backstops = memoFor<WantedBackstop>();
+const cachedCopies = memoFor<WantedNativeCopies>();
 
-/** The backstop of a cluster, with the exceptions that hold at `now`, in milliseconds since the epoch. */
-export function backstopAt(
+/** The native copies of a cluster, with the exceptions that hold at `now`, in milliseconds since the epoch. */
+export function nativeCopiesAt(
   now: number,
   name: string,
-  cluster: BackstopSettings,
+  cluster: NativeCopySettings,
   { compiled, labels }: LoadedView,
-): WantedBackstop {
+): WantedNativeCopies {
   const connection = connectionOf(name, cluster);
   const view = viewOf(compiled, { cluster: name, labels, now });
   const excluded = excludedNamespacesOf(routingOptionsOf(connection));
-  return backstops(view, JSON.stringify([cluster.kubernetes, excluded]), () => {
-    const backstop = backstopOf(view, cluster.kubernetes, excluded);
-    const { objects } = backstop;
+  return cachedCopies(view, JSON.stringify([cluster.kubernetes, excluded]), () => {
+    const nativeCopies = nativeCopiesOf(view, cluster.kubernetes, excluded);
+    const { objects } = nativeCopies;
     return {
-      ...backstop,
+      ...nativeCopies,
       digest: objects.length === 0 ? '' : createHash('sha256').update(canonicalJson(objects)).digest('hex'),
     };
   });
 }
 
-export async function isBackstopDue(fleet: Fleet, name: string, cluster: Cluster, view: View): Promise<boolean> {
-  const wanted = await unlessLost(wantedBackstop(fleet, name, cluster, view));
+export async function areNativeCopiesDue(fleet: Fleet, name: string, cluster: Cluster, view: View): Promise<boolean> {
+  const wanted = await unlessLost(wantedNativeCopies(fleet, name, cluster, view));
   return wanted !== undefined && wanted.digest !== (connectionOf(name, cluster).record.backstop ?? '');
 }
 
 /** Throws `InputError` when the API server of a cluster would refuse a native copy for its size. */
-export async function refuseLargeBackstop(
+export async function refuseLargeNativeCopies(
   fleet: Fleet,
   name: string,
   cluster: Cluster | undefined,
   view: View,
 ): Promise<void> {
   const kubernetes = cluster?.kubernetes ?? declaredIn(fleet.project, name)?.kubernetes ?? DEFAULT_VERSION;
-  const { objects = [] } = (await unlessLost(wantedBackstop(fleet, name, { kubernetes }, view))) ?? {};
+  const { objects = [] } = (await unlessLost(wantedNativeCopies(fleet, name, { kubernetes }, view))) ?? {};
   const [excess] = objects.flatMap(exceededLimits);
   if (excess !== undefined)
     throw new InputError(
@@ -81,7 +81,7 @@ export async function nativePolicies(store: BundleStore, names: readonly string[
     const pin = cluster.routings?.at(-1);
     if (!pin || !connectionOf(name, cluster).record.backstop || (names.length > 0 && !names.includes(name))) continue;
     const compiled = await unlessLost(archive.policies(pin.digest));
-    for (const policy of compiled ? backstopOf(viewOf(compiled, pin), cluster.kubernetes, []).policies : [])
+    for (const policy of compiled ? nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies : [])
       found.add(policy);
   }
   return [...found].sort();

@@ -11,7 +11,7 @@ import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
 import { digestOfValidations, foreignPolicies, nativeResources } from './foreign-policies.ts';
 
-export interface NativeTwins {
+export interface Originals {
   /** Native policies that the user can delete. Each has a sentence with the command. */
   readonly found: readonly string[];
   /** Native policies that must stay, because the copy does not replace them. Each has a sentence with the reason. */
@@ -21,7 +21,7 @@ export interface NativeTwins {
 }
 
 /** The cluster itself, or what its sender has reported. */
-export type TwinSource = { readonly client: ClusterReader } | { readonly reported: ForeignPolicies | undefined };
+export type OriginalSource = { readonly client: ClusterReader } | { readonly reported: ForeignPolicies | undefined };
 
 const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmissionPolicy' };
 
@@ -29,11 +29,11 @@ const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmi
  * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served. Throws
  * `InputError`, `StoreError` or `BundleError`.
  */
-export async function nativeTwins(
-  source: TwinSource,
+export async function findOriginals(
+  source: OriginalSource,
   archive: Archive,
   served: View & { readonly routing: string },
-): Promise<NativeTwins> {
+): Promise<Originals> {
   const compiled = viewOf(await archive.policies(served.digest), served);
   const found: string[] = [];
   const needed: string[] = [];
@@ -50,14 +50,14 @@ export async function nativeTwins(
     }
     for (const policy of listed) {
       const [kind, name] = [KINDS[phase], policy.name];
-      const twin = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
-      if (!twin) continue;
+      const imported = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
+      if (!imported) continue;
       const routing = await archive.routing(served.routing);
-      const copy = replacementBy(twin.name, phase === 'mutating' ? 'mutate' : 'validate', compiled, routing);
+      const copy = replacementBy(imported.name, phase === 'mutating' ? 'mutate' : 'validate', compiled, routing);
       if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
       else
         found.push(
-          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${twin.name}: ${howToDelete(kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
+          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${imported.name}: ${howToDelete(kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
         );
     }
   }

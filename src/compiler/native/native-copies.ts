@@ -1,4 +1,4 @@
-/** The native backstop: policies that the API server runs too, so that they hold while the function does not answer. */
+/** Native copies: policies that the API server runs too, so that they hold while the function does not answer. */
 
 import { compileExpression, lowestVersion, whyNotNative } from '#compiler/compile';
 import { minorOf } from '#engine/kubernetes';
@@ -11,7 +11,7 @@ import { withoutOwnRequests } from './own-requests.ts';
 import { paramWatches } from './param-watch.ts';
 import { withConditionsOf, withExceptions } from './with-exceptions.ts';
 
-export interface Backstop {
+export interface NativeCopies {
   /** Param watches first, then each policy with its bindings: the order in which to apply them. */
   readonly objects: readonly JsonObject[];
   readonly policies: readonly string[];
@@ -20,11 +20,11 @@ export interface Backstop {
 }
 
 /** `view` is that of the cluster (`viewOf`), `kubernetes` its minor version, and `excluded` its namespaces without policies. */
-export function backstopOf(
+export function nativeCopiesOf(
   view: CompiledPolicies,
   kubernetes: string | undefined,
   excluded: readonly string[],
-): Backstop {
+): NativeCopies {
   const leftOut: string[] = [];
   const policies = view.validating.filter((policy) => {
     if (!policy.backstop || policy.bindings.length === 0) return false;
