@@ -77,7 +77,7 @@ export async function serve(command: string, cwd: string): Promise<() => Promise
 export function clusterWithWebhooks(folder: string, name: string, fetch) {
   const cluster = fakeCluster(name, fetch, KUBERNETES);
   const webhooks = JSON.stringify(webhooksIn(readFileSync(join(folder, 'out', name, 'webhooks.yaml'), 'utf8')));
-  cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder({}), tokenOf(name))));
+  cluster.put(...JSON.parse(webhooks.replaceAll(tokenPlaceholder(), tokenOf(name))));
   return cluster;
 }
 

@@ -2,11 +2,10 @@
  * The command that a message names as its fix. A plain `postern sync` is not always right: it fails in a project whose clusters get their
  * manifests through Git, and it would promote or drop a canary or shadow that is being tried.
  */
-import { relative, resolve } from 'node:path';
 import { shellCommand } from '#authoring/output';
-import type { Project } from '#fleet/project';
+import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
 import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
-import { connectionOf, declaredIn } from './documents/connection.ts';
+import { declaredIn, lastDeliveryOf } from './documents/connection.ts';
 import type { Fleet } from './fleet.ts';
 
 type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
@@ -37,18 +36,23 @@ export const CHECK_FILES = 'first check that Flux or Argo CD has applied its new
 /** What to tell the user when a cluster needs a sender, and postern deploys none there. */
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 
-/** Where the manifests of these clusters go, from the working folder; `undefined` when `sync` applies them itself. */
-export function exportFolder(project: Project, clusters: Clusters): string | undefined {
-  if (project.out !== undefined) return project.out;
-  const [out] = [...clusters].flatMap(([name, cluster]) => connectionOf(name, cluster).record.out ?? []);
-  return out && (relative('.', resolve(project.folder, out)) || '.');
+/** How the next sync should deliver to these clusters: as postern.yaml says, or else as the last one did. */
+export function deliveryFor(project: Project, clusters: Clusters): SyncDelivery {
+  const declared = deliveryTo(project.out);
+  if (declared.kind === 'export') return declared;
+
+  const recorded = [...clusters].map(([name, cluster]) => lastDeliveryOf(project, name, cluster));
+  return recorded.find(({ kind }) => kind === 'export') ?? declared;
 }
 
-/** In backticks. `out` is from `exportFolder`. */
-export function syncCommand(project: Project, out: string | undefined, ...flags: readonly string[]): string {
-  const folder = out === undefined || out === project.out ? [] : ['--out', out];
+/** The command for such a sync, in backticks. */
+export function syncCommand(project: Project, delivery: SyncDelivery, ...flags: readonly string[]): string {
+  const folder = delivery.kind === 'export' && delivery.folder !== project.out ? ['--out', delivery.folder] : [];
   return `\`${shellCommand(['postern', 'sync', ...folder, ...flags])}\``;
 }
+
+/** What the user does after a sync, to complete "run `postern sync`". */
+const AFTER_SYNC: Readonly<Record<SyncDelivery['kind'], string>> = { apply: '', export: ', and commit its files' };
 
 interface FixOptions {
   readonly isRolledBack?: boolean;
@@ -64,18 +68,24 @@ export async function syncFix(
 ): Promise<string> {
   const isOwn = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);
   const channel = isOwn ? followed : (await readChannel(store, project.channel).catch(() => undefined))?.channel;
-  const out = exportFolder(project, clusters);
+  const delivery = deliveryFor(project, clusters);
   const keepsChannel = channel?.candidate !== undefined || isRolledBack;
   // Only the workflow has the signing key, and may write that branch.
   if (project.branch !== undefined && !keepsChannel) return 'start the workflow with the action `sync`';
-  const command = syncCommand(project, out, ...(keepsChannel ? ['--no-publish'] : []));
-  return `run ${command}${out === undefined ? '' : ', and commit its files'}`;
+  const command = syncCommand(project, delivery, ...(keepsChannel ? ['--no-publish'] : []));
+  return `run ${command}${AFTER_SYNC[delivery.kind]}`;
 }
 
 /** The command that updates one cluster's webhooks. After a rollback it has `--no-publish`, because Git may still have the bad change. */
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, options?: FixOptions): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], options);
-  return connectionOf(name, cluster).record.out === undefined ? ADOPT_FIX : `declare it again, or ${leavingFix(name)}`;
+
+  switch (lastDeliveryOf(fleet.project, name, cluster).kind) {
+    case 'apply':
+      return ADOPT_FIX;
+    case 'export':
+      return `declare it again, or ${leavingFix(name)}`;
+  }
 }
 
 /** For a cluster that got its manifests through Git, and is no longer declared. */

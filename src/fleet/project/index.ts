@@ -7,6 +7,18 @@ export { callFromHere } from './function-url.ts';
 export { defaultBranchOf, remoteOf, repositoryOf } from './git.ts';
 export { ignoredFiles, isAddable } from './ignored.ts';
 export { type ManifestSource, manifestSourceOf } from './manifest-source.ts';
+export {
+  type ClusterMode,
+  type CredentialsMode,
+  credentialsModeOf,
+  type DeliveryMode,
+  deliveryTo,
+  type FactsMode,
+  factsModeOf,
+  hasAccess,
+  modeOf,
+  type SyncDelivery,
+} from './mode.ts';
 export { namesOf, PROJECT_NAME, PROJECT_NAME_RULE, type ProjectNames } from './names.ts';
 export { type Origin, originOf } from './origin.ts';
 export { portablePath } from './portable-path.ts';

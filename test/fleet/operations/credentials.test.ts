@@ -196,6 +196,7 @@ describe('the roles for a sync', () => {
     [{}, [reading('one')], ['get default/one', 'list,watch default/one']],
     [{ facts: 'live' }, [reading('one')], ['get default/one']],
     [{ facts: 'snapshot' }, [reading('one')], ['list,watch default/one']],
+    [{ facts: 'live', localCopy: true }, [reading('one')], ['list,watch default/one']],
     [{ facts: 'live' }, [reading('one', NATIVE)], ['get */*', 'get default/one']],
     [{}, [reading('one', NATIVE), object('ConfigMap', 'one')], []],
   ])('read what the policies name: %j, row %#', async (declared, manifests, expected) => {

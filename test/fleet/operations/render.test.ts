@@ -7,6 +7,7 @@ import { renderTarget } from '#fleet/operations/diff/sides.ts';
 import { installedAmong } from '#fleet/operations/objects/installed.ts';
 import { indexObjects, marked, namespacesOf } from '#fleet/operations/objects/objects.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
+import { modeOf } from '#fleet/project';
 import { compile, NATIVE, NOT_BAD, policy, withParam } from './manifests.ts';
 
 const MAPS = policy('maps');
@@ -16,19 +17,28 @@ const NO_ACCESS = { isProved: false, facts: undefined, mayLag: true };
 /** It has no store, so any read would fail. */
 const archive = createArchive();
 
-function rendered({ policies = [MAPS], settings = {}, project = {}, observed = {}, given = {}, before, certificate }) {
+function rendered({
+  policies = [MAPS],
+  settings = {},
+  project: fields = {},
+  observed = {},
+  given = {},
+  before,
+  certificate,
+}) {
   const wanted = { digest: JSON.stringify(policies), labels: {}, compiled: compile(policies) };
   const channel = { revision: 1, digest: wanted.digest };
+  const project = {
+    url: 'https://postern.test',
+    store: 's3://bundles',
+    image: 'postern:1',
+    publicKeys: [],
+    sealingKey: 'key',
+    ...fields,
+  };
   return renderTarget({
-    request: { name: 'prod', settings },
-    project: {
-      url: 'https://postern.test',
-      store: 's3://bundles',
-      image: 'postern:1',
-      publicKeys: [],
-      sealingKey: 'key',
-      ...project,
-    },
+    request: { name: 'prod', settings, ...modeOf(project, settings, { kind: 'apply' }) },
+    project,
     certificate,
     published: { before, last: before, channelName: 'stable', channel, first: {}, wanted, pins: [], restored: [] },
     observed: { kubernetes: '1.36', ...observed },

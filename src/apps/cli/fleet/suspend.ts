@@ -1,4 +1,4 @@
-import { type ExitCode, oneLine } from '#authoring/output';
+import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { parseSelectorText, selectorMatches } from '#engine/kubernetes';
@@ -10,7 +10,7 @@ import {
   suspendExports,
   syncCommand,
 } from '#fleet/operations';
-import type { Project } from '#fleet/project';
+import { deliveryTo, hasAccess, type Project, type SyncDelivery } from '#fleet/project';
 import { type Arguments, didYouMean } from '../arguments.ts';
 import { PROJECT_FLAG, readUsableProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -50,24 +50,17 @@ export const suspend: Verb = defineVerb({
     ];
     const { project, skipped } = await readUsableProject(args, io, needs);
     // The cluster itself is the faster way, so --context wins over `out` of postern.yaml.
-    const out = args.text('out') ?? (args.given('context') ? undefined : project.out);
+    const delivery = deliveryTo(args.text('out') ?? (args.given('context') ? undefined : project.out));
     if (args.given('out') && args.given('context')) throw new InputError('give only one of --out and --context');
     // A skipped cluster has no known labels and no known context.
-    const needsContext = out === undefined && !args.given('context');
+    const needsContext = hasAccess(delivery) && !args.given('context');
     const unknown = skipped.filter((name) => args.paths.length === 0 || (needsContext && args.paths.includes(name)));
     const names = chosen(project, args).filter((name) => !unknown.includes(name));
     const contexts = names.map(
       (name) => [name, args.text('context') ?? declaredIn(project, name)?.context ?? name] as const,
     );
-    const clusters = [
-      ...(await (out === undefined ? suspendClusters(new Map(contexts), io) : suspendExports(names, out))),
-      ...unknown.map((name) => ({ name, actions: [], failure: SKIPPED })),
-    ];
-    const next =
-      out === undefined
-        ? '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out'
-        : `commit and push these files: the clusters open when Flux or Argo CD applies them. ${syncCommand(project, out)} undoes this`;
-    const done = out === undefined ? 'suspended' : 'suspended in its files';
+    const { results, done, next } = await suspendBy(delivery, project, new Map(contexts), io);
+    const clusters = [...results, ...unknown.map((name) => ({ name, actions: [], failure: SKIPPED }))];
     if (args.text('output') === 'json') io.out(`${JSON.stringify({ clusters }, null, 2)}\n`);
     else {
       const isAnyDone = clusters.some(({ failure }) => failure === undefined);
@@ -79,7 +72,7 @@ export const suspend: Verb = defineVerb({
       }
     }
 
-    const opened = clusters.filter(({ actions }) => out === undefined && actions.length > 0).map(({ name }) => name);
+    const opened = clusters.filter(({ actions }) => hasAccess(delivery) && actions.length > 0).map(({ name }) => name);
     for (const [name, context] of contexts.filter(([name]) => opened.includes(name))) {
       const warning = await otherOwnerWarning(project, kubectlClient(io, context), name);
       if (warning) io.err(`warning: ${oneLine(warning)}\n`);
@@ -88,6 +81,37 @@ export const suspend: Verb = defineVerb({
     return clusters.some(({ failure }) => failure !== undefined) ? 1 : 0;
   },
 });
+
+interface Suspended {
+  readonly results: readonly Suspension[];
+  /** What has happened to a cluster. */
+  readonly done: string;
+  /** What the user does next. */
+  readonly next: string;
+}
+
+/** `contexts` has the context of each cluster, by its name. */
+async function suspendBy(
+  delivery: SyncDelivery,
+  project: Project,
+  contexts: ReadonlyMap<string, string>,
+  io: Io,
+): Promise<Suspended> {
+  switch (delivery.kind) {
+    case 'apply':
+      return {
+        results: await suspendClusters(contexts, io),
+        done: 'suspended',
+        next: '`postern sync` undoes this. So do Flux and Argo CD, unless you pause them, or suspend through Git with --out',
+      };
+    case 'export':
+      return {
+        results: await suspendExports([...contexts.keys()], delivery.folder),
+        done: 'suspended in its files',
+        next: `commit and push these files: the clusters open when Flux or Argo CD applies them. ${syncCommand(project, delivery)} undoes this`,
+      };
+  }
+}
 
 function chosen({ clusters }: Project, args: Arguments<'all' | 'selector' | 'context'>): readonly string[] {
   if ([args.paths.length > 0, args.given('selector'), args.given('all')].filter(Boolean).length !== 1)

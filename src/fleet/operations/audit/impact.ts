@@ -4,6 +4,7 @@ import pMap from 'p-map';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { timeSince } from '#engine/values';
+import { deliveryTo } from '#fleet/project';
 import { BundleError, type Cluster, canonicalJson } from '#runtime/bundle';
 import { connectionOf, DEFAULT_OWNER_LABEL, isAudited } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
@@ -50,7 +51,7 @@ export async function fleetImpact(
   const withSender = async ({ one, impact }: (typeof direct)[number]): Promise<ClusterImpact> => {
     const { name, cluster } = one;
     // CI has no kubeconfig for an exported cluster, so the error of kubectl would only confuse.
-    if (!cluster && impact.source === 'none' && fleet.project.out !== undefined)
+    if (!cluster && impact.source === 'none' && deliveryTo(fleet.project.out).kind === 'export')
       return { ...impact, ...unknown(name, 'it is new, so no sender has reported its objects yet') };
     const isBlind = impact.source === 'none' || impact.gaps.some(({ code }) => code === 'forbidden');
     if (!isBlind || !cluster || !isAudited(connectionOf(name, cluster))) return impact;
@@ -141,7 +142,7 @@ async function fromSender(fleet: Fleet, { name, present, next }: Transition, clu
   const audit = await readAudit(fleet.store, name, cluster);
   if (audit instanceof Error) return unknown(name, `the audit of its sender cannot be used: ${audit.message}`);
   if (!audit?.shadow || canonicalJson([audit.view, audit.shadow.view]) !== canonicalJson([present, next])) {
-    const command = syncCommand(fleet.project, undefined, '--shadow', '--impact');
+    const command = syncCommand(fleet.project, deliveryTo(fleet.project.out), '--shadow', '--impact');
     return unknown(
       name,
       `this machine cannot read it, and its sender has not audited this change: ${command} asks for that. With \`inventory: true\`, each plan has its impact`,

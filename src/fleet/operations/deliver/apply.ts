@@ -11,7 +11,6 @@ import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
-import { isJoined } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, installedIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
@@ -83,7 +82,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   });
 
   // The old token of a joined cluster ends with its old key, in `render`.
-  const endsRotation = connection.isRotating && !isJoined(plan.request.settings);
+  const endsRotation = connection.isRotating && plan.request.credentials.kind === 'derived';
   if (endsRotation && !(await endRotation(fleet, name, cluster, await installedIn(client, name))))
     return { ...done, failure: 'another webhook configuration still has the old token, so that stays valid' };
   return { ...done, enforcing: served.revision };

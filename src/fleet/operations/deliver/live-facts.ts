@@ -2,6 +2,7 @@
 
 import { referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { hasAccess } from '#fleet/project';
 import { type Cluster, type LiveFacts, seal } from '#runtime/bundle';
 import { isSecret } from '#runtime/facts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
@@ -71,7 +72,7 @@ async function freshFacts(
   { factsStatus }: ProbeFailure,
 ): Promise<LiveFacts> {
   // k8s: a Secret keeps its token when the cluster changes the key that signs tokens. An export writes to no cluster.
-  if (factsStatus === 401 && request.out === undefined) {
+  if (factsStatus === 401 && hasAccess(request.delivery)) {
     const [client, secrets] = [fleet.cluster(connection.context), facts.objects.filter(isSecret)];
     await client.delete(secrets.map(referenceOf));
     await client.apply(secrets);

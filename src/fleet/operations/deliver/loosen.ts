@@ -5,10 +5,10 @@
 
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { viewOf } from '#engine/policy';
+import { type CredentialsMode, hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
-import { isJoined } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { tokenPlaceholder } from '../gitops/folder.ts';
@@ -76,13 +76,18 @@ export function outageDelivery(plan: Plan): OutageDelivery {
   };
 }
 
+const NEW_CREDENTIALS: Readonly<Record<CredentialsMode['kind'], string>> = {
+  derived: 'the new token',
+  joined: 'the new `credentials` of the cluster',
+};
+
 function changesThatNeedProbe(
   { request, secrets, changes, served, document, keepsWebhooks }: Plan,
   before: Cluster,
   installed: Installed,
   routing: FleetRouting,
 ): readonly string[] {
-  const token = request.out === undefined ? secrets.token : tokenPlaceholder(request.settings);
+  const token = hasAccess(request.delivery) ? secrets.token : tokenPlaceholder(request.credentials);
   const isSameToken =
     installed.tokens.every((inUse) => inUse === token) && before.tokens.includes(document.tokens.at(-1) ?? '');
   const needed = providedScope(
@@ -90,7 +95,7 @@ function changesThatNeedProbe(
     true,
   );
   return [
-    ...(isSameToken ? [] : [isJoined(request.settings) ? 'the new `credentials` of the cluster' : 'the new token']),
+    ...(isSameToken ? [] : [NEW_CREDENTIALS[request.credentials.kind]]),
     ...(keepsWebhooks || holdsScope(routing.facts, needed) ? [] : ['the policies that need new facts']),
     ...changes.settings.filter(({ needsProbe }) => needsProbe).map(({ text }) => text),
   ];

@@ -5,6 +5,7 @@
 
 import { referenceOf } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
+import { factsModeOf, hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { rightsChanges } from '../diff/diff.ts';
 import { sendFactsOnce } from '../facts/send.ts';
@@ -56,22 +57,21 @@ const NOT_PROBED: Diagnostic = {
 /** Each step can be repeated, and the cluster's present webhooks keep working after each. Throws `InputError`. */
 export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify = verifyFromHere): Promise<Preparation> {
   const { request, before, connection, facts, changes } = plan;
-  const hasAccess = request.out === undefined;
   const client = fleet.cluster(connection.context);
 
   // Store the cluster's document, and verify that the function serves it.
-  const saved = hasAccess ? await saveWithFacts(fleet, plan) : await save(fleet, plan, plan.document);
+  const saved = hasAccess(request.delivery) ? await saveWithFacts(fleet, plan) : await save(fleet, plan, plan.document);
   if (mayLackToken(plan)) await fleet.sleep(SETTLE_MS);
   const { failure, isRenewed, ...verified } = await withRenewal(fleet, plan, saved, () => verify(fleet, plan));
 
   // A function that cannot reach the cluster's API gets snapshots instead.
   const isUnreachable =
     failure?.isFacts && !plan.lacksSecrets && facts.source === 'live' && before?.facts?.source !== 'live';
-  if (isUnreachable && request.settings.facts === undefined)
+  if (isUnreachable && request.facts.kind === 'detected')
     return prepareFunction(fleet, await withSnapshots(fleet, plan, failure), verify);
 
   let { cluster } = verified;
-  if (hasAccess) {
+  if (hasAccess(request.delivery)) {
     await client.delete(changes.rights.prune);
     cluster = await record(fleet, request.name, cluster, { rights: facts.objects.map(referenceOf) });
   }
@@ -138,7 +138,8 @@ async function save(fleet: Fleet, plan: Plan, document: Cluster): Promise<Cluste
 
 async function withSnapshots(fleet: Fleet, { request, published }: Plan, { reason }: ProbeFailure): Promise<Plan> {
   const settings = { ...request.settings, facts: 'snapshot' } as const;
-  const plan = await planCluster(fleet, { ...request, rotates: false, settings }, published.channel);
+  const facts = factsModeOf(fleet.project, settings);
+  const plan = await planCluster(fleet, { ...request, rotates: false, settings, facts }, published.channel);
   return withWarning(plan, {
     severity: 'warning',
     code: 'live-facts',

@@ -7,8 +7,8 @@ import { tokenVariable } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { changeLines } from '../diff/diff.ts';
 import type { FileChange } from '../diff/files.ts';
-import { fileChanges, keptWebhooks } from '../diff/files.ts';
-import { connectionOf, isJoined, senderKeyOf, storedConnection } from '../documents/connection.ts';
+import { exportedPath, fileChanges, keptWebhooks } from '../diff/files.ts';
+import { connectionOf, senderKeyOf, storedConnection } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Exported } from '../gitops/folder.ts';
 import { NATIVE, secretsPath, WEBHOOKS, yamlOf } from '../gitops/folder.ts';
@@ -72,18 +72,14 @@ async function writeAll(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Deliv
   // Before the files: a routing that is wrongly taken for unwritten would lose its facts.
   const cluster = keepsWebhooks ? saved : await noteWritten(fleet, request.name, saved);
   await writeFiles(fleet, plan, changes.files);
-  const ofSecrets = isJoined(request.settings) ? [] : await writeSecrets(fleet, plan);
+  const ofSecrets = request.credentials.kind === 'derived' ? await writeSecrets(fleet, plan) : [];
   await record(fleet, request.name, cluster, { backstop: nativeCopies.digest });
   return { plan, actions: [...changeLines(request, changes), ...ofSecrets] };
 }
 
-async function writeFiles(
-  fleet: Fleet,
-  { request: { name, out = '' } }: Plan,
-  files: readonly FileChange[],
-): Promise<void> {
+async function writeFiles(fleet: Fleet, { request }: Plan, files: readonly FileChange[]): Promise<void> {
   for (const { file, text } of files) {
-    const path = join(out, name, file);
+    const path = exportedPath(request, file);
     await (text === undefined ? fleet.removeFile(path) : fleet.writeFile(path, text, {}));
   }
 }

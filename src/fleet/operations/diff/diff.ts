@@ -3,7 +3,7 @@
  * `sync` delivers it.
  */
 
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import type { ObjectReference } from '#cluster-client';
 import { referenceOf } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
@@ -17,7 +17,7 @@ import { hasUnmarkedRights } from '../objects/older-rights.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { Wanted } from '../render/wanted.ts';
 import type { FileChange } from './files.ts';
-import { fileChanges } from './files.ts';
+import { exportedPath, fileChanges } from './files.ts';
 import type { SettingChange } from './settings.ts';
 import { settingChanges } from './settings.ts';
 import type { ClusterTarget, Present } from './sides.ts';
@@ -47,12 +47,12 @@ export function diff(target: ClusterTarget, present: Present): Changes {
 }
 
 /** One line for each change, as the plan prints it. */
-export function changeLines({ name, out = '' }: ClusterRequest, changes: Changes): readonly string[] {
+export function changeLines(request: ClusterRequest, changes: Changes): readonly string[] {
   return [
     ...changes.settings.map(({ text }) => text),
     ...[changes.rights, changes.webhooks, changes.native].flatMap(actionsOf),
     ...changes.files.map(
-      ({ file, text }) => `${text === undefined ? 'remove' : 'write'} ${relative('.', join(out, name, file))}`,
+      ({ file, text }) => `${text === undefined ? 'remove' : 'write'} ${relative('.', exportedPath(request, file))}`,
     ),
   ];
 }

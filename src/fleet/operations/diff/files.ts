@@ -1,9 +1,9 @@
 /** The files of an export that differ from what a cluster should have. */
 
+import { join } from 'node:path';
 import type { JsonObject } from '#engine/values';
 import { objectAt } from '#engine/values';
 import type { FleetRouting } from '../bundles/routings.ts';
-import { isJoined } from '../documents/connection.ts';
 import type { Exported } from '../gitops/folder.ts';
 import {
   CHART,
@@ -22,6 +22,7 @@ import { chartAnnotations } from '../gitops/recover.ts';
 import { webhooksText } from '../gitops/webhooks-file.ts';
 import { marked } from '../objects/objects.ts';
 import { failingOpen } from '../objects/suspend.ts';
+import type { ClusterRequest } from '../render/input.ts';
 import { waitingText } from '../render/stages.ts';
 import type { Wanted } from '../render/wanted.ts';
 import type { ClusterTarget, Present } from './sides.ts';
@@ -71,9 +72,15 @@ export function keptWebhooks({ connection }: Wanted, exported: Exported, routing
   return opened.length > 0 ? withHeader(yamlOf(opened)) : (exported.files[WEBHOOKS] ?? '');
 }
 
+/** The path of a `FileChange`. Only an export has any. */
+export function exportedPath({ name, delivery }: ClusterRequest, file: string): string {
+  if (delivery.kind !== 'export') throw new Error(`${name} has no files`);
+  return join(delivery.folder, name, file);
+}
+
 function newWebhooks({ request, configurations, secrets }: ClusterTarget): string {
   const text = webhooksText(configurations.filter(({ object }) => object.webhooks?.length));
-  return withHeader(text.replaceAll(secrets.token, () => tokenPlaceholder(request.settings)));
+  return withHeader(text.replaceAll(secrets.token, () => tokenPlaceholder(request.credentials)));
 }
 
 /**
@@ -81,7 +88,7 @@ function newWebhooks({ request, configurations, secrets }: ClusterTarget): strin
  * fails, and Argo CD keeps the webhooks that work. Flux needs no such guard, because each token has its own variable.
  */
 function tokenGuard({ request, document, connection }: ClusterTarget): string {
-  if (!isJoined(request.settings)) return '';
+  if (request.credentials.kind === 'derived') return '';
   const digests = document.tokens
     .filter((digest) => digest !== connection.record.callerDigest)
     .map((digest) => `"${digest}"`);

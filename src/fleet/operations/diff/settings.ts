@@ -2,11 +2,12 @@
 
 import { shortDigest } from '#authoring/output';
 import { DEFAULT_TIMEOUT_SECONDS, excludedNamespacesOf } from '#compiler/webhook';
+import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { lookupText } from '#runtime/facts';
 import type { FleetRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
-import { connectionOf, isJoined, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../documents/connection.ts';
+import { connectionOf, OWN_NAMESPACE, routingOptionsOf, senderKeyOf } from '../documents/connection.ts';
 import type { Endpoint } from '../objects/installed.ts';
 import { endpointOf } from '../objects/installed.ts';
 import { isSuspended } from '../objects/suspend.ts';
@@ -175,7 +176,8 @@ function credentialChanges(
   old: Connection,
 ): readonly SettingChange[] {
   const isTokenNew = !before.tokens.includes(document.tokens.at(-1) ?? '');
-  const isEndedByThisSync = connection.isRotating && request.out === undefined && !isJoined(request.settings);
+  const isEndedByThisSync =
+    connection.isRotating && hasAccess(request.delivery) && request.credentials.kind === 'derived';
   const [oldKey, newKey] = [senderKeyOf(request.name, before), senderKeyOf(request.name, document)];
   const storeOf = ({ keys }: Cluster): string => (keys ? 'the function' : 'the bucket');
 
@@ -183,7 +185,7 @@ function credentialChanges(
     [before.facts?.source === 'live' && facts.source === 'live' && !document.facts, { text: RENEW_CREDENTIALS }],
     [(connection.isRotating && isTokenNew) || isEndedByThisSync, { text: 'rotate the token' }],
     [
-      isJoined(request.settings) && oldKey && newKey && oldKey !== newKey && !isTokenNew,
+      request.credentials.kind === 'joined' && oldKey && newKey && oldKey !== newKey && !isTokenNew,
       { text: `replace the key of the sender with ${newKey}; a sender with another key is refused` },
     ],
     [

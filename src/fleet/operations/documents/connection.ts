@@ -1,12 +1,22 @@
 /** The part of a cluster's document that only the command reads: how the cluster is connected, and what was done there. */
 
+import { relative, resolve } from 'node:path';
 import * as v from 'valibot';
 import { excludedNamespacesOf, type RoutingOptions, type ServiceReference } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { EXACT_VERSIONS, type Labels } from '#engine/kubernetes';
 import { type Read, readBy } from '#engine/schema';
 import { memoFor } from '#engine/values';
-import { CONNECTION_FIELDS, type DeclaredCluster, isAddress, type Project, SERVICE } from '#fleet/project';
+import {
+  CONNECTION_FIELDS,
+  credentialsModeOf,
+  type DeclaredCluster,
+  deliveryTo,
+  isAddress,
+  type Project,
+  SERVICE,
+  type SyncDelivery,
+} from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 
 /** The namespace of everything that postern runs in a cluster. */
@@ -171,7 +181,8 @@ export function namespacesWithoutPolicies(
   settings: DeclaredCluster,
   hasSender = false,
 ): readonly string[] {
-  const record = { hasSender: hasSender || (settings.sender === true && canDeploySender(project, isJoined(settings))) };
+  const hasKeys = credentialsModeOf(settings).kind === 'joined';
+  const record = { hasSender: hasSender || (settings.sender === true && canDeploySender(project, hasKeys)) };
   return excludedNamespacesOf(routingOptionsOf({ ...connectionOf('', undefined), ...settings, record }));
 }
 
@@ -180,9 +191,10 @@ export function canDeploySender({ store, image }: Project, hasKeys: boolean): bo
   return (hasKeys || isAddress(store)) && image !== undefined;
 }
 
-/** Whether a cluster has made its own credentials, with `postern join`. */
-export function isJoined({ credentials = [] }: DeclaredCluster): boolean {
-  return credentials.length > 0;
+/** How the last sync delivered to a cluster. `connect` and store formats before 4 record nothing, which reads as `apply`. */
+export function lastDeliveryOf(project: Project, name: string, cluster: Cluster | undefined): SyncDelivery {
+  const { out } = connectionOf(name, cluster).record;
+  return deliveryTo(out && (relative('.', resolve(project.folder, out)) || '.'));
 }
 
 /** Reads `<namespace>/<name>[:<port>]`. */
@@ -194,5 +206,5 @@ export function serviceReference(text: string): ServiceReference {
 /** Whether a cluster got its manifests through Git, and is no longer declared. It may be gone, and keeps its token until `disconnect`. */
 export function hasLeft(project: Project, name: string, cluster: Cluster): boolean {
   if (project.broken?.has(name)) return false;
-  return !declaredIn(project, name) && connectionOf(name, cluster).record.out !== undefined;
+  return !declaredIn(project, name) && lastDeliveryOf(project, name, cluster).kind === 'export';
 }

@@ -17,7 +17,7 @@ import {
   type SendSnapshot,
 } from '#snapshots';
 import { existingCluster } from '../documents/clusters.ts';
-import { connectionOf, contextOf } from '../documents/connection.ts';
+import { connectionOf, contextOf, lastDeliveryOf } from '../documents/connection.ts';
 import { unusable } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
@@ -81,8 +81,9 @@ export async function sendFacts(
     await check?.(cluster, client);
 
     // An export cannot see for itself where Roles can be applied (render/namespace-roles.ts).
-    const { provider, secretParams, record } = connectionOf(name, cluster);
-    const named = await findNamespaces(client, record.out === undefined ? [] : namedNamespaces(scope), isPastGrace);
+    const { provider, secretParams } = connectionOf(name, cluster);
+    const isExported = lastDeliveryOf(fleet.project, name, cluster).kind === 'export';
+    const named = await findNamespaces(client, isExported ? namedNamespaces(scope) : [], isPastGrace);
 
     const stored = () => readStored(store, name, cluster).catch((error: unknown) => void unusable(error));
     const reader = mirrors ?? directReader(client, fleet.now);

@@ -4,8 +4,7 @@ import { join, relative } from 'node:path';
 import type { WebhookConfiguration } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, memo, parseJson, stringifyJson } from '#engine/values';
-import type { DeclaredCluster } from '#fleet/project';
-import { type Project, SECRETS, tokenVariable } from '#fleet/project';
+import { type CredentialsMode, type Project, SECRETS, tokenVariable } from '#fleet/project';
 import type { Disk } from '../fleet.ts';
 import { manifestText, objectsIn } from '../objects/manifest-text.ts';
 import { SENDER_PARTS, sharedByClusters } from './shared-text.ts';
@@ -68,13 +67,13 @@ export function isOwnFile(text: string | undefined): boolean {
 }
 
 /** What stands for the token in the files: `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
-export function tokenPlaceholder({ credentials }: DeclaredCluster): string {
-  return `\${${tokenVariable(credentials?.at(-1))}}`;
+export function tokenPlaceholder(credentials?: CredentialsMode): string {
+  return `\${${tokenVariable(credentials?.kind === 'joined' ? credentials.newest : {})}}`;
 }
 
 /** Helm reads the manifests as files, so nothing in a policy is taken for a template. */
 export function templateText(webhooks: string): string {
-  const [placeholder = tokenPlaceholder({})] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
+  const [placeholder = tokenPlaceholder()] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
   return `{{ .Files.Get "${FACTS}" }}
 ---
 {{ .Files.Get "${WEBHOOKS}" | replace "${placeholder}" (required "set the value \`token\`" .Values.token | toString) }}

@@ -1,10 +1,10 @@
 /** A mistyped `--out` writes a second tree beside the one that Flux or Argo CD applies, and the clusters never get the change. */
 
-import { relative, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
-import type { Project } from '#fleet/project';
+import { deliveryTo, type Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
-import { connectionOf } from '../documents/connection.ts';
+import { lastDeliveryOf } from '../documents/connection.ts';
 import { syncCommand } from '../hints.ts';
 import type { Exported } from './folder.ts';
 
@@ -21,16 +21,16 @@ export function newFolderWarnings(
     { severity: 'warning', code: 'new-folder', message: `the folder \`${out}\` is new${message}`, help },
   ];
   const instead = (other: string): string =>
-    `if Flux or Argo CD applies \`${other}\`, delete the new files and run ${syncCommand(project, other)}`;
+    `if Flux or Argo CD applies \`${other}\`, delete the new files and run ${syncCommand(project, deliveryTo(other))}`;
   const isOther = (folder: string | undefined): folder is string =>
     folder !== undefined && resolve(folder) !== resolve(out);
 
-  const recorded = connectionOf(name, before).record.out;
-  const earlier = recorded && (relative('.', resolve(project.folder, recorded)) || '.');
+  const recorded = lastDeliveryOf(project, name, before);
+  const earlier = recorded.kind === 'export' ? recorded.folder : undefined;
   if (isOther(earlier)) return warning(`: the last sync wrote to \`${earlier}\``, instead(earlier));
   if (isOther(project.out)) return warning(`: postern.yaml has \`${project.out}\``, instead(project.out));
   // `connect` and older commands do not record a folder.
-  if (recorded === undefined && before?.routings?.at(-1)?.exportedAt)
+  if (earlier === undefined && before?.routings?.at(-1)?.exportedAt)
     return warning(': earlier manifests went to another place', 'check that Flux or Argo CD applies this folder');
   return [];
 }

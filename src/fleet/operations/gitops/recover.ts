@@ -7,10 +7,10 @@ import * as v from 'valibot';
 import { InputError } from '#engine/diagnostics';
 import { readBy } from '#engine/schema';
 import { type JsonObject, stringAt } from '#engine/values';
-import type { DeclaredCluster } from '#fleet/project';
+import type { CredentialsMode, DeclaredCluster } from '#fleet/project';
 import { type Cluster, isDigest } from '#runtime/bundle';
 import { readCluster, wasRemoved } from '../documents/clusters.ts';
-import { connectionOf, isJoined, senderKeyOf } from '../documents/connection.ts';
+import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { failsClosed, installedIn } from '../objects/installed.ts';
 import { tokenDigest } from '../tokens.ts';
@@ -33,13 +33,14 @@ const CHART = v.object({
 interface Declaration {
   readonly name: string;
   readonly settings: DeclaredCluster;
+  readonly credentials: CredentialsMode;
   readonly rotates?: boolean;
 }
 
-export function chartAnnotations({ name, settings }: Declaration, cluster: Cluster): JsonObject {
+export function chartAnnotations({ name, credentials }: Declaration, cluster: Cluster): JsonObject {
   const { salt = '', factsSalt, mayFailClosed = false } = connectionOf(name, cluster).record;
   // Git has the credentials of a joined cluster.
-  if (isJoined(settings)) return { mayFailClosed: String(mayFailClosed) };
+  if (credentials.kind === 'joined') return { mayFailClosed: String(mayFailClosed) };
   const factsKey = senderKeyOf(name, cluster);
   return {
     tokenDigests: cluster.tokens.join(' '),
@@ -52,12 +53,12 @@ export function chartAnnotations({ name, settings }: Declaration, cluster: Clust
 /** `undefined` unless the cluster has files, and the store has lost it. Throws `InputError` when its token would end. */
 export async function recoverExport(
   fleet: Fleet,
-  { name, settings, rotates }: Declaration,
+  { name, settings, credentials, rotates }: Declaration,
   { chart, secrets, webhooks }: Exported,
 ): Promise<Pick<Cluster, 'tokens' | 'facts' | 'connection'> | undefined> {
   if (!chart || (await readCluster(fleet.store, name)) || (await wasRemoved(fleet.store, name))) return undefined;
   const isClosed = failsClosed(webhooks);
-  if (isJoined(settings))
+  if (credentials.kind === 'joined')
     return {
       tokens: [],
       connection: { record: { mayFailClosed: stringAt(chart, 'annotations', 'mayFailClosed') === 'true' } },

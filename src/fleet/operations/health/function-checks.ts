@@ -5,7 +5,7 @@ import { certificatesIn, hostOf, presentedChain } from '../certificates/chain.ts
 import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
-import { exportFolder, syncCommand } from '../hints.ts';
+import { deliveryFor, syncCommand } from '../hints.ts';
 import { type Check, Skipped } from './checks.ts';
 import { functionOutage } from './running.ts';
 
@@ -98,12 +98,12 @@ function byEnd(certificates: readonly X509Certificate[]): readonly X509Certifica
 }
 
 async function renewalFix({ project, store }: Fleet, trusted: string | undefined): Promise<string> {
-  const out = exportFolder(project, (await readClusters(store)).clusters);
+  const delivery = deliveryFor(project, (await readClusters(store)).clusters);
   if (isRenewable(project, certificatesIn(trusted ?? '')))
-    return `run ${syncCommand(project, out, '--renew-certificate')}`;
+    return `run ${syncCommand(project, delivery, '--renew-certificate')}`;
   return trusted === undefined
     ? 'get a new certificate from its authority'
-    : `renew it; for a new authority, first add that to the file \`certificate\` and run ${syncCommand(project, out)}`;
+    : `renew it; for a new authority, first add that to the file \`certificate\` and run ${syncCommand(project, delivery)}`;
 }
 
 const MAX_SKEW_SECONDS = 30;

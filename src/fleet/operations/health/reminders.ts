@@ -1,7 +1,7 @@
 /** What somebody has to do soon, although every cluster may be enforcing. */
 
-import type { Project } from '#fleet/project';
-import { declaredIn, isJoined } from '../documents/connection.ts';
+import { credentialsModeOf, type Project } from '#fleet/project';
+import { declaredIn } from '../documents/connection.ts';
 import { ADOPT_FIX } from '../hints.ts';
 import { describeEnding, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
@@ -34,6 +34,12 @@ export function reminders(
 
 function rotationFix(project: Project, name: string, fix: string): string {
   const declared = declaredIn(project, name);
-  if (!declared || !isJoined(declared)) return `to end the old one, ${declared ? fix : ADOPT_FIX}`;
-  return `a sync ends the old one once the webhooks have the new one. With Argo CD, run the commands that \`postern join ${name}\` prints`;
+  if (!declared) return `to end the old one, ${ADOPT_FIX}`;
+
+  switch (credentialsModeOf(declared).kind) {
+    case 'derived':
+      return `to end the old one, ${fix}`;
+    case 'joined':
+      return `a sync ends the old one once the webhooks have the new one. With Argo CD, run the commands that \`postern join ${name}\` prints`;
+  }
 }

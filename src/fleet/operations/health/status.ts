@@ -14,7 +14,7 @@ import type { ConnectionSummary } from '../documents/connection-summary.ts';
 import { connectionSummary } from '../documents/connection-summary.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
-import { exportFolder, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
+import { deliveryFor, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { firstLabels, wantedView } from '../rollout/views.ts';
@@ -118,8 +118,9 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     };
     // A sender reports through the function. So in an outage, only the files can show a suspension.
     const problem = 'problem' in state ? undefined : state.functionProblem;
-    const out = problem !== undefined && found.sender ? exportFolder(project, [[name, cluster]]) : undefined;
-    if (out === undefined || !(await isExportSuspended(fleet, join(out, name)))) return status;
+    if (problem === undefined || !found.sender) return status;
+    const delivery = deliveryFor(project, [[name, cluster]]);
+    if (delivery.kind !== 'export' || !(await isExportSuspended(fleet, join(delivery.folder, name)))) return status;
     const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
     return { ...without(status, 'outage', 'unmet'), state: 'failing', failClosed: false, suspended: true, reason };
   };
@@ -167,7 +168,8 @@ function unanswered(
   // Before store format 4, an export recorded no folder. It shows in a routing that was written to a file, and was never seen applied.
   const newest = cluster.routings?.at(-1);
   const wasExported = newest?.exportedAt !== undefined && connectionOf(name, cluster).record.applied !== newest.routing;
-  const getsFiles = !declaredIn(project, name) || wasExported || exportFolder(project, [[name, cluster]]) !== undefined;
+  const getsFiles =
+    !declaredIn(project, name) || wasExported || deliveryFor(project, [[name, cluster]]).kind === 'export';
   if (getsFiles) return {};
   // With a fail mode, its webhooks were read: the context works, and something refuses the probe.
   return failClosed === undefined

@@ -4,6 +4,7 @@
  */
 import type { Diagnostic } from '#engine/diagnostics';
 import type { Cluster } from '#runtime/bundle';
+import { lastDeliveryOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -17,7 +18,8 @@ export async function conditionWarnings(
   observed: Observation,
 ): Promise<readonly Diagnostic[]> {
   if (observed.reported?.time === undefined) return [];
-  const seen = { name, cluster, observed, now: fleet.now() };
+  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  const seen = { name, cluster, delivery, observed, now: fleet.now() };
   // Naming the fix reads the channel, which grows with the fleet.
   if (unmetBeforeSync({ ...seen, fix: '' }).length === 0) return [];
   return unmetBeforeSync({ ...seen, fix: await fixFor(fleet, name, cluster) }).map(({ type, state, reason }) => ({

@@ -11,25 +11,31 @@ import type { RenderInput } from '../render/input.ts';
  * from the cluster, and so needs no such guard. Throws `InputError`.
  */
 export function refuseEditedCredentials({ request, published: { before }, observed, given }: RenderInput): void {
-  const { name, settings } = request;
+  const { name, credentials } = request;
   const fix = `restore it from Git, or run \`postern join ${name}\``;
 
-  const hasJoined = before?.keys !== undefined && connectionOf(name, before).record.callerDigest !== undefined;
-  if (hasJoined && settings.credentials === undefined)
-    throw new InputError(
-      `it has joined, and its field \`credentials\` is gone: ${fix}. To go back to derived credentials, write \`credentials: []\``,
-    );
-
-  const newest = settings.credentials?.at(-1);
-  const inFiles = generationInFiles(given);
-  if (newest && usesOnly(observed, newest.token) && (newest.generation ?? 1) < inFiles)
-    throw new InputError(`the last entry of its \`credentials\` needs \`generation: ${inFiles}\`: ${fix}`);
+  switch (credentials.kind) {
+    case 'derived': {
+      const hasJoined = before?.keys !== undefined && connectionOf(name, before).record.callerDigest !== undefined;
+      if (hasJoined && !credentials.isExplicit)
+        throw new InputError(
+          `it has joined, and its field \`credentials\` is gone: ${fix}. To go back to derived credentials, write \`credentials: []\``,
+        );
+      return;
+    }
+    case 'joined': {
+      const { token, generation = 1 } = credentials.newest;
+      const inFiles = generationInFiles(given);
+      if (usesOnly(observed, token) && generation < inFiles)
+        throw new InputError(`the last entry of its \`credentials\` needs \`generation: ${inFiles}\`: ${fix}`);
+      return;
+    }
+  }
 }
 
 /** A rotation that is reverted in Git brings back a token which may have leaked. */
-export function revertWarnings({ request: { name, settings }, given }: RenderInput): readonly Diagnostic[] {
-  const newest = settings.credentials?.at(-1);
-  if (!newest || (newest.generation ?? 1) >= generationInFiles(given)) return [];
+export function revertWarnings({ request: { name, credentials }, given }: RenderInput): readonly Diagnostic[] {
+  if (credentials.kind !== 'joined' || (credentials.newest.generation ?? 1) >= generationInFiles(given)) return [];
   const message = `its \`credentials\` undo a rotation, so the older token and key are valid again. If they have leaked, run \`postern join ${name} --rotate\``;
   return [{ severity: 'warning', code: 'reverted-rotation', message }];
 }

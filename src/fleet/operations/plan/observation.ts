@@ -6,7 +6,7 @@ import type { Cluster, LiveFacts } from '#runtime/bundle';
 import { joinScopes } from '#runtime/facts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
-import { connectionOf, isJoined } from '../documents/connection.ts';
+import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { type Exported, FACTS, sharedObjectsIn } from '../gitops/folder.ts';
 import type { Installed } from '../objects/installed.ts';
@@ -29,14 +29,14 @@ export type ClusterKnowledge = Pick<RenderInput, 'observed' | 'given' | 'present
  */
 export async function observeWithAccess(
   fleet: Fleet,
-  { name, settings, takesOver, isByHand }: ClusterRequest,
+  { name, settings, takesOver, delivery, credentials }: ClusterRequest,
   before: Cluster | undefined,
   isNewContext = false,
 ): Promise<ClusterKnowledge & { readonly isTakenOver: boolean }> {
   const context = settings.context ?? name;
   const client = fleet.cluster(context);
   const seen = await observe(client, name);
-  const owner = isByHand ? undefined : await otherOwnerOf(fleet, client, name, seen.installed);
+  const owner = delivery.kind === 'by-hand' ? undefined : await otherOwnerOf(fleet, client, name, seen.installed);
   // What another project calls the cluster says nothing about the context.
   const observed = owner === undefined ? seen : { ...seen, installed: { ...seen.installed, otherName: undefined } };
 
@@ -47,7 +47,7 @@ export async function observeWithAccess(
 
   const live = before?.facts?.source === 'live' ? before.facts : undefined;
   // Only the credentials of a joined cluster depend on its sender.
-  const { stored } = before && isJoined(settings) ? await observeInStore(fleet, name, before) : {};
+  const { stored } = before && credentials.kind === 'joined' ? await observeInStore(fleet, name, before) : {};
   return {
     isTakenOver: owner !== undefined,
     observed: { ...stored, ...observed },

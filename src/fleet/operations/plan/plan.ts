@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
+import { credentialsModeOf, hasAccess } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
 import { clusterFormatOf } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
@@ -14,7 +15,6 @@ import { diff } from '../diff/diff.ts';
 import type { ClusterTarget, Present } from '../diff/sides.ts';
 import { renderTarget } from '../diff/sides.ts';
 import { readCluster } from '../documents/clusters.ts';
-import { isJoined } from '../documents/connection.ts';
 import { reasonToDeploy, refuseOlderFunction } from '../documents/deployed.ts';
 import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';
@@ -69,10 +69,7 @@ export async function planCluster(
   options: PlanOptions = {},
 ): Promise<Plan> {
   const before = await readCluster(fleet.store, request.name);
-  const plan =
-    request.out === undefined
-      ? await planWithAccess(fleet, request, before, channel, options)
-      : await planExport(fleet, request, request.out, before, channel);
+  const plan = await planDelivery(fleet, request, before, channel, options);
 
   // An older function does not tell the webhooks for access checks from the others, and would run mutations twice.
   const { entries } = await fleet.archive.routing(plan.served.routing);
@@ -87,12 +84,13 @@ export async function planCluster(
   const known = Math.max(channel.labels ? 3 : 2, before ? clusterFormatOf(before) : 0);
   const reason = format > known ? await reasonToDeploy(fleet, format) : undefined;
   if (reason === undefined) return plan;
-  if (!before || !isJoined(request.settings)) throw new InputError(reason);
+  if (!before || request.credentials.kind === 'derived') throw new InputError(reason);
 
   // A function that is down cannot say which formats it reads. The cluster keeps its derived credentials, so that it
   // can still fail open.
   const settings = without(request.settings, 'credentials');
-  return planCluster(fleet, { ...request, settings, joinFailure: reason }, channel, options);
+  const credentials = credentialsModeOf(settings);
+  return planCluster(fleet, { ...request, settings, credentials, joinFailure: reason }, channel, options);
 }
 
 /**
@@ -122,9 +120,25 @@ export function renderAgain({ input, present, advice }: Plan, changes: Partial<R
 export function needsCredentials({ request, facts, document, changes }: Plan): boolean {
   return (
     facts.source === 'live' &&
-    request.out === undefined &&
-    (!document.facts || changes.rights.apply.length > 0 || request.isByHand === true)
+    hasAccess(request.delivery) &&
+    (!document.facts || changes.rights.apply.length > 0 || request.delivery.kind === 'by-hand')
   );
+}
+
+function planDelivery(
+  fleet: Fleet,
+  request: ClusterRequest,
+  before: Cluster | undefined,
+  channel: Channel,
+  options: PlanOptions,
+): Promise<Plan> {
+  switch (request.delivery.kind) {
+    case 'apply':
+    case 'by-hand':
+      return planWithAccess(fleet, request, before, channel, options);
+    case 'export':
+      return planExport(fleet, request, request.delivery.folder, before, channel);
+  }
 }
 
 async function planWithAccess(
@@ -138,7 +152,7 @@ async function planWithAccess(
   const known = await observeWithAccess(fleet, request, before, isNewContext);
 
   // The former owner knows the token in use, and would still take the cluster for its own.
-  const needsNewToken = known.isTakenOver && !isJoined(request.settings);
+  const needsNewToken = known.isTakenOver && request.credentials.kind === 'derived';
   let input = await inputOf(
     fleet,
     needsNewToken ? { ...request, rotates: true } : request,
@@ -248,7 +262,8 @@ async function adviceFor(
   const client = fleet.cluster(connection.context);
   const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
   const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
-  const { found = [], needed = [] } = request.isByHand ? {} : await findOriginals({ client }, fleet.archive, served);
+  const isByHand = request.delivery.kind === 'by-hand';
+  const { found = [], needed = [] } = isByHand ? {} : await findOriginals({ client }, fleet.archive, served);
   const originals = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
   return [
     ...unserved.map((message) => warning('unserved-look-up', message)),

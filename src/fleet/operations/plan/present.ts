@@ -26,9 +26,10 @@ export async function readPresent(
   const { request, observed, connection, facts, nativeCopies } = target;
   const client = fleet.cluster(connection.context);
 
-  const natives = request.isByHand ? [] : await nativesIfListed(client);
-  const others = request.isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
-  const ownedOthers = request.isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
+  const isByHand = request.delivery.kind === 'by-hand';
+  const natives = isByHand ? [] : await nativesIfListed(client);
+  const others = isByHand ? [] : [...wantedWebhooks(target), ...nativeCopies.objects];
+  const ownedOthers = isByHand ? [] : joinReferences(ownedWebhooks(target), connection.record.native, natives);
 
   const mayRead = (object: JsonObject | ObjectReference): boolean => !isDryRun || isPublic(object);
   const wanted = [...facts.secrets, ...facts.objects, ...others].filter(mayRead);

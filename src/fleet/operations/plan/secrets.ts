@@ -1,8 +1,7 @@
 /** The secrets that `render` needs: derived from the signing key, or read from the cluster. */
 
 import { InputError } from '#engine/diagnostics';
-import type { ClusterCredential } from '#fleet/project';
-import { tokenVariable } from '#fleet/project';
+import { type ClusterCredential, hasAccess, tokenVariable } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import { wasRemoved } from '../documents/clusters.ts';
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
@@ -29,18 +28,23 @@ export async function secretsFor(
   observed: Observation,
   isDryRun: boolean,
 ): Promise<Secrets> {
-  const { name, settings } = request;
-  const credential = settings.credentials?.at(-1);
+  const { name, delivery, credentials } = request;
   // A sender's report has only the digests of tokens.
-  const inUse = request.out === undefined ? observed.installed?.tokens : undefined;
-  const chosen = credential
-    ? await joinedToken(fleet, name, last, await ownToken(fleet, request, credential, inUse, isDryRun))
-    : await derivedTokenFor(fleet, request, last, inUse);
-  return {
-    ...chosen,
-    probeToken: await derivedProbeToken(fleet.signer, name, chosen.salt),
-    ...(credential ? { senderKey: credential.key } : await senderKeyFor(fleet, request, last, chosen.salt)),
-  };
+  const inUse = hasAccess(delivery) ? observed.installed?.tokens : undefined;
+
+  switch (credentials.kind) {
+    case 'derived': {
+      const chosen = await derivedTokenFor(fleet, request, last, inUse);
+      const probeToken = await derivedProbeToken(fleet.signer, name, chosen.salt);
+      return { ...chosen, probeToken, ...(await senderKeyFor(fleet, request, last, chosen.salt)) };
+    }
+    case 'joined': {
+      const token = await ownToken(fleet, request, credentials.newest, inUse, isDryRun);
+      const chosen = await joinedToken(fleet, name, last, token);
+      const probeToken = await derivedProbeToken(fleet.signer, name, chosen.salt);
+      return { ...chosen, probeToken, senderKey: credentials.newest.key };
+    }
+  }
 }
 
 /**

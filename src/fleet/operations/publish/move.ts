@@ -25,7 +25,7 @@ import { readClusters, type StoredClusters } from '../documents/clusters.ts';
 import { requireDeployed } from '../documents/deployed.ts';
 import { Overtaken } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
-import { exportFolder, syncCommand } from '../hints.ts';
+import { deliveryFor, syncCommand } from '../hints.ts';
 import { refuseLargeNativeCopies } from '../objects/native-copies.ts';
 import { formatFor, inFormat, oldestFormat } from '../older-formats/channel.ts';
 import { changesBetween, changeText, refuseLoss, shortened } from '../rollout/changes.ts';
@@ -160,7 +160,7 @@ async function syncAfter(
 ): Promise<string> {
   const own =
     intent.channel === project.channel ? content : (await unlessLost(readChannel(store, project.channel)))?.channel;
-  return syncCommand(project, exportFolder(project, clusters), ...(own?.candidate || restored ? ['--no-publish'] : []));
+  return syncCommand(project, deliveryFor(project, clusters), ...(own?.candidate || restored ? ['--no-publish'] : []));
 }
 
 function refuseSecrets(compiled: CompiledPolicies): CompiledPolicies {

@@ -1,5 +1,6 @@
 /** New labels for clusters of a channel whose bundle stays. */
 import { someOf } from '#authoring/output';
+import type { SyncDelivery } from '#fleet/project';
 import type { Channel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
@@ -12,8 +13,8 @@ import { rolledBackIn } from './rolled-back.ts';
 export interface RelabelOptions {
   readonly allowRemoval?: boolean;
   readonly republishes?: boolean;
-  /** The folder of an export. */
-  readonly out?: string | undefined;
+  /** For the command that a message names. */
+  readonly delivery: SyncDelivery;
   /** The bundle of the repository, which a promotion will bring. */
   readonly bundle?: { readonly digest: string };
 }
@@ -31,7 +32,7 @@ export async function planRelabel(
   name: string,
   channel: Channel,
   members: readonly Member[],
-  { allowRemoval = false, republishes, bundle, out }: RelabelOptions,
+  { allowRemoval = false, republishes, bundle, delivery }: RelabelOptions,
 ): Promise<ChannelPlan> {
   const [clusters, warnings]: [string[], string[]] = [[], []];
   for (const { name: cluster, first, declared: labels } of members) {
@@ -52,7 +53,7 @@ export async function planRelabel(
   const next = { digest: channel.digest, labels: labelsAfter(channel, members, clusters) };
   const rolledBack = republishes ? [] : await rolledBackIn(fleet, name, channel, next, members);
   if (rolledBack.length > 0)
-    return { warnings, withheld: withheldText(name, rolledBack, syncCommand(fleet.project, out, '--republish')) };
+    return { warnings, withheld: withheldText(name, rolledBack, syncCommand(fleet.project, delivery, '--republish')) };
   return { warnings, move: await planMove(fleet, { kind: 'relabel', channel: name, clusters, allowRemoval }) };
 }
 

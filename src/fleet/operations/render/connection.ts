@@ -7,7 +7,7 @@ import type { Labels } from '#engine/kubernetes';
 import type { DeclaredCluster, Project } from '#fleet/project';
 import { CONNECTION_FIELDS, portablePath } from '#fleet/project';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
-import { connectionOf, isAudited, isJoined } from '../documents/connection.ts';
+import { connectionOf, isAudited } from '../documents/connection.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { isSameLabels } from '../rollout/views.ts';
 import { without } from '../without.ts';
@@ -18,13 +18,14 @@ type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
 
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
   const { request, project, published, observed, given } = input;
-  const { name, settings, isByHand } = request;
+  const { name, settings, delivery } = request;
   const last = connectionOf(name, published.last);
   const known = { ...last, provider: observed.provider ?? last.provider };
   const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
   const failsClosed = declared.failClosed === true && mayFailClosed(input);
   // Whoever applies a file by hand has asked for it. A sync that applies the objects itself notes it after its probe.
-  const isAllowedToClose = isByHand ? declared.failClosed || declared.prefilter : failsClosed && given.mayLag;
+  const isAllowedToClose =
+    delivery.kind === 'by-hand' ? declared.failClosed || declared.prefilter : failsClosed && given.mayLag;
   return {
     ...(failsClosed ? without(declared, 'record') : without(declared, 'record', 'failClosed')),
     ...(isRotating && { isRotating }),
@@ -83,9 +84,9 @@ function mayFailClosed({ request, published: { before, last }, given }: RenderIn
 function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const { request, project, published, observed, secrets } = input;
   const uid = nextUid(input, known);
-  const { settings, out, forgets } = request;
+  const { settings, delivery, credentials, forgets } = request;
   const [applied, second] = observed.installed?.routings ?? [];
-  const [callerDigest] = isJoined(settings) ? secrets.tokens : [];
+  const [callerDigest] = credentials.kind === 'joined' ? secrets.tokens : [];
   return {
     ...without(known, 'uid', 'hasSender', 'senderKey', 'out', 'unwritten', 'ownerLabel', 'recipe', 'callerDigest'),
     firstLabels: published.first,
@@ -93,7 +94,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
     ...(uid && { uid }),
-    ...(out !== undefined && { out: portablePath(project.folder, out) }),
+    ...(delivery.kind === 'export' && { out: portablePath(project.folder, delivery.folder) }),
     ...(applied !== undefined && second === undefined && { applied }),
     ...(forgets && published.previous && { forgotten: published.previous.digest }),
   };
@@ -105,12 +106,12 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
  * counts.
  */
 function nextUid(
-  { request: { settings }, published, observed }: RenderInput,
+  { request: { settings, credentials }, published, observed }: RenderInput,
   known: ClusterRecord,
 ): string | undefined {
   if (settings.uid !== undefined) return settings.uid;
   if (observed.uid && !observed.reported) return observed.uid;
-  const { key } = settings.credentials?.at(-1) ?? {};
+  const key = credentials.kind === 'joined' ? credentials.newest.key : undefined;
   if (key !== undefined && published.before?.keys?.includes(key) === false) return undefined;
   const isOfOlderKey = key !== undefined && (observed.sender?.key ?? key) !== key;
   return known.uid ?? (isOfOlderKey ? undefined : observed.sender?.uid || observed.uid);

@@ -24,9 +24,14 @@ export interface AcceptedCredentials {
 export const KEYS_FORMAT = 5;
 
 export function credentialsOf(input: RenderInput): AcceptedCredentials {
-  const { credentials = [] } = input.request.settings;
-  const newest = credentials.at(-1);
-  return newest ? ownCredentials(input, credentials, newest) : derivedCredentials(input);
+  const { credentials } = input.request;
+
+  switch (credentials.kind) {
+    case 'derived':
+      return derivedCredentials(input, credentials.isExplicit);
+    case 'joined':
+      return ownCredentials(input, credentials.all, credentials.newest);
+  }
 }
 
 /**
@@ -72,8 +77,11 @@ function ownCredentials(
   };
 }
 
-/** A cluster whose secrets come from the signing key. */
-function derivedCredentials(input: RenderInput): AcceptedCredentials {
+/**
+ * A cluster whose secrets come from the signing key. `isExplicit`: `credentials: []` is the way back to the bucket, and
+ * so to an older release.
+ */
+function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
   const { request, published, observed, given, secrets } = input;
   const { senderKey, derivedKey } = secrets;
   const wasRotating = connectionOf(request.name, published.last).isRotating === true;
@@ -89,15 +97,13 @@ function derivedCredentials(input: RenderInput): AcceptedCredentials {
     isRotating,
     senderKey,
     derivedKey,
-    keys: usesFunctionAsStore(input) ? [senderKey] : undefined,
+    keys: !isExplicit && usesFunctionAsStore(input) ? [senderKey] : undefined,
     waitsFor: isWatched ? 'its sender to report the new token in use, before the old one ends' : undefined,
   };
 }
 
 /** A sender keeps the store that it has. One that `sync` deploys itself needs no `join` to do without the bucket. */
 function usesFunctionAsStore({ request, published: { last } }: RenderInput): boolean {
-  // `credentials: []` is the way back to the bucket, and so to an older release.
-  if (request.settings.credentials) return false;
   return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);
 }
 

@@ -64,9 +64,17 @@ export function factsSource(
  * Whether facts, if any are needed, come in snapshots. Live ones need the token of a service account, which no file can
  * provide.
  */
-export function usesSnapshots({ project, published: { last }, given }: RenderInput, connection: Connection): boolean {
+export function usesSnapshots({ request, published: { last }, given }: RenderInput, connection: Connection): boolean {
   const hasToken = given.facts === 'any' || last?.facts?.source === 'live';
-  return connection.facts !== 'live' || project.sealingKey === undefined || !hasToken;
+
+  switch (request.facts.kind) {
+    case 'live':
+      return !hasToken;
+    case 'detected':
+      return !hasToken || connection.facts === 'snapshot';
+    case 'snapshot':
+      return true;
+  }
 }
 
 /** The field `facts` of the cluster's document. Live facts have none while their credentials must be fetched. */

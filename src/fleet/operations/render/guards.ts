@@ -7,11 +7,10 @@ import { minorOf } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { viewOf } from '#engine/policy';
 import { isExcluded } from '#engine/webhook';
-import { isAddress } from '#fleet/project';
+import { type FactsMode, isAddress } from '#fleet/project';
 import { isSecret } from '#runtime/facts';
 import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
-import { isJoined } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import { refuseConflicts } from '../rollout/views.ts';
@@ -29,12 +28,12 @@ const OLDEST_MINOR = 25;
  * it.
  */
 export function refuseUnworkable({ request, project, published }: RenderInput, kubernetes: string | undefined): void {
-  const { name, settings } = request;
+  const { name, settings, credentials } = request;
   refuseOldVersion(name, kubernetes);
   refuseConflicts(published.wanted.compiled, name, published.wanted.labels);
 
   if (!settings.localCopy) return;
-  if (!isJoined(settings) || settings.localCertificate === undefined)
+  if (credentials.kind !== 'joined' || settings.localCertificate === undefined)
     throw new InputError(
       `\`localCopy\` needs credentials and a certificate: run \`postern join ${name} --local-copy\``,
     );
@@ -60,14 +59,14 @@ export function refuseOldVersion(name: string, kubernetes: string | undefined): 
  * the webhooks would refuse requests, or would be applied without a person who reads the warning.
  */
 export function lacksSecretParams({ request, project }: RenderInput, { facts }: FleetRouting): boolean {
-  const { name, settings, isByHand } = request;
+  const { name, settings, delivery } = request;
   if (!facts.params.some(isSecret) || (settings.secretParams && project.sealingKey !== undefined)) return false;
   if (settings.secretParams)
     throw new InputError(
       'Secrets as params need a `sealingKey` in postern.yaml: add one (docs/deploy/aws.md#the-unsealing-key), or use a ConfigMap instead',
     );
   const { message, help } = secretsWarning(name);
-  if (settings.failClosed || !isByHand) throw new InputError(`${message}: ${help}`);
+  if (settings.failClosed || delivery.kind !== 'by-hand') throw new InputError(`${message}: ${help}`);
   return true;
 }
 
@@ -87,7 +86,7 @@ export function warningsOf(
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),
     ...(given.lacksPodRights && facts.areDelivered ? [NO_POD_RIGHTS] : []),
-    ...(request.settings.facts === 'live' && facts.source === 'snapshot' ? [noLiveFacts(input)] : []),
+    ...(facts.source === 'snapshot' ? noLiveFacts(request.facts) : []),
     ...(facts.source === 'snapshot' && connection.provider !== 'self-managed'
       ? accessWarnings(made.routing, view)
       : []),
@@ -97,7 +96,9 @@ export function warningsOf(
     ...(facts.source === 'snapshot' && request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
-    ...(request.isByHand ? [] : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
+    ...(request.delivery.kind === 'by-hand'
+      ? []
+      : [...nativeCopies.leftOut.map(notNative), ...senderWarning(input, wanted)]),
     ...rotationWarning(input, connection),
   ];
 }
@@ -125,16 +126,20 @@ function secretsWarning(name: string): Diagnostic {
   };
 }
 
-function noLiveFacts({ project, request }: RenderInput): Diagnostic {
-  const reasons = [
-    [request.settings.localCopy, 'a local copy cannot use them'],
-    [
-      project.sealingKey === undefined,
-      'they need a `sealingKey` in postern.yaml: docs/deploy/aws.md#the-unsealing-key',
-    ],
-  ] as const;
-  const [, help = 'they need one sync with access to the cluster'] = reasons.find(([holds]) => holds) ?? [];
-  return { severity: 'warning', code: 'live-facts', message: 'it gets snapshots instead of live facts', help };
+/** For a cluster that gets snapshots. Warns if it has asked for live facts. */
+function noLiveFacts(mode: FactsMode): readonly Diagnostic[] {
+  const warning = (help: string): readonly Diagnostic[] => [
+    { severity: 'warning', code: 'live-facts', message: 'it gets snapshots instead of live facts', help },
+  ];
+
+  switch (mode.kind) {
+    case 'live':
+      return warning('they need one sync with access to the cluster');
+    case 'detected':
+      return [];
+    case 'snapshot':
+      return mode.whyNotLive === undefined ? [] : warning(mode.whyNotLive);
+  }
 }
 
 function notNative(why: string): Diagnostic {
@@ -152,7 +157,9 @@ function senderWarning(
   const effect = facts.source === 'snapshot' ? 'its snapshot of facts goes stale' : 'nothing probes it';
   const needs = [
     ...(project.image === undefined ? ['with an `image` in postern.yaml'] : []),
-    ...(isAddress(project.store) || isJoined(request.settings) ? [] : [`after \`postern join ${request.name}\``]),
+    ...(isAddress(project.store) || request.credentials.kind === 'joined'
+      ? []
+      : [`after \`postern join ${request.name}\``]),
   ];
   return [
     {
@@ -165,11 +172,11 @@ function senderWarning(
 }
 
 function rotationWarning({ request, given }: RenderInput, connection: Connection): readonly Diagnostic[] {
-  const { name, settings, rotates } = request;
+  const { name, credentials, rotates } = request;
   const warning = (code: string, message: string, help: string): readonly Diagnostic[] => [
     { severity: 'warning', code, message, help },
   ];
-  if (isJoined(settings))
+  if (credentials.kind === 'joined')
     return rotates ? warning('own-credentials', 'it makes its own token', `run \`postern join ${name} --rotate\``) : [];
   if (!connection.isRotating || !given.mayLag) return [];
   const seen = connection.sender

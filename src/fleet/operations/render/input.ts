@@ -2,7 +2,7 @@
 
 import type { Labels } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import type { DeclaredCluster, Project } from '#fleet/project';
+import type { ClusterMode, DeclaredCluster, Project } from '#fleet/project';
 import type { Channel, Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import type { LoadedView, MakeRouting } from '../bundles/archive.ts';
@@ -29,14 +29,10 @@ export interface RenderInput {
   readonly makeRouting: MakeRouting;
 }
 
-/** What the user asks for. */
-export interface ClusterRequest {
+/** What the user asks for. The mode is from `modeOf`, for these settings. */
+export interface ClusterRequest extends ClusterMode {
   readonly name: string;
   readonly settings: DeclaredCluster;
-  /** The folder of an export. The command then has no access to the cluster. */
-  readonly out?: string | undefined;
-  /** A person reads the warnings, and applies the webhooks: `connect` and `rotate`. */
-  readonly isByHand?: boolean;
   /** Makes a new token. */
   readonly rotates?: boolean;
   /** Replaces the webhooks of another project. */

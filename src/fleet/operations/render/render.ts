@@ -9,7 +9,7 @@ import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
-import { canDeploySender, connectionOf, isAudited, isJoined, storedConnection } from '../documents/connection.ts';
+import { canDeploySender, connectionOf, isAudited, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
 import { providedScope } from '../facts/send.ts';
 import { isLate } from '../objects/installed.ts';
@@ -140,7 +140,7 @@ function getsSender(
 ): boolean {
   const { request, project } = input;
   if (request.settings.sender && canDeploySender(project, credentials.keys !== undefined)) return true;
-  if (project.image === undefined && !request.isByHand) return false;
+  if (project.image === undefined && request.delivery.kind !== 'by-hand') return false;
   const { installation, routings } = designOf(input, withoutPrefilter(connection), credentials, kubernetes);
   return hasSenderManifests(installation) && routings.at(-1)?.facts !== undefined;
 }
@@ -177,7 +177,7 @@ function documentOf(
   kubernetes: string | undefined,
 ): Cluster {
   const {
-    request: { settings },
+    request: { settings, credentials },
     published,
     secrets,
   } = input;
@@ -191,7 +191,7 @@ function documentOf(
     ...(celCosts && { celCosts }),
     tokens,
     // Keys make the document format 5, so it has them only if something uses them.
-    ...(keys && (isJoined(settings) || hasSenderManifests(installation)) && { keys }),
+    ...(keys && (credentials.kind === 'joined' || hasSenderManifests(installation)) && { keys }),
     ...(sourceRanges && { sources: { ranges: sourceRanges, probeToken: tokenDigest(secrets.probeToken) } }),
     routings,
     pinnedFor: { revision, createdAt },
@@ -226,7 +226,7 @@ function factsOf(input: RenderInput, { connection, made, routings, installation 
     unseenNamespaces: unseen,
     secrets: installedSecrets(installation),
     hasSender: hasSenderManifests(installation),
-    areDelivered: source === 'live' || (project.image !== undefined && !request.isByHand),
+    areDelivered: source === 'live' || (project.image !== undefined && request.delivery.kind !== 'by-hand'),
     interim: wider?.filter((object) => kept.has(referenceText(referenceOf(object)))),
   };
 }

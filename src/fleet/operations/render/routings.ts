@@ -128,7 +128,7 @@ function newestPin(
  * nothing.
  */
 function withExportTime({ request, given, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
-  const isWrittenNow = request.isByHand || (given.mayLag && pin.exportedAt === undefined);
+  const isWrittenNow = request.delivery.kind === 'by-hand' || (given.mayLag && pin.exportedAt === undefined);
   return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
 }
 

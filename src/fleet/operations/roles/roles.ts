@@ -8,14 +8,14 @@ import { nativeCopiesOf } from '#compiler/native';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
-import type { DeclaredCluster, Project } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, type FactsMode, factsModeOf, type Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, isEmptyScope, scopeOf } from '#runtime/facts';
 import { auditRights } from '../audit/rights.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import { rollbackTarget } from '../documents/channels.ts';
 import { readCluster } from '../documents/clusters.ts';
-import { connectionOf, isAudited, isJoined, OWN_NAMESPACE } from '../documents/connection.ts';
+import { connectionOf, isAudited, OWN_NAMESPACE } from '../documents/connection.ts';
 import { boundRole, groupOf, rule, snapshotRoles } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
@@ -88,6 +88,13 @@ async function publishedViews(
   return views;
 }
 
+/** Which sources a cluster can come to have. */
+const POSSIBLE_SOURCES: Readonly<Record<FactsMode['kind'], readonly FactsSource[]>> = {
+  live: ['live'],
+  detected: ['live', 'snapshot'],
+  snapshot: ['snapshot'],
+};
+
 /**
  * For each way in which `render` may install the cluster. Without `facts` in postern.yaml, a sync may fall back from live facts to
  * snapshots, and the sender's store depends on the version of the function. A sync reads the first snapshot itself.
@@ -100,15 +107,12 @@ function installationGrants(
   views: readonly CompiledPolicies[],
   cluster: Cluster | undefined,
 ): readonly Grant[] {
-  const isNeeded = !isEmptyScope(scope);
-  const isLive = isNeeded && settings.facts !== 'snapshot' && project.sealingKey !== undefined;
-  const isSent = isNeeded && !(isLive && settings.facts === 'live');
-  const { rights: made = [] } = connectionOf(name, cluster).record;
   const sources: readonly FactsSource[] = [
     'none',
-    ...(isLive ? (['live'] as const) : []),
-    ...(isSent ? (['snapshot'] as const) : []),
+    ...(isEmptyScope(scope) ? [] : POSSIBLE_SOURCES[factsModeOf(project, settings).kind]),
   ];
+  const { rights: made = [] } = connectionOf(name, cluster).record;
+  const isJoined = credentialsModeOf(settings).kind === 'joined';
   const stores = project.image === undefined || project.url === undefined ? [undefined] : [undefined, ['']];
   const audited = isAudited(settings) ? views : undefined;
   const objects = sources.flatMap((source) =>
@@ -130,11 +134,11 @@ function installationGrants(
     }),
   );
   return [
-    ...[...objects, ...(isSent ? snapshotRoles(scope, []) : [])].flatMap(grantsIn),
+    ...[...objects, ...(sources.includes('snapshot') ? snapshotRoles(scope, []) : [])].flatMap(grantsIn),
     ...[...objects.map(referenceOf), ...made].map(writeGrant),
-    ...(isLive ? [TOKEN_GRANT] : []),
+    ...(sources.includes('live') ? [TOKEN_GRANT] : []),
     // The Secret is in one of two namespaces, and a Role needs its namespace to exist.
-    ...(isJoined(settings) ? [{ rule: rule('', ['secrets'], ['get'], [tokenSecretIn(OWN_NAMESPACE).name]) }] : []),
+    ...(isJoined ? [{ rule: rule('', ['secrets'], ['get'], [tokenSecretIn(OWN_NAMESPACE).name]) }] : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 /** One value for a cluster: what was observed of it, and what the store says that it should have. Its conditions follow from this alone. */
-import type { Project } from '#fleet/project';
+import type { Project, SyncDelivery } from '#fleet/project';
 import type { Channel, Cluster, Pin } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import type { ClusterOutage } from '../objects/outage.ts';
@@ -11,6 +11,8 @@ import type { SourceReaders } from './source-problems.ts';
 export interface ObservedCluster {
   readonly name: string;
   readonly cluster: Cluster;
+  /** How the last sync delivered to it. */
+  readonly delivery: SyncDelivery;
   readonly observed: Observation;
   /** Milliseconds since the epoch. */
   readonly now: number;

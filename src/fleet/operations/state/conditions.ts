@@ -2,7 +2,7 @@
 
 import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
-import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { declaredIn } from '../documents/connection.ts';
 import type { ClusterState, ObservedCluster } from './cluster-state.ts';
 import { type ConditionType, failing, type Problem, type Unmet, unverified } from './condition.ts';
 import { factsProblem } from './facts-condition.ts';
@@ -66,7 +66,7 @@ function storeProblem(state: ClusterState): Problem | undefined {
   );
 }
 
-function probeProblem({ name, cluster, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {
+function probeProblem({ delivery, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {
   const { installed, probed, reported } = observed;
   if (probed?.kind === 'failed') return failing(probed.reason);
   // What a probe has just shown counts more than what this machine sees. A sender's probe can be minutes old, so it does not.
@@ -76,7 +76,7 @@ function probeProblem({ name, cluster, observed, fix, functionProblem }: Observe
     return unverified(`its webhooks are of an older postern, and have no probe: ${fix}`);
   if (!probed) return unverified('no probe was made');
   if (probed.kind !== 'unknown') return undefined;
-  const isOutOfReach = !installed && !reported && connectionOf(name, cluster).record.out !== undefined;
+  const isOutOfReach = !installed && !reported && delivery.kind === 'export';
   return unverified(
     isOutOfReach
       ? 'this machine cannot reach it, and it has no sender: set `sender: true` in postern.yaml'

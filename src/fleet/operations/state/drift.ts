@@ -5,7 +5,7 @@
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
-import type { DeclaredCluster, Project } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, type Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import type { LoadedView } from '../bundles/archive.ts';
 import type { FleetRouting } from '../bundles/routings.ts';
@@ -72,8 +72,8 @@ export function driftOf(input: DriftInput): Drift {
     },
   );
   const isMoving = changes.some(({ setting }) => setting === 'address' || setting === 'certificate');
-  const newToken = settings.credentials?.at(-1)?.token;
-  const lacksToken = newToken !== undefined && !cluster.tokens.includes(newToken);
+  const credentials = credentialsModeOf(settings);
+  const lacksToken = credentials.kind === 'joined' && !cluster.tokens.includes(credentials.newest.token);
   const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
   const firstOf = ({ apply, prune }: ObjectChanges): ObjectReference | undefined =>
     apply.map(referenceOf)[0] ?? prune[0];

@@ -4,7 +4,7 @@ import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
 import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
 import { readRetired } from '#runtime/serve';
-import { connectionOf, declaredIn } from '../documents/connection.ts';
+import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
@@ -41,13 +41,16 @@ const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them
 export async function readState(fleet: Fleet, request: StateRequest): Promise<ClusterState> {
   const { name, cluster, channel, functionOutage, functionFailure } = request;
   const observed = await observeCluster(fleet, request);
-  const lacksFiles = observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
+  const delivery = lastDeliveryOf(fleet.project, name, cluster);
+  const lacksFiles =
+    delivery.kind === 'export' && observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
   // This machine need not reach a function behind a Service. It does reach the one behind a local copy.
   const isBehindService = connectionOf(name, cluster).service && !declaredIn(fleet.project, name)?.localCopy;
   const state = {
     project: fleet.project,
     name,
     cluster,
+    delivery,
     channel,
     observed,
     now: fleet.now(),
@@ -176,9 +179,9 @@ async function readSourceReaders(
 }
 
 function lacksNewestFiles({ name, cluster }: StateRequest, { routings }: Installed): boolean {
-  const { out, unwritten } = connectionOf(name, cluster).record;
+  const { unwritten } = connectionOf(name, cluster).record;
   const newest = cluster.routings?.at(-1);
-  return out !== undefined && unwritten === undefined && newest !== undefined && !routings.includes(newest.routing);
+  return unwritten === undefined && newest !== undefined && !routings.includes(newest.routing);
 }
 
 /** For a cluster that was not read: the routing that was last written to a file, or else last seen. */

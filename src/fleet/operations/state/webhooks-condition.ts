@@ -76,7 +76,7 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
 
 function editText(state: ClusterState, { kind, name, fields, additions }: WebhookEdit): string {
   const what = `its ${kind} was changed or deleted${fields.length > 0 ? ` (${oneLine(fields.join(', '))})` : ''}`;
-  if (!getsFiles(state) || additions.length === 0) return `${what}: ${restoreFix(state)}`;
+  if (state.delivery.kind !== 'export' || additions.length === 0) return `${what}: ${restoreFix(state)}`;
 
   // Backwards, because a removal shifts the later items of a list.
   const patch = JSON.stringify(additions.toReversed().map((path) => ({ op: 'remove', path })));
@@ -86,13 +86,9 @@ function editText(state: ClusterState, { kind, name, fields, additions }: Webhoo
 
 /** If the files are right already, a sync alone changes nothing. */
 function restoreFix(state: ClusterState): string {
-  return getsFiles(state) && !state.lacksFiles
+  return state.delivery.kind === 'export' && !state.lacksFiles
     ? `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`
     : state.fix;
-}
-
-function getsFiles({ name, cluster }: ClusterState): boolean {
-  return connectionOf(name, cluster).record.out !== undefined;
 }
 
 /** Webhooks move to or from a local copy only once the new address answers. Until then, another sync does not help. */
@@ -102,9 +98,11 @@ function settingFix({ observed: { preflight }, fix }: ClusterState): string {
 }
 
 /** Completes "revision 5 needs …". */
-function missingWebhooks({ name, cluster, wanted, newest, fix }: ClusterState): string {
-  const { out, unwritten } = connectionOf(name, cluster).record;
-  if (out !== undefined && unwritten) return `new webhooks: ${fix}. They wait for facts, so ${CHECK_FILES}`;
-  const areWritten = out !== undefined && newest && isSameView(newest, wanted);
+function missingWebhooks({ name, cluster, delivery, wanted, newest, fix }: ClusterState): string {
+  if (delivery.kind === 'apply') return `new webhooks: ${fix}`;
+
+  const { unwritten } = connectionOf(name, cluster).record;
+  if (unwritten) return `new webhooks: ${fix}. They wait for facts, so ${CHECK_FILES}`;
+  const areWritten = newest && isSameView(newest, wanted);
   return areWritten ? 'its newest files: commit them, and let Flux or Argo CD apply them' : `new webhooks: ${fix}`;
 }

@@ -1,13 +1,13 @@
 /** What a user does to one cluster by hand: connect it, or rotate its token. The user applies the webhooks. */
 
 import { InputError } from '#engine/diagnostics';
-import type { DeclaredCluster } from '#fleet/project';
+import { credentialsModeOf, type DeclaredCluster, modeOf } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { type Preparation, prepareFunction } from '../deliver/prepare.ts';
 import { endRotation } from '../deliver/record.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readCluster } from '../documents/clusters.ts';
-import { connectionOf, contextOf, declarationOf, declaredIn, isJoined } from '../documents/connection.ts';
+import { connectionOf, contextOf, declarationOf, declaredIn } from '../documents/connection.ts';
 import { formatForSettings, requireDeployed } from '../documents/deployed.ts';
 import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
@@ -45,7 +45,8 @@ async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, opt
   await requireDeployed(fleet, formatForSettings(fleet.project, settings));
 
   const { channel } = await existingChannel(fleet.store, settings.channel ?? fleet.project.channel);
-  const plan = await planCluster(fleet, { name, settings, isByHand: true, ...options }, channel, { isNewContext });
+  const mode = modeOf(fleet.project, settings, { kind: 'by-hand' });
+  const plan = await planCluster(fleet, { name, settings, ...mode, ...options }, channel, { isNewContext });
   const connected = await prepareFunction(fleet, plan);
   await fleet.requireLease();
   return connected;
@@ -57,7 +58,7 @@ async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName
   const members = membersOf(fleet.project, channelName, new Map([[name, cluster]])).filter(
     (member) => member.name === name,
   );
-  const { move, withheld } = await planRelabel(fleet, channelName, channel, members, {});
+  const { move, withheld } = await planRelabel(fleet, channelName, channel, members, { delivery: { kind: 'apply' } });
   if (withheld !== undefined) fleet.notify(withheld);
   if (!move) return;
   await requirePublishedCommit(fleet, fleet.project.channel);
@@ -76,7 +77,7 @@ export function rotateToken(
 ): Promise<Preparation | 'waiting' | 'ended'> {
   return withLease(opened, 'rotate', async (fleet) => {
     const cluster = await existingCluster(fleet.store, name);
-    if (isJoined(declaredIn(fleet.project, name) ?? {}))
+    if (credentialsModeOf(declaredIn(fleet.project, name) ?? {}).kind === 'joined')
       throw new InputError(`${name} makes its own token: run \`postern join ${name} --rotate\``);
 
     const installed = await installedIn(

@@ -3,14 +3,15 @@
 import { join } from 'node:path';
 import { ClusterError, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { record } from '../deliver/record.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
-import { connectionOf, contextOf, declaredIn, senderKeyOf } from '../documents/connection.ts';
+import { connectionOf, contextOf, declaredIn, lastDeliveryOf, senderKeyOf } from '../documents/connection.ts';
 import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { removeExport } from '../gitops/folder.ts';
-import { exportFolder, leavingFix } from '../hints.ts';
+import { deliveryFor, leavingFix } from '../hints.ts';
 import { asObject, type Installed, nativeIn, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, isOwn } from '../objects/objects.ts';
 import { assumedRights, hasUnmarkedRights } from '../objects/older-rights.ts';
@@ -49,9 +50,11 @@ export function disconnectCluster(
     }
 
     await changeCluster(fleet.store, name, cluster, { removed: true });
-    const out = exportFolder(fleet.project, [[name, cluster]]);
-    if (out !== undefined && !declaredIn(fleet.project, name) && (await removeExport(fleet, join(out, name))))
-      fleet.notify(`removed ${join(out, name)}; commit that`);
+    const delivery = deliveryFor(fleet.project, [[name, cluster]]);
+    if (delivery.kind === 'export' && !declaredIn(fleet.project, name)) {
+      const folder = join(delivery.folder, name);
+      if (await removeExport(fleet, folder)) fleet.notify(`removed ${folder}; commit that`);
+    }
 
     const { native = [] } = connectionOf(name, cluster).record;
     // A renamed cluster still uses these objects.
@@ -111,7 +114,7 @@ async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, c
   try {
     return await observeSame(fleet, name, cluster, context);
   } catch (error) {
-    if (!(error instanceof ClusterError) || connectionOf(name, cluster).record.out === undefined) throw error;
+    if (!(error instanceof ClusterError) || hasAccess(lastDeliveryOf(fleet.project, name, cluster))) throw error;
     const { installed, reported } = (await observeInStore(fleet, name, cluster)).bySender ?? {};
     const seen = installed?.configurations.length
       ? `${name} still had its webhooks at ${reported?.time}`

@@ -4,6 +4,7 @@ import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import type { Selector } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
+import type { SyncDelivery } from '#fleet/project';
 import { type Channel, type Cluster, type EncodedBundle, readChannel } from '#runtime/bundle';
 import { type Transition, transitionOf } from '../audit/audit-views.ts';
 import { candidateText } from '../documents/channels.ts';
@@ -50,6 +51,11 @@ export interface SyncRequest {
   readonly out?: string | undefined;
 }
 
+/** A request whose `out` has been read. */
+export interface SyncJob extends Omit<SyncRequest, 'out'> {
+  readonly delivery: SyncDelivery;
+}
+
 export interface PlannedChannels {
   readonly plans: readonly ChannelPlan[];
   /** As they are after the moves. */
@@ -66,7 +72,7 @@ export interface PlannedChannels {
  */
 export async function planChannels(
   fleet: Fleet,
-  request: SyncRequest,
+  request: SyncJob,
   selected: readonly string[],
   clusters: ReadonlyMap<string, Cluster>,
 ): Promise<PlannedChannels> {
@@ -118,7 +124,7 @@ async function planChannel(
   name: string,
   current: Channel | undefined,
   members: readonly Member[],
-  request: SyncRequest,
+  request: SyncJob,
 ): Promise<ChannelPlan> {
   const { isShadow, keepsChannels } = request;
   if (!current && (isShadow || keepsChannels))
@@ -134,7 +140,7 @@ async function planChannel(
 }
 
 /** A shadow enforces nothing, so it may lack policies, and may be what a rollback took back. */
-async function planShadow(fleet: Fleet, name: string, current: Channel, { bundle }: SyncRequest): Promise<ChannelPlan> {
+async function planShadow(fleet: Fleet, name: string, current: Channel, { bundle }: SyncJob): Promise<ChannelPlan> {
   if (bundle.digest === current.digest)
     return { warnings: [`${name} enforces these policies already, so they make no shadow`] };
   if (current.candidate && !current.candidate.shadow)
@@ -162,14 +168,14 @@ async function planPublish(
     allowDeletion = false,
     republishes = false,
     keepsCandidate = false,
-    out,
-  }: SyncRequest,
+    delivery,
+  }: SyncJob,
 ): Promise<ChannelPlan> {
   const names = members.map((member) => member.name);
   const next = { digest: bundle.digest, labels: labelsAfter(current, members, names) };
   const rolledBack = current && !republishes ? await rolledBackIn(fleet, name, current, next, members) : [];
   if (rolledBack.length > 0)
-    return { withheld: withheldText(name, rolledBack, syncCommand(fleet.project, out, '--republish')) };
+    return { withheld: withheldText(name, rolledBack, syncCommand(fleet.project, delivery, '--republish')) };
 
   const candidate = selector && current ? canaryFor(current, bundle.digest, names) : undefined;
   // Without a canary, the labels of the other clusters must stay as they are.

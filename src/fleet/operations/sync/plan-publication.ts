@@ -5,7 +5,7 @@ import type { Fleet } from '../fleet.ts';
 import type { MovePlan } from '../publish/move.ts';
 import { isUnrelatedToCandidate } from '../publish/trial.ts';
 import type { CommitRecorder } from '../rollout/published-commit.ts';
-import { type PlannedChannels, planChannels, type SyncRequest } from './plan-channels.ts';
+import { type PlannedChannels, planChannels, type SyncJob } from './plan-channels.ts';
 import type { ClusterSelection } from './select-clusters.ts';
 import { refuseIdleBindings } from './unmatched.ts';
 
@@ -20,7 +20,7 @@ export interface Publication extends PlannedChannels {
 /** Writes nothing. Throws `InputError`. */
 export async function planPublication(
   fleet: Fleet,
-  request: SyncRequest,
+  request: SyncJob,
   { all, selected, stored }: ClusterSelection,
   commit: CommitRecorder,
 ): Promise<Publication> {

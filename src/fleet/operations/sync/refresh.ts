@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
+import { deliveryTo, type SyncDelivery } from '#fleet/project';
 import { type Cluster, pinFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { fetchBundle } from '../bundles/bundles.ts';
@@ -27,13 +28,14 @@ import type { SyncRequest } from './plan-channels.ts';
  */
 export async function refreshRequest(fleet: Fleet, out: string | undefined): Promise<SyncRequest> {
   const { project, store, archive } = fleet;
+  const delivery = deliveryTo(out);
   const { digest } = (await existingChannel(store, project.channel)).channel;
 
   const { clusters } = await readClusters(store);
   const declared = [...clusters].filter(([name]) => declaredIn(project, name));
   const due = await pMap(
     declared,
-    async ([name, cluster]) => ((await isDue(fleet, name, cluster, out)) ? [name] : []),
+    async ([name, cluster]) => ((await isDue(fleet, name, cluster, delivery)) ? [name] : []),
     IN_PARALLEL,
   );
 
@@ -41,11 +43,12 @@ export async function refreshRequest(fleet: Fleet, out: string | undefined): Pro
   return { compiled, bundle, out, keepsChannels: true, only: due.flat() };
 }
 
-async function isDue(fleet: Fleet, name: string, cluster: Cluster, out: string | undefined): Promise<boolean> {
-  const webhooks = await readWebhooks(fleet, name, cluster, out);
+async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: SyncDelivery): Promise<boolean> {
+  const webhooks = await readWebhooks(fleet, name, cluster, delivery);
   if (!webhooks || isSuspended(webhooks)) return false;
 
-  const isWaiting = out !== undefined && (await fleet.readFile(join(out, name, WAITING))) !== undefined;
+  const isWaiting =
+    delivery.kind === 'export' && (await fleet.readFile(join(delivery.folder, name, WAITING))) !== undefined;
   const [routing] = webhooks.routings;
   return isWaiting || (routing !== undefined && (await hasExpiredException(fleet, name, cluster, routing)));
 }
@@ -55,15 +58,18 @@ async function readWebhooks(
   fleet: Fleet,
   name: string,
   cluster: Cluster,
-  out: string | undefined,
+  delivery: SyncDelivery,
 ): Promise<Installed | undefined> {
-  if (out !== undefined) return installedAmong(webhooksIn(await fleet.readFile(join(out, name, WEBHOOKS))), name);
-
-  return installedIn(fleet.cluster(contextOf(fleet.project, name, cluster)), name).catch((error: unknown) => {
-    if (!(error instanceof InputError)) throw error;
-    fleet.notify(`${name} is not refreshed: ${error.message}`);
-    return undefined;
-  });
+  switch (delivery.kind) {
+    case 'export':
+      return installedAmong(webhooksIn(await fleet.readFile(join(delivery.folder, name, WEBHOOKS))), name);
+    case 'apply':
+      return installedIn(fleet.cluster(contextOf(fleet.project, name, cluster)), name).catch((error: unknown) => {
+        if (!(error instanceof InputError)) throw error;
+        fleet.notify(`${name} is not refreshed: ${error.message}`);
+        return undefined;
+      });
+  }
 }
 
 async function hasExpiredException(fleet: Fleet, name: string, cluster: Cluster, routing: string): Promise<boolean> {

@@ -8,7 +8,7 @@ import { readReport } from '../documents/reports.ts';
 import type { Fleet } from '../fleet.ts';
 import { removeExport } from '../gitops/folder.ts';
 import { isRecent } from '../observe/by-sender.ts';
-import type { SyncRequest } from './plan-channels.ts';
+import type { SyncJob } from './plan-channels.ts';
 import type { ClusterResult } from './sync-clusters.ts';
 
 interface Removals {
@@ -39,14 +39,16 @@ export async function undeclaredFolders(fleet: Fleet, out: string): Promise<read
 /** A sync of selected clusters removes nothing. `stored` has the connected clusters. Rejects with `StoreError`. */
 export async function planRemovals(
   fleet: Fleet,
-  { out, selector, only, allowRemoval }: SyncRequest,
+  { delivery, selector, only, allowRemoval }: SyncJob,
   stored: ReadonlyMap<string, Cluster>,
 ): Promise<Removals> {
   const removed: string[] = [];
   const kept: ClusterResult[] = [];
   const newNames: string[] = [];
 
-  for (const name of out === undefined || selector || only ? [] : await undeclaredFolders(fleet, out)) {
+  if (delivery.kind !== 'export' || selector || only) return { removed, kept, newNames };
+
+  for (const name of await undeclaredFolders(fleet, delivery.folder)) {
     const cluster = stored.get(name);
     const found = cluster && !allowRemoval && (await reasonToKeep(fleet, name, cluster));
     if (!found) {

@@ -1,13 +1,13 @@
 /** Compares the clusters of postern.yaml with those of the store, and chooses the ones that a sync changes. */
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
-import type { DeclaredCluster, Project } from '#fleet/project';
+import type { DeclaredCluster, Project, SyncDelivery } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
 import { readClusters } from '../documents/clusters.ts';
 import { connectionOf, declarationOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
-import type { SyncRequest } from './plan-channels.ts';
+import type { SyncJob } from './plan-channels.ts';
 import { undeclaredFolders } from './remove-folders.ts';
 import type { ClusterResult } from './sync-clusters.ts';
 
@@ -23,7 +23,7 @@ export interface ClusterSelection {
 }
 
 /** Throws `InputError` if the project declares no cluster, or the selector matches none. */
-export async function selectClusters(fleet: Fleet, { selector, only, out }: SyncRequest): Promise<ClusterSelection> {
+export async function selectClusters(fleet: Fleet, { selector, only, delivery }: SyncJob): Promise<ClusterSelection> {
   const { project, store } = fleet;
   const { clusters: stored } = await readClusters(store);
   const others = undeclaredAmong(project, stored);
@@ -31,8 +31,8 @@ export async function selectClusters(fleet: Fleet, { selector, only, out }: Sync
   const broken = brokenResults(project, stored);
 
   const declared = Object.entries(project.clusters);
-  if (declared.length === 0 && !(await hasLastClusterLeft(fleet, stored, out))) {
-    const adopt = `${syncCommand(project, out, '--adopt')} adds those that are connected`;
+  if (declared.length === 0 && !(await hasLastClusterLeft(fleet, stored, delivery))) {
+    const adopt = `${syncCommand(project, delivery, '--adopt')} adds those that are connected`;
     const fix = undeclared.length > 0 ? adopt : 'add `clusters: {prod: {context: prod}}`';
     throw new InputError(`postern.yaml declares no cluster: ${fix}`);
   }
@@ -61,11 +61,11 @@ function brokenResults(project: Project, stored: ReadonlyMap<string, Cluster>): 
 async function hasLastClusterLeft(
   fleet: Fleet,
   stored: ReadonlyMap<string, Cluster>,
-  out: string | undefined,
+  delivery: SyncDelivery,
 ): Promise<boolean> {
-  if (out === undefined || stored.size === 0) return false;
+  if (delivery.kind !== 'export' || stored.size === 0) return false;
   const haveAllLeft = [...stored].every(([name, cluster]) => hasLeft(fleet.project, name, cluster));
-  return haveAllLeft && (await undeclaredFolders(fleet, out)).length <= 1;
+  return haveAllLeft && (await undeclaredFolders(fleet, delivery.folder)).length <= 1;
 }
 
 /** The stored settings of the connected clusters that postern.yaml lacks, or whose file has an error. */

@@ -4,6 +4,7 @@ import pMap from 'p-map';
 import { hasCode } from '#cluster-client';
 import type { Diagnostic } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
+import { hasAccess } from '#fleet/project';
 import type { Channel } from '#runtime/bundle';
 import { BundleError, StoreError } from '#runtime/bundle';
 import { applyPlan } from '../deliver/apply.ts';
@@ -71,7 +72,7 @@ export async function planClusters(
     fleet.progress(`planning ${request.name}, cluster ${requests.indexOf(request) + 1} of ${requests.length}`);
     const plan = await planCluster(fleet, request, channelOf(request), { isDryRun });
     const { observed, connection, changes } = plan;
-    if (request.out !== undefined) return plan;
+    if (!hasAccess(request.delivery)) return plan;
 
     const uid = observed.uid || request.name;
     if (namesByUid.has(uid))

@@ -1,5 +1,6 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
+import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
 import { type Channel, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
@@ -16,7 +17,7 @@ import { type EndingException, endingExceptions } from '../rollout/time-warnings
 import { refuseConflicts } from '../rollout/views.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { newChannels } from './new-channels.ts';
-import type { SyncRequest } from './plan-channels.ts';
+import type { SyncJob, SyncRequest } from './plan-channels.ts';
 import { type Publication, planPublication } from './plan-publication.ts';
 import { planRemovals, removeFolders } from './remove-folders.ts';
 import { type ClusterSelection, selectClusters } from './select-clusters.ts';
@@ -51,13 +52,14 @@ const LACKS_RIGHTS =
  * A cluster that fails does not stop the others. Throws `InputError`, before any change, for what is wrong with the
  * whole fleet.
  */
-export function syncFleet(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
-  return request.isDryRun ? sync(fleet, request) : withLease(fleet, 'sync', (held) => sync(held, request));
+export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
+  const job = { ...request, delivery: deliveryTo(out) };
+  return job.isDryRun ? sync(fleet, job) : withLease(fleet, 'sync', (held) => sync(held, job));
 }
 
-async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
+async function sync(fleet: Fleet, request: SyncJob): Promise<SyncResult> {
   const { project, store } = fleet;
-  const { isDryRun = false, out } = request;
+  const { isDryRun = false, delivery } = request;
 
   // Refuse what is wrong with the whole fleet.
   const selection = await selectClusters(fleet, request);
@@ -68,7 +70,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const { moves, withheld, channels, gains, transitions } = publication;
   const warnings = await fleetWarnings(fleet, request, selection, publication);
   const exceptions = await endingExceptions(fleet, channels);
-  const adopt = syncCommand(project, out, '--adopt');
+  const adopt = syncCommand(project, delivery, '--adopt');
   const common = { undeclared: selection.undeclared, adopt, exceptions, transitions };
 
   // Plan the clusters. If this account could not change one of them, nothing is published.
@@ -76,7 +78,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
   const requests = await clusterRequests(fleet, request, selection, newNames);
   // INVARIANT: `planChannels` has the channel of each selected cluster
   const channelOf = ({ settings }: ClusterRequest) => channels.get(settings.channel ?? project.channel) as Channel;
-  const checksRights = !isDryRun && out === undefined && moves.some(({ isUnchanged }) => !isUnchanged);
+  const checksRights = !isDryRun && hasAccess(delivery) && moves.some(({ isUnchanged }) => !isUnchanged);
   const { all: planned, refused } = await planClusters(fleet, requests, channelOf, { isDryRun, checksRights });
   if (refused.length > 0) {
     const clusters = await deliverClusters(fleet, refused, channelOf, true);
@@ -91,7 +93,7 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
 
   // Deliver.
   const results = await deliverClusters(fleet, planned, channelOf, isDryRun);
-  if (out !== undefined && !isDryRun) await removeFolders(fleet, out, removed);
+  if (delivery.kind === 'export' && !isDryRun) await removeFolders(fleet, delivery.folder, removed);
   await requireUnmoved(fleet, isDryRun ? new Map() : channels);
 
   return {
@@ -100,12 +102,12 @@ async function sync(fleet: Fleet, request: SyncRequest): Promise<SyncResult> {
     clusters: [...results.map((result) => ({ ...result, ...gains.get(result.name) })), ...kept, ...selection.broken],
     ...common,
     warnings: [...warnings, ...(await reserveWarnings(store))],
-    ...(out !== undefined && { out, removed }),
+    ...(delivery.kind === 'export' && { out: delivery.folder, removed }),
   };
 }
 
 /** The guards for the settings, the checkout and the deployed function. Throws `InputError`. */
-async function checkFleet(fleet: Fleet, request: SyncRequest, { selected }: ClusterSelection): Promise<CommitRecorder> {
+async function checkFleet(fleet: Fleet, request: SyncJob, { selected }: ClusterSelection): Promise<CommitRecorder> {
   const { project } = fleet;
   for (const [name, { labels = {} }] of Object.entries(project.clusters))
     refuseConflicts(request.compiled, name, labels);
@@ -120,7 +122,7 @@ async function checkFleet(fleet: Fleet, request: SyncRequest, { selected }: Clus
 
 async function fleetWarnings(
   fleet: Fleet,
-  { compiled }: SyncRequest,
+  { compiled }: SyncJob,
   { all }: ClusterSelection,
   { moves, plans }: Publication,
 ): Promise<readonly string[]> {
@@ -135,16 +137,24 @@ async function fleetWarnings(
 
 async function clusterRequests(
   fleet: Fleet,
-  { out, rotates = false, forgets = false, takesOver = false }: SyncRequest,
+  { delivery, rotates = false, forgets = false, takesOver = false }: SyncJob,
   { selected }: ClusterSelection,
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
   const hasStoreRoutes =
-    out === undefined && fleet.project.image !== undefined && Number(await formatOfFunction(fleet)) >= KEYS_FORMAT;
+    hasAccess(delivery) && fleet.project.image !== undefined && Number(await formatOfFunction(fleet)) >= KEYS_FORMAT;
 
   return selected
     .filter(([name]) => !skippedNames.includes(name))
-    .map(([name, settings]) => ({ name, settings, out, rotates, forgets, takesOver, hasStoreRoutes }));
+    .map(([name, settings]) => ({
+      name,
+      settings,
+      ...modeOf(fleet.project, settings, delivery),
+      rotates,
+      forgets,
+      takesOver,
+      hasStoreRoutes,
+    }));
 }
 
 /** What the probes have proved holds only if nobody came between. Throws `Overtaken`. */
