@@ -56,14 +56,19 @@ function selectedLabels({
   return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
 }
 
+/** A param of each namespace gives one hint for each. */
+const MOST_HINTS = 10;
+
 /** Counts the verdicts that rest on an assumption, and says so on standard error in the end. */
 export function assumptionNote(io: Io): { add(result: Result): void; end(): void } {
   let [count, first] = [0, ''];
   const unlabelled = new Set<string>();
+  const hints = new Set<string>();
   return {
     add(result) {
       if (isSkipped(result)) return;
       if (result.assumedNamespace && count++ === 0) first = oneLine(result.name);
+      for (const hint of result.hints ?? []) hints.add(hint);
       if (result.assumedUnlabelled) unlabelled.add(oneLine(result.assumedUnlabelled));
     },
     end() {
@@ -74,8 +79,10 @@ export function assumptionNote(io: Io): { add(result: Result): void; end(): void
         );
       if (unlabelled.size > 0)
         io.err(
-          `assumed no labels on the namespace ${someOf([...unlabelled], 'namespaces')}; the verdict can depend on them: add the output of \`kubectl get namespace <name> -o yaml\` to the files\n`,
+          `assumed no labels on the namespace ${someOf([...unlabelled], 'namespaces')}; the verdict can depend on them: add the output of \`kubectl get namespace <name> -o yaml\` to the files, or give --missing-facts skip\n`,
         );
+      for (const hint of [...hints].slice(0, MOST_HINTS)) io.err(`${hint}\n`);
+      if (hints.size > MOST_HINTS) io.err(`and ${plural(hints.size - MOST_HINTS, 'more such hint')}\n`);
     },
   };
 }

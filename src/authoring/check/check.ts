@@ -4,6 +4,7 @@ import type { ExitCode, Io } from '#authoring/output';
 import { assumptionNote } from './assumed-namespace.ts';
 import type { PolicySet } from './judge.ts';
 import { judgeAll } from './judge-all.ts';
+import { policyClasses } from './policy-classes.ts';
 import { isFormat, printSeriousSkips, REPORTS } from './reports.ts';
 import { exitCodeFor, type Result, reportCopy, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
@@ -31,7 +32,7 @@ function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
   return {
     add: (more) => void results.push(...more.map((result) => reportCopy(result, policies))),
     end() {
-      io.out(REPORTS[format](results, new Date(io.now()).toISOString()));
+      io.out(REPORTS[format](results, new Date(io.now()).toISOString(), policyClasses(policies)));
       printSeriousSkips(results, io);
     },
   };

@@ -1,11 +1,13 @@
 /** Sorts the documents of one file into objects to judge, and what is skipped. */
 
+import { basename } from 'node:path';
 import { mentionsObject } from '#authoring/files';
 import { type DocumentText, DocumentTooLarge, type ReadValue, readValues, splitDocuments } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { isList, isObject, type Json, objectAt, stringAt } from '#engine/values';
 import { type FileLine, type ObjectToJudge, type Skipped, skipped } from './results.ts';
+import { templatePlace } from './template-place.ts';
 
 export interface TextInput {
   readonly file: string;
@@ -19,12 +21,15 @@ const NO_OBJECT = 'not a Kubernetes object';
 /** Reads one document at a time. With `wanted`, documents whose text does not match are not parsed. */
 export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<ObjectToJudge | Skipped> {
   const { file, chunks, origin } = input;
+  const isChart = origin === 'rendered' && basename(file) === 'Chart.yaml';
   try {
     if (wanted && !occursIn(chunks, wanted)) return;
     for (const document of splitDocuments(chunks)) {
       if (wanted && !wanted.test(document.text)) continue;
       for (const read of readValues(document)) {
-        const place = { file, line: origin === 'rendered' ? 1 : read.line };
+        const kind = read.kind === 'value' ? stringAt(read.value, 'kind') : '';
+        const template = isChart ? templatePlace(file, document.text, kind) : undefined;
+        const place = template ?? { file, line: origin === 'rendered' ? 1 : read.line };
         yield read.kind === 'value' ? classified(read.value, place) : faulty(read, document, input, place);
       }
     }

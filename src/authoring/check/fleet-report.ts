@@ -17,7 +17,7 @@ export interface Checked {
 }
 
 /** The output formats of `check` that can hold several clusters. */
-export const FLEET_FORMATS: readonly string[] = ['text', 'json', 'junit', 'sarif', 'github'];
+export const FLEET_FORMATS: readonly string[] = ['text', 'json', 'junit', 'sarif', 'github', 'codequality'];
 
 const COUNTED = ['denied', 'undecided', 'warned', 'audited', 'unchecked'] as const;
 

@@ -29,12 +29,13 @@ export {
   subjectsOfLine,
   withoutObject,
 } from './log-line.ts';
+export { MISSING_FACTS } from './missing-facts.ts';
 export { meantPath } from './misspelt-path.ts';
 export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
 export { printManifests } from './print-manifests.ts';
 export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';
-export { REPORTS, reportsWith } from './reports.ts';
+export { REPORTS } from './reports.ts';
 export { openRepository } from './repository.ts';
 export { type Finding, isSkipped, type Judged, type ObjectToJudge, type Result, resultOf, skipped } from './results.ts';
 export { storedRules, unjudgedRequests } from './stored-requests.ts';

@@ -43,8 +43,8 @@ export async function* judgeAll(
   try {
     for await (const batch of batchesOf(targets)) {
       io.progress(`checked ${count} objects`);
-      // The facts of a running cluster cannot be sent to a thread.
-      while (count >= parallelism.after && threads.length < parallelism.threads && !setup.facts)
+      // The facts of a running cluster or of registries cannot be sent to a thread.
+      while (count >= parallelism.after && threads.length < parallelism.threads && !setup.facts && !setup.images)
         threads.push(startThread(setup, io));
       count += batch.length;
       const thread = threads.find((one) => one.pending() < PER_THREAD);

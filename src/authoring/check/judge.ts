@@ -30,7 +30,7 @@ import {
   type Verdict,
 } from '#engine/policy';
 import { editAt, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
-import type { FactSource } from '#runtime/facts';
+import type { FactSource, Snapshot } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
@@ -38,6 +38,9 @@ import { NOT_DECODED, publishedMessage } from './error-texts.ts';
 import { isUncovered } from './failing-containers.ts';
 import { failureCauses } from './failure-causes.ts';
 import { leftOutEngine } from './left-out-engine.ts';
+import { knownFacts, type MissingFacts, recordAbsences } from './missing-facts.ts';
+import { type AdmitPartly, partialAdmitter, withoutGuesses } from './not-checked.ts';
+import { isReadByPolicies } from './read-by-policies.ts';
 import {
   type Finding,
   isSkipped,
@@ -51,8 +54,8 @@ import {
   type Violator,
 } from './results.ts';
 import { matchesRestart, restartOf } from './stored-requests.ts';
-import type { Targets } from './targets.ts';
-import { isRecordOf, type Said, skippedFinding, undecidedFindings } from './undecided-findings.ts';
+import type { Surroundings, Targets } from './targets.ts';
+import { decidedOnly, type Said, skippedFinding, undecidedFindings } from './undecided-findings.ts';
 import { isBootstrapped, namesToExcept, withGeneratedName } from './violators.ts';
 import { dependsOnWriter, isExceptedForSomebody, knownWriter } from './writers.ts';
 
@@ -92,13 +95,13 @@ interface Context extends JudgeOptions {
   readonly compiled: CompiledPolicies;
   readonly isDraft: boolean;
   readonly withoutDetails: boolean;
+  /** Both are set with `--missing-facts`. */
+  readonly missingFacts: MissingFacts | undefined;
+  readonly admitPartly: AdmitPartly | undefined;
 }
 
-/** All that decides about an object. Without `facts` it is plain data. */
-export interface Setup extends Required<PolicySet> {
-  readonly facts?: FactSource;
-  /** The objects are those of an inventory, which leaves out values. */
-  readonly isInventory?: boolean | undefined;
+/** All that decides about an object. */
+export interface Setup extends Required<PolicySet>, Surroundings {
   readonly user: Targets['user'];
 }
 
@@ -113,19 +116,37 @@ export async function setupFor(
 
 /** `note` gets lines for standard error. */
 export function judgeFor(
-  { compiled, objects, facts, user, isDraft, withoutDetails, isInventory }: Setup,
+  {
+    compiled,
+    objects,
+    facts,
+    images,
+    missingFacts,
+    clusterObjects = [],
+    user,
+    isDraft,
+    withoutDetails,
+    isInventory,
+  }: Setup,
   note: (text: string) => void,
   { engine = (isInventory ? leftOutEngine : loadEngine)(compiled), watch }: JudgeOptions = {},
 ): Judge {
   const simulation = simulate(compiled, objects);
   const onUnknownField = (manifest: JsonObject, warning: string): void =>
     note(`${oneLine(`${nameOf(manifest)}: ${warning}`)}: the API server drops it\n`);
+  const withImages = (source: FactSource): FactSource => (images ? { ...source, images } : source);
+  const ofFiles = (snapshot: Snapshot): FactSource => {
+    const assumed = withImages(assumedCluster(snapshot));
+    return missingFacts ? knownFacts(assumed, snapshot, clusterObjects) : assumed;
+  };
   const context: Context = {
     engine,
     watch,
     withoutDetails,
     kinds: { ...simulation.kinds, onUnknownField },
-    facts: facts ?? assumedCluster(simulation.snapshot),
+    facts: facts ? withImages(facts) : ofFiles(simulation.snapshot),
+    missingFacts,
+    admitPartly: missingFacts && partialAdmitter(compiled, engine),
     rules: boundRules(compiled),
     replicaSetRules: replicaSetRules(compiled),
     namespaceSensitiveRules: namespaceSensitiveRules(compiled),
@@ -140,11 +161,11 @@ export function judgeFor(
     const subject = isSkipped(given) ? given : placed(given, context);
     if (isSkipped(subject)) return subject;
 
-    const result = await judge(subject, context);
+    const result = await (facts || missingFacts ? judge : judgeWithHints)(subject, context);
     const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
     if (!before) return result;
     const quiet = { kinds: { ...context.kinds, onUnknownField: () => undefined }, watch: undefined };
-    return withHookWarnings(result, await judge(subject, { ...context, ...quiet, facts: assumedCluster(before) }));
+    return withHookWarnings(result, await judge(subject, { ...context, ...quiet, facts: ofFiles(before) }));
   };
 }
 
@@ -158,7 +179,7 @@ export async function judgeEach(
 }
 
 /** The object in the namespace that it is applied to, or why it cannot be judged. */
-function placed(subject: ObjectToJudge, { kinds, rules }: Context): ObjectToJudge | Skipped {
+function placed(subject: ObjectToJudge, { kinds, rules, compiled }: Context): ObjectToJudge | Skipped {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
   const skip = (severity: Skipped['severity'], reason: string): Skipped =>
@@ -171,13 +192,22 @@ function placed(subject: ObjectToJudge, { kinds, rules }: Context): ObjectToJudg
     }
     if (!namespaced || !target) return subject;
     const namespace = stringAt(object, 'metadata', 'namespace') || target.namespace;
-    if (namespace !== target.namespace && target.isRequired)
+    if (namespace !== target.namespace && target.isRequired && !isReadByPolicies(compiled, object))
       return skip('invalid', `its namespace does not match --namespace \`${target.namespace}\``);
     return { ...subject, object: editAt(object, ['metadata'], (metadata) => ({ ...metadata, namespace })) };
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return skip(error.reason === 'unknown-resource' ? 'unchecked' : 'invalid', error.message);
   }
+}
+
+async function judgeWithHints(given: ObjectToJudge, context: Context): Promise<Result> {
+  const absences = recordAbsences(context.facts, context.compiled);
+  const result = await judge(given, { ...context, facts: absences.facts });
+  if (isSkipped(result)) return result;
+
+  const hints = absences.hints(result.findings);
+  return hints.length > 0 ? { ...result, hints } : result;
 }
 
 async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
@@ -187,7 +217,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
   const user = known ?? context.user;
   // An exception holds for every writer, so a draft must not rely on that of --as either.
-  const isWriterUnknown = !known && (context.isDraft || (isStored && user === undefined));
+  const isWriterUnknown = !known && (context.isDraft || ((isStored || !!context.missingFacts) && user === undefined));
   const test = { ...(user && { user }), ...change, ...(resource && { resource }) };
   const own = await ask(test, { isStored, isWriterUnknown }, context);
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
@@ -199,7 +229,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
     answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
   }
-  const findings = strongest(answers.flatMap((answer) => answer.findings));
+  const findings = findingsIn(answers, context);
   const { name = '', namespace = '', uid = '' } = objectAt(object, 'metadata') ?? {};
   const reference = {
     apiVersion: stringAt(object, 'apiVersion'),
@@ -207,7 +237,10 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     metadata: { name, namespace, uid },
   };
   const isUnlabelled =
-    namespace !== '' && !context.knowsLabels(String(namespace)) && answers.some((answer) => answer.dependsOnLabels);
+    !context.missingFacts &&
+    namespace !== '' &&
+    !context.knowsLabels(String(namespace)) &&
+    answers.some((answer) => answer.dependsOnLabels);
   const subject = { object: reference, ...(place ? { place } : {}) };
   const dependentPatches = answers.flatMap(({ dependent, patch }) =>
     dependent && patch?.length ? [{ dependent, patch }] : [],
@@ -224,6 +257,17 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     patch: own.patch ?? [],
     ...(dependentPatches.length > 0 && { dependentPatches }),
   };
+}
+
+/** Those of an object and its dependents. */
+function findingsIn(answers: readonly Answer[], { missingFacts, compiled }: Context): readonly Finding[] {
+  const all = strongest(answers.flatMap((answer) => answer.findings));
+  if (!missingFacts) return all;
+
+  const skippedMutations = answers.flatMap((answer) => answer.skippedMutations ?? []);
+  return withoutGuesses(all, skippedMutations, compiled).map((one) =>
+    missingFacts === 'fail' && one.action === 'NotChecked' ? { ...one, action: 'Undecided' } : one,
+  );
 }
 
 /** What the restart of a stored workload adds to `created`, the answer for a new one. Its Pods are the same. */
@@ -262,6 +306,7 @@ async function ofDependents(
 interface Answer {
   readonly findings: readonly Finding[];
   readonly violators?: readonly Violator[];
+  readonly skippedMutations?: readonly string[] | undefined;
   readonly dependsOnNamespace?: boolean;
   /** The verdict can depend on the labels of the namespace. */
   readonly dependsOnLabels?: boolean;
@@ -308,16 +353,20 @@ async function ask(
     const submission = submit(test, kinds);
     const { request } = submission;
     sent = request;
-    const result = await admission(engine, request, facts, submission);
+    const partial = await context.admitPartly?.(submission, facts);
+    const result = partial?.result ?? (await admission(engine, request, facts, submission));
     watch?.(result, dependent);
     const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly Said[] => {
-      const gaps = isStored ? undecided : [];
-      const judged = decisions.filter((decision) => !gaps.some((gap) => isRecordOf(gap, decision)));
-      return [...judged.map(worded), ...gaps.map(skippedFinding)];
+      const gaps = isStored || partial ? undecided : [];
+      return [...decidedOnly(decisions, gaps).map(worded), ...(partial?.gaps ?? gaps.map(skippedFinding))];
     };
     if (result.kind === 'undecided') {
-      const said = undecidedFindings(result, (partial) => findingsOf(partial.decisions, partial));
-      return { findings: said.map((one) => ({ ...one, ...about })), stored: request.object };
+      const said =
+        partial && result.skipped
+          ? partial.gaps
+          : undecidedFindings(result, (rest) => findingsOf(rest.decisions, rest));
+      const findings = said.map((one) => ({ ...one, ...about }));
+      return { findings, skippedMutations: partial?.skippedMutations, stored: request.object };
     }
     const { patch, verdict, decisions } = combined(result);
     const findings = findingsOf(decisions, result.outcome).map((one): Finding => Object.assign(one, about));
@@ -344,6 +393,7 @@ async function ask(
     return {
       findings: [...findings, ...imageFindings(verdict).map((one) => ({ ...one, ...about }))],
       violators,
+      skippedMutations: partial?.skippedMutations,
       dependsOnNamespace: isMatchedBy(context.namespaceSensitiveRules),
       dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
       stored: result.validated ?? request.object,

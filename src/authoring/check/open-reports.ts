@@ -1,5 +1,7 @@
 /** Results as objects of the OpenReports API and of its predecessor, each small enough for `kubectl apply`. */
+import { createHash } from 'node:crypto';
 import { cutUtf8, goJson, type JsonObject, objectAt, stringAt, utf8Length } from '#engine/values';
+import type { PolicyClasses } from './policy-classes.ts';
 import { type Finding, isFailure, isSkipped, type Result, textOf } from './results.ts';
 
 /** `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
@@ -8,14 +10,6 @@ const MAX_MESSAGE_BYTES = 16 * 1024;
 
 /** The values of `severity` that the CustomResourceDefinition takes. With another one, the API server refuses the whole report. */
 const SEVERITIES = ['critical', 'high', 'medium', 'low', 'info'];
-
-interface PolicyClass {
-  readonly severity: string;
-  readonly category: string;
-}
-
-/** By the name of the policy. */
-export type PolicyClasses = ReadonlyMap<string, PolicyClass>;
 
 interface Part {
   readonly results: JsonObject[];
@@ -71,22 +65,32 @@ export function openReports(
 function entriesOf(one: Result, classes: PolicyClasses): readonly JsonObject[] {
   if (isSkipped(one))
     return [{ policy: 'skipped', result: 'skip', message: cutUtf8(`${one.name}: ${one.reason}`, MAX_MESSAGE_BYTES) }];
-  return one.findings.map((finding) => ({
+  return one.findings.map((finding) => reportEntry(one.subject.object, finding, classes));
+}
+
+/** A finding as an item of a report's `results`, without `source` and `timestamp`. Of `object` it takes the type and the names. */
+export function reportEntry(object: JsonObject, finding: Finding, classes: PolicyClasses): JsonObject {
+  const { severity = '', category, helpUrl } = classes.get(finding.policy) ?? {};
+  const identity = {
     policy: finding.policy || 'undecided',
+    ...(finding.check && { rule: finding.check }),
     result: resultIn(finding),
     message: cutUtf8(textOf(finding), MAX_MESSAGE_BYTES),
-    ...classOf(classes.get(finding.policy)),
-    resources: [referenceTo(one.subject.object)],
-  }));
+    resources: [referenceTo(object)],
+  };
+  // Policy Reporter's own id leaves out the kind, so it would take a Service and a Deployment of one name for one result.
+  const resultID = createHash('sha256').update(goJson(identity)).digest('hex').slice(0, 16);
+  return {
+    ...identity,
+    ...(SEVERITIES.includes(severity) && { severity }),
+    ...(category && { category }),
+    properties: { resultID, ...(helpUrl && { help: helpUrl }) },
+  };
 }
 
 function resultIn(finding: Finding): string {
   if (isFailure(finding)) return finding.action === 'Undecided' ? 'error' : 'fail';
-  return finding.action === 'DependsOnWriter' ? 'skip' : 'warn';
-}
-
-function classOf({ severity, category }: PolicyClass = { severity: '', category: '' }): JsonObject {
-  return { ...(SEVERITIES.includes(severity) && { severity }), ...(category !== '' && { category }) };
+  return ['DependsOnWriter', 'NotChecked'].includes(finding.action) ? 'skip' : 'warn';
 }
 
 function referenceTo(object: JsonObject): JsonObject {

@@ -1,17 +1,15 @@
 /** `postern check --verify-images`: the command asks registries as the function would. */
 import type { Io } from '#authoring/output';
-import { assumedCluster, simulate } from '#authoring/simulate';
 import type { ImageSource } from '#runtime/facts';
 import { createImageVerifier } from '#runtime/images';
 import { registryFetch } from '#runtime/serve/node/registry-fetch.ts';
 import { readRegistryAuth } from '#runtime/settings';
-import type { PolicySet } from './judge.ts';
 import type { Targets } from './targets.ts';
 
 const TIMEOUT_MS = 20_000;
 const CACHE_BYTES = 64 * 2 ** 20;
 
-export function withRegistries(targets: Targets, { objects = [] }: PolicySet, io: Io): Targets {
+export function withRegistries(targets: Targets, io: Io): Targets {
   const verifier = createImageVerifier({
     credentials: readRegistryAuth(io.env),
     cacheBytes: CACHE_BYTES,
@@ -19,12 +17,5 @@ export function withRegistries(targets: Targets, { objects = [] }: PolicySet, io
   });
   const source = (): Required<ImageSource> => verifier.source(Date.now() + TIMEOUT_MS);
   const images: ImageSource = { known: source().known, fetch: (needs) => source().fetch(needs) };
-  return {
-    ...targets,
-    async surroundings(compiled) {
-      const around = await targets.surroundings(compiled);
-      const facts = around.facts ?? assumedCluster(simulate(compiled, [...objects, ...around.objects]).snapshot);
-      return { ...around, facts: { ...facts, images } };
-    },
-  };
+  return { ...targets, surroundings: async (compiled) => ({ ...(await targets.surroundings(compiled)), images }) };
 }

@@ -1,5 +1,6 @@
 /** Renders kustomizations and charts with the user's own kubectl and helm. */
 import { execFile } from 'node:child_process';
+import { resolve as absolute } from 'node:path';
 import { MAX_INPUT_BYTES, type Package, renderArguments, renderCommand, textChunks } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { toolEnvironment } from '#cluster-client';
@@ -23,17 +24,28 @@ export function renderPlan(packages: readonly Package[]): {
   return { roots, included };
 }
 
-/** The output of a package; of a chart with its default values. Rejects with `InputError`. */
+export interface ChartOptions {
+  readonly namespace?: string | undefined;
+  /** The name of the release. By default Helm's own, `release-name`. */
+  readonly release?: string | undefined;
+  /** Files with values, of which the last wins. */
+  readonly values?: readonly string[] | undefined;
+}
+
+/** The output of a package. Rejects with `InputError`. */
 export function render(
   one: Package,
-  namespace: string | undefined,
-  release: string | undefined,
+  { namespace, release, values = [] }: ChartOptions,
   io: Io,
 ): Promise<Iterable<string>> {
   const [program, ...args] = renderArguments(one);
   const flags =
     one.kind === 'chart'
-      ? [`--namespace=${namespace || 'default'}`, ...(release ? [`--name-template=${release}`] : [])]
+      ? [
+          `--namespace=${namespace || 'default'}`,
+          ...(release ? [`--name-template=${release}`] : []),
+          ...values.map(valuesFlag),
+        ]
       : [];
   const options = {
     env: toolEnvironment(io.env),
@@ -52,4 +64,9 @@ export function render(
       );
     }).stdin?.end();
   });
+}
+
+/** Helm reads the flag as a line of CSV, and would fetch a path that looks like a URL. */
+function valuesFlag(file: string): string {
+  return `--values="${absolute(file).replaceAll('"', '""')}"`;
 }

@@ -1,16 +1,19 @@
 /** The results of `postern check` in the formats of other tools. Each is one text. */
 
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { sep } from 'node:path';
 import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
-import { openReports, type PolicyClasses } from './open-reports.ts';
+import { openReports } from './open-reports.ts';
+import type { PolicyClasses } from './policy-classes.ts';
 import { type FileLine, isFailure, isSkipped, type Judged, type Result, type Skipped, textOf } from './results.ts';
 import { skippedText } from './text-report.ts';
 
-export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'openreports' | 'wgpolicy';
+export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'codequality' | 'openreports' | 'wgpolicy';
 
 /** By the value of `--output`. `time` is in RFC 3339. */
-export const REPORTS: Readonly<Record<Format, (results: readonly Result[], time: string) => string>> = {
+export const REPORTS: Readonly<
+  Record<Format, (results: readonly Result[], time: string, classes?: PolicyClasses) => string>
+> = {
   json: (results) => json(results.map(jsonRow)),
   junit: (results) => junitText('postern check', results.map(junitCase)),
   sarif,
@@ -21,8 +24,11 @@ export const REPORTS: Readonly<Record<Format, (results: readonly Result[], time:
         annotation({ ...rest, level: level === 'note' ? 'notice' : level, title: rule || 'postern' }),
       )
       .join(''),
-  openreports: (results, time) => reportsWith(results, time, new Map()),
-  wgpolicy: (results, time) => json(openReports(results, time, 'wgpolicyk8s.io/v1alpha2', 'PolicyReport')),
+  codequality: codeQuality,
+  openreports: (results, time, classes) =>
+    json(openReports(results, time, 'openreports.io/v1alpha1', 'Report', classes)),
+  wgpolicy: (results, time, classes) =>
+    json(openReports(results, time, 'wgpolicyk8s.io/v1alpha2', 'PolicyReport', classes)),
 };
 
 /** Whether `REPORTS` has this value of `--output`. The only other one is `text`. */
@@ -34,11 +40,6 @@ export function isFormat(name: string): name is Format {
 export function printSeriousSkips(results: readonly Result[], io: Io): void {
   const serious = results.filter(isSkipped).filter(({ severity }) => severity !== 'harmless');
   io.err(skippedText(serious, { colours: io.errorColours }));
-}
-
-/** The format `openreports`, with the severity and category of each policy. */
-export function reportsWith(results: readonly Result[], time: string, classes: PolicyClasses): string {
-  return json(openReports(results, time, 'openreports.io/v1alpha1', 'Report', classes));
 }
 
 /** Indented JSON. A patch can have a 64-bit integer, which `JSON.stringify` refuses, so that passes as a marked string. */
@@ -89,15 +90,37 @@ function messagesOf(one: Result): readonly Message[] {
   return one.findings.map((finding) => ({
     name,
     rule: finding.policy,
-    level: isFailure(finding) ? 'error' : finding.action === 'Warn' ? 'warning' : 'note',
+    level: isFailure(finding) ? 'error' : ['Warn', 'NotChecked'].includes(finding.action) ? 'warning' : 'note',
     text: `${name}: ${textOf(finding)}`,
     place: one.subject.place,
   }));
 }
 
+function isHarmless(one: Result): boolean {
+  return isSkipped(one) && one.severity === 'harmless';
+}
+
+const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as const;
+
+/** GitLab's Code Quality report. GitLab tells new findings from old ones by the fingerprint, so that leaves out the line. */
+function codeQuality(all: readonly Result[]): string {
+  const messages = all.filter((one) => !isHarmless(one)).flatMap(messagesOf);
+  return json(
+    messages.map(({ name, rule, level, text, place }) => {
+      const path = place?.file.replaceAll(sep, '/').replace(/^\.\//, '') ?? name;
+      return {
+        description: text,
+        check_name: rule || 'postern',
+        fingerprint: createHash('sha256').update(`${path}\n${text}`).digest('hex'),
+        severity: QUALITY_SEVERITIES[level],
+        location: { path, lines: { begin: place?.line ?? 1 } },
+      };
+    }),
+  );
+}
+
 /** SARIF 2.1.0, for code scanning. Harmless skips are notifications, which open no alert. */
 function sarif(all: readonly Result[]): string {
-  const isHarmless = (one: Result): boolean => isSkipped(one) && one.severity === 'harmless';
   const results = all
     .filter((one) => !isHarmless(one))
     .flatMap(messagesOf)

@@ -16,15 +16,14 @@ import { InputError } from '#engine/diagnostics';
 import { delivered, deliveriesByFile, type Located, locate, unrenderedCharts } from './destinations.ts';
 import { documentsIn, type TextInput } from './documents.ts';
 import { deliveriesIn, GITOPS_GROUPS } from './gitops.ts';
-import { render, renderPlan } from './render.ts';
+import { type ChartOptions, render, renderPlan } from './render.ts';
 import { isSkipped, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 
-export interface RepositoryOptions {
+export interface RepositoryOptions extends ChartOptions {
   readonly paths: readonly string[];
   readonly exclude: readonly string[];
   /** Runs `kubectl kustomize` and `helm template`. */
   readonly render?: boolean;
-  readonly namespace?: string | undefined;
 }
 
 /** Reads the files anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave out objects of other kinds. */
@@ -93,7 +92,15 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
           file,
           deliveries,
           origin: 'rendered',
-          chunks: await render(defined, delivery?.namespace ?? options.namespace, delivery?.release, io),
+          chunks: await render(
+            defined,
+            {
+              values: options.values,
+              namespace: delivery?.namespace ?? options.namespace,
+              release: delivery?.release ?? options.release,
+            },
+            io,
+          ),
         };
       if (included.has(resolve(file)) && (defined || !delivery)) return undefined;
       if (!defined)

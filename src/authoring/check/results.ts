@@ -30,7 +30,7 @@ export interface Judged {
   readonly name: string;
   /** Its `object` has only the type, name, namespace and uid, so that results take little memory. */
   readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
-  readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided' | 'depends on the writer';
+  readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided' | 'not checked' | 'depends on the writer';
   readonly findings: readonly Finding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
   readonly violators?: readonly Violator[];
@@ -40,6 +40,8 @@ export interface Judged {
   readonly assumedNamespace?: string;
   /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
   readonly assumedUnlabelled?: string;
+  /** One line for each param or looked-up object that no file has, and that was assumed not to exist. */
+  readonly hints?: readonly string[];
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];
   /** The same for the objects that controllers would create for it, if they change. */
@@ -73,8 +75,11 @@ export interface Violator extends DraftName {
 export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
-  /** `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user. It is not a violation. */
-  readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter';
+  /**
+   * Two actions are not violations. `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user.
+   * `NotChecked`: with `--missing-facts skip`, the verdict depends on what only the cluster has.
+   */
+  readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter' | 'NotChecked';
   readonly message: string;
   /** Whether it is about the Pods that the object would create. */
   readonly isAboutPods: boolean;
@@ -129,6 +134,7 @@ export function resultOf(findings: readonly Finding[]): Judged['result'] {
     findings.some((finding) => finding.action === action && !finding.ignored);
   if (has('Deny') || has('Error')) return 'denied';
   if (has('Undecided')) return 'undecided';
+  if (has('NotChecked')) return 'not checked';
   if (has('Warn')) return 'warned';
   if (has('Audit')) return 'audited';
   return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
@@ -163,7 +169,15 @@ export function exitCodeFor(statuses: ReadonlySet<Status>): ExitCode {
   return [...statuses].every((status) => status === 'harmless') ? 2 : 0;
 }
 
-const ACTIONS: readonly Finding['action'][] = ['Undecided', 'Deny', 'Error', 'Warn', 'Audit', 'DependsOnWriter'];
+const ACTIONS: readonly Finding['action'][] = [
+  'Undecided',
+  'Deny',
+  'Error',
+  'Warn',
+  'Audit',
+  'DependsOnWriter',
+  'NotChecked',
+];
 
 /** A policy can deny, warn and audit with one message, for a workload and again for its Pods. Only the strongest of them is kept. */
 export function strongest(findings: readonly Finding[]): readonly Finding[] {

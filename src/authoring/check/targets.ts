@@ -7,8 +7,9 @@ import { InputError } from '#engine/diagnostics';
 import { dns1123Label } from '#engine/kubernetes';
 import { type CompiledPolicies, loadPolicies, pluralsOf, type Requirements, requirements } from '#engine/policy';
 import { editAt, type JsonObject, once, stringAt } from '#engine/values';
-import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
+import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
 import { type ClusterScope, needsDefaultsOf, objectsInCluster, pluginObjects } from './cluster-objects.ts';
+import type { MissingFacts } from './missing-facts.ts';
 import { openRepository, type Repository, type RepositoryOptions } from './repository.ts';
 import { isSkipped, type ObjectToJudge, type Skipped, skipped } from './results.ts';
 import { storedRules } from './stored-requests.ts';
@@ -19,6 +20,9 @@ export interface TargetOptions extends RepositoryOptions {
   readonly cluster?: LiveCluster | undefined;
   /** The manifests before a change. */
   readonly old: readonly string[];
+  /** Files with objects of the cluster, which policies read. They are not judged. */
+  readonly clusterObjects?: readonly string[];
+  readonly missingFacts?: MissingFacts | undefined;
   readonly user: string | undefined;
   readonly groups: readonly string[];
 }
@@ -35,14 +39,22 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   readonly isOnlyContext?: boolean;
 }
 
+/** The objects that change the results of others, and the facts of a running cluster. Without `facts` and `images` it is plain data. */
+export interface Surroundings {
+  readonly objects: readonly JsonObject[];
+  /** Those of `objects` that come from `--cluster-objects`. */
+  readonly clusterObjects?: readonly JsonObject[];
+  readonly missingFacts?: MissingFacts | undefined;
+  readonly facts?: FactSource;
+  /** The registries, for `--verify-images`. */
+  readonly images?: ImageSource;
+  /** The objects are those of an inventory, which leaves out values. */
+  readonly isInventory?: boolean | undefined;
+}
+
 export interface Targets {
   subjects(): AsyncIterable<ObjectToJudge | Skipped> | Iterable<ObjectToJudge | Skipped>;
-  /** The objects that change the results of others, and the facts of a running cluster. */
-  surroundings(compiled: CompiledPolicies): Promise<{
-    readonly objects: readonly JsonObject[];
-    readonly facts?: FactSource;
-    readonly isInventory?: boolean | undefined;
-  }>;
+  surroundings(compiled: CompiledPolicies): Promise<Surroundings>;
   /** The Namespaces of the files or of the cluster. Rejects with `InputError`. */
   namespaces(): Promise<readonly JsonObject[]>;
   /** An object of the cluster. `undefined` if it is not found. Rejects with `InputError`. */
@@ -62,6 +74,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const user = userOf(options.user, options.groups);
   const repository = await openRepository(options, io);
   const before = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
+  const clusterObjects = await readClusterObjects(options, io);
   /** By the resources whose defaults `surroundings` could not read. */
   const unread = new Map<string, Skipped>();
   const resources = once(async () => cluster?.reader.resources());
@@ -95,7 +108,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       const policies = loadPolicies(compiled, { lazy: true });
       if ('error' in policies) throw new InputError(policies.error);
       const needed = requirements(policies);
-      if (!cluster) return { objects: contextIn(repository, needed) };
+      // Applying the files replaces the cluster's objects of the same names, so the files come last.
+      if (!cluster) {
+        const objects = [...clusterObjects, ...contextIn(repository, needed)];
+        return { objects, clusterObjects, missingFacts: options.missingFacts };
+      }
       return {
         isInventory: cluster.isInventory,
         facts: await cluster.facts(scopeOf(policies.compiled)),
@@ -145,11 +162,26 @@ function contextIn(repository: Repository, { paramKinds, access, lookups = [] }:
     if (isSkipped(one)) continue;
     if (!kinds.includes(typeOf(one.object)) && !lookups.some(({ kind }) => kind === one.object['kind'])) continue;
     // A copy, whose strings do not keep the text of their file alive.
-    objects.push(
-      structuredClone(editAt(one.object, ['metadata'], (metadata) => ({ ...metadata, namespace: namespaceOf(one) }))),
-    );
+    objects.push(structuredClone(inItsNamespace(one)));
   }
   return objects;
+}
+
+/** Throws `InputError` for a document that cannot be read, since a policy could depend on it. */
+async function readClusterObjects(
+  { clusterObjects: paths = [], namespace }: TargetOptions,
+  io: Io,
+): Promise<readonly JsonObject[]> {
+  const repository = await openRepository({ paths, exclude: [], namespace }, io);
+  return [...repository()].flatMap((one) => {
+    if (!isSkipped(one)) return [inItsNamespace(one)];
+    if (one.severity === 'harmless') return [];
+    throw new InputError(oneLine(`--cluster-objects: ${one.name}: ${one.reason}`));
+  });
+}
+
+function inItsNamespace(subject: ObjectToJudge): JsonObject {
+  return editAt(subject.object, ['metadata'], (metadata) => ({ ...metadata, namespace: namespaceOf(subject) }));
 }
 
 function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, JsonObject> {

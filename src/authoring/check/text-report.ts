@@ -10,6 +10,7 @@ export interface Reporter {
 const COLOURS = {
   denied: 'red',
   undecided: 'red',
+  'not checked': 'yellow',
   warned: 'yellow',
   audited: 'cyan',
   'depends on the writer': 'cyan',
@@ -88,7 +89,7 @@ function countFindings({ findings }: Judged, policies: Map<string, Counts>): voi
     const counts = policies.get(policy) ?? [0, 0, 0];
     const column = isFailure(finding) ? 0 : action === 'Warn' ? 1 : 2;
     policies.set(policy, counts);
-    if (ignored || action === 'DependsOnWriter' || seen[column].has(policy)) continue;
+    if (ignored || action === 'DependsOnWriter' || action === 'NotChecked' || seen[column].has(policy)) continue;
     seen[column].add(policy);
     counts[column]++;
   }

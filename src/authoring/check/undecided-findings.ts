@@ -26,7 +26,12 @@ export function skippedFinding({ policy, binding, cause }: UndecidedBinding): Sa
   return { policy, action: 'Undecided', message: `${what} is skipped: ${cause.message}` };
 }
 
+/** The decisions without the engine's records of the bindings that it could not decide. */
+export function decidedOnly(decisions: readonly Decision[], gaps: readonly UndecidedBinding[]): readonly Decision[] {
+  return decisions.filter((decision) => !gaps.some((gap) => isRecordOf(gap, decision)));
+}
+
 /** The engine records a binding that it cannot decide, and that could not deny, as an ignored error. */
-export function isRecordOf({ policy, binding, cause }: UndecidedBinding, decision: Decision): boolean {
+function isRecordOf({ policy, binding, cause }: UndecidedBinding, decision: Decision): boolean {
   return decision.policy === policy && decision.binding === binding && decision.message === cause.message;
 }

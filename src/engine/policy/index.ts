@@ -15,6 +15,7 @@ export type {
   CompiledValidation,
   CompiledVariable,
   Help,
+  PolicyClass,
 } from './compiled/format.ts';
 export { type EvaluatedCode, type LoadOptions, languageOf, loadPolicies } from './compiled/load-policies.ts';
 export type { PolicySet } from './compiled/policy-set.ts';

@@ -7,6 +7,7 @@ import { type ImpactRow, impactRows } from './impact.ts';
 export interface PolicyInfo {
   readonly severity: string;
   readonly category: string;
+  readonly helpUrl?: string | undefined;
   /** `cis-1.12 5.2.1`. */
   readonly controls: readonly string[];
   /** By check. A control that stands here belongs only to the checks that have it, and any other to all. */

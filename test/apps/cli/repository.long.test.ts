@@ -117,8 +117,9 @@ describe('beside an allowed Pod', () => {
 it.each(['text', ...Object.keys(REPORTS)])('-o %s has each skip with its reason', async (format) => {
   const { code, out } = await check({ 'a.yaml': POD, 'b.yaml': 'kind: Pod', 'c.yaml': 'a: b' }, NO_HOST, '-o', format);
   expect(code).toBe(2);
-  for (const part of ['b.yaml', 'has no `apiVersion`', 'c.yaml', 'not a Kubernetes object'])
-    expect(out).toContain(part);
+  for (const part of ['b.yaml', 'has no `apiVersion`']) expect(out).toContain(part);
+  // GitLab would list a harmless skip as a problem of the merge request.
+  for (const part of ['c.yaml', 'not a Kubernetes object']) expect(out.includes(part)).toBe(format !== 'codequality');
 });
 
 it.each(['text', 'markdown', 'json'])('diff -o %s has them too', async (format) => {
@@ -222,8 +223,22 @@ it.each([
 describe.skipIf(tools.includes(undefined))('--render', { timeout: 60_000 }, () => {
   it('judges the output of overlays and charts in place of their files', async () => {
     const { out } = await check({ ...CHART, ...OVERLAY }, NO_HOST, '--render', '-n', 'shop');
-    expect(out).toMatch(/Pod shop\/a .*chart\/Chart.yaml:1\n[^$]*Pod prod\/a .*prod\/kustomization.yaml:1/);
+    expect(out).toMatch(/Pod shop\/a .*chart\/templates\/tests.yaml:3\n[^$]*Pod prod\/a .*prod\/kustomization.yaml:1/);
     expect(out).toContain('2 objects: 2 denied; 3 skipped\n');
+  });
+
+  it('renders a chart with the given values and release, and names its template', async () => {
+    const root = await repository({
+      'web/Chart.yaml': CHART['chart/Chart.yaml'],
+      'web/templates/pod.yaml': `{{- if .Values.host }}\n${HOST_POD.replace('name: a}', 'name: "{{ .Release.Name }}"}')}{{- end }}`,
+      'a,"b".yaml': 'host: true',
+    });
+    const flags = ['-f', '-', '--render', '--values', join(root, 'a,"b".yaml'), '--release', 'shop-web', '-o', 'json'];
+    const { out } = await run(['check', join(root, 'web'), ...flags], NO_HOST);
+
+    expect(JSON.parse(out).filter(({ result }) => result === 'denied')).toMatchObject([
+      { object: 'Pod shop-web', file: join(root, 'web/templates/pod.yaml'), line: 3 },
+    ]);
   });
 
   it('says what it could not render', async () => {

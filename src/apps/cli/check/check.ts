@@ -17,6 +17,7 @@ import {
   withoutObject,
 } from '#authoring/check';
 import type { ExitCode, Io } from '#authoring/output';
+import { withDefaultHelp } from '#compiler/compile';
 import { InputError } from '#engine/diagnostics';
 import type { Arguments } from '../arguments.ts';
 import { openBundleFile } from '../bundle-file.ts';
@@ -27,6 +28,7 @@ import { defineVerb, type Verb } from '../verb.ts';
 import { VERBOSE_FLAG } from '../verbose-flag.ts';
 import { checkFleet, chosenClusters, FLEET_CHECK_FLAGS } from './check-fleet.ts';
 import { DRAFT_FILE_FLAGS, draftFiles } from './draft-flags.ts';
+import { FILE_FLAGS, fileOptions } from './file-flags.ts';
 import { type JudgingCluster, judgingCluster } from './judging-cluster.ts';
 import { openCheck } from './open-check.ts';
 import { policiesOfDigest } from './policy-source.ts';
@@ -49,6 +51,7 @@ export const check: Verb = defineVerb({
     kubernetes: KUBERNETES_FLAG,
     cluster: CLUSTER_FLAG,
     ...TARGET_FLAGS,
+    ...FILE_FLAGS,
     ...FLEET_CHECK_FLAGS,
     'verify-images': { help: 'call the registries of attestors; without it, bindings that verify images are skipped' },
     explain: { help: 'tell for each object which policies apply, why not the others, and what each expression gives' },
@@ -78,6 +81,10 @@ export const check: Verb = defineVerb({
     ['postern check deploy/', 'would my manifests be admitted?'],
     ['postern check . --render', 'the same for a repository with kustomizations and charts'],
     ['helm template my-chart -f prod.yaml | postern check -n shop -', 'a chart with your values'],
+    [
+      'postern check chart --render --values prod.yaml -n shop --missing-facts skip',
+      'the same, without guessing what only the cluster has',
+    ],
     ['postern check --context prod', 'what would break in a cluster?'],
     ['postern check --all', 'the same in all clusters of postern.yaml'],
     ['postern check --context prod --outage', 'what would stop there while the function is down?'],
@@ -94,6 +101,7 @@ export const check: Verb = defineVerb({
     if (line && args.paths.length === 0 && !options.cluster) throw withoutObject(line);
     const format = args.text('output') ?? 'text';
     const files = draftFiles(args);
+    const ofFiles = fileOptions(args);
     const isOther = line !== undefined || args.given('explain') || args.given('draft-exceptions');
     if (args.given('outage') && (isOther || !['text', 'json'].includes(format)))
       throw new InputError(
@@ -113,7 +121,7 @@ export const check: Verb = defineVerb({
     // Before anything that can fail. Other formats have one document on standard output.
     if (line) (format === 'text' && expires === undefined ? io.out : io.err)(`${loggedLines(line).join('\n')}\n\n`);
 
-    const judging = await judgingCluster(args, io, line);
+    const judging = await judgingCluster(args, io, line, ofFiles.missingFacts === undefined);
     const found = await policiesFrom(args, line, judging, io);
     const isOnlyContext = line !== undefined && args.paths.length > 0;
     const cluster = options.cluster && {
@@ -122,7 +130,14 @@ export const check: Verb = defineVerb({
       isOnlyContext,
       subjects: line && !isOnlyContext ? await storedSubjectsOfLine(line, options.cluster.context, io) : undefined,
     };
-    const { targets, policies, draftOptions, outageOptions } = await openCheck(args, found, judging, cluster, io);
+    const { targets, policies, draftOptions, outageOptions } = await openCheck(
+      args,
+      found,
+      judging,
+      cluster,
+      io,
+      ofFiles,
+    );
     if (expires !== undefined)
       return draftExceptions(targets, policies, { ...(await draftOptions(expires)), files }, io);
     if (args.given('outage'))
@@ -153,6 +168,7 @@ async function policiesFrom(
   if (bundle !== undefined && given.length > 0) throw new InputError('give either --policies or --bundle');
   if (bundle !== undefined) return { compiled: (await openBundleFile(bundle)).bundle.compiled };
   if (given.length === 0 && line?.digest) return { compiled: await policiesOfDigest(line.digest, args, io) };
-  const paths = given.length > 0 ? given : (await readProject(args)).policies;
-  return readPolicies(paths, { exclude: args.texts('exclude'), kubernetes, declared }, io);
+  const { policies, help } = given.length > 0 ? { policies: given, help: undefined } : await readProject(args);
+  const read = await readPolicies(policies, { exclude: args.texts('exclude'), kubernetes, declared }, io);
+  return { ...read, compiled: withDefaultHelp(read.compiled, help) };
 }

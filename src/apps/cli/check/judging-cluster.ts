@@ -24,11 +24,15 @@ export interface JudgingCluster extends Pick<ViewRequest, 'declared'> {
   enforced(compiled: CompiledPolicies): CompiledPolicies;
 }
 
-/** With a `line` of the log, its cluster is the default, and the exceptions of its time hold. Throws `InputError`. */
+/**
+ * With a `line` of the log, its cluster is the default, and the exceptions of its time hold. Without `mayReadStore`, only postern.yaml
+ * describes the cluster. Throws `InputError`.
+ */
 export async function judgingCluster(
   args: Arguments<'cluster' | 'context' | 'kubernetes' | 'project'>,
   io: Io,
   line?: LoggedReview,
+  mayReadStore = true,
 ): Promise<JudgingCluster> {
   const ofFlags = await viewRequest(args, io, args.text('context'));
   const request = line ? viewOfLine(ofFlags, line) : ofFlags;
@@ -37,7 +41,7 @@ export async function judgingCluster(
   const project = isName(name) && (await findProject(args.text('project'))) ? await readProject(args) : undefined;
   const declared = project?.clusters[name];
   const isComplete = declared && (given ?? declared.kubernetes) !== undefined;
-  const stored = project && !isComplete ? await storedSettings(project, name, io) : undefined;
+  const stored = project && mayReadStore && !isComplete ? await storedSettings(project, name, io) : undefined;
   const settings = declared ?? stored;
   const kubernetes = given ?? declared?.kubernetes ?? stored?.kubernetes;
   if (settings && kubernetes === undefined)

@@ -14,6 +14,7 @@ import { DEFAULT_OWNER_LABEL } from '#fleet/operations/documents/connection.ts';
 import { findProject } from '#fleet/project';
 import type { Arguments } from '../arguments.ts';
 import { readProject } from '../project-flag.ts';
+import type { FileOptions } from './file-flags.ts';
 import { withInstalled } from './installed-webhooks.ts';
 import type { JudgingCluster } from './judging-cluster.ts';
 import { recordedViolations } from './recorded-violations.ts';
@@ -38,11 +39,16 @@ export async function openCheck(
   { view, webhooks, enforced }: JudgingCluster,
   cluster: LiveCluster | undefined,
   io: Io,
+  ofFiles: FileOptions = {},
 ): Promise<OpenedCheck> {
   const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isPublished(args, cluster) };
-  const targets = await openTargets({ ...targetOptions(args, args.paths, io), cluster }, [policies.compiled], io);
+  const targets = await openTargets(
+    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster },
+    [policies.compiled],
+    io,
+  );
   return {
-    targets: args.given('verify-images') ? withRegistries(targets, policies, io) : targets,
+    targets: args.given('verify-images') ? withRegistries(targets, io) : targets,
     policies,
     draftOptions: async (expires) => ({
       expires,

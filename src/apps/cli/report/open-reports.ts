@@ -1,13 +1,5 @@
 /** `postern report -o openreports`: the violations of one cluster, of requests and of stored objects. */
-import {
-  type Finding,
-  type Judged,
-  type Result,
-  reportsWith,
-  resultOf,
-  skipped,
-  type Workload,
-} from '#authoring/check';
+import { type Finding, type Judged, REPORTS, type Result, resultOf, skipped, type Workload } from '#authoring/check';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import type { ObjectViolation, PolicyInfo, Selected, Summary } from '#fleet/report';
@@ -24,7 +16,7 @@ export function openReports(
   const audited = audits.filter(({ state }) => state !== 'off');
   const names = [...new Set([...clusters, ...audited.map(({ cluster }) => cluster)])];
   if (names.length > 1) throw new InputError(`give one --cluster: ${names.join(', ')}`);
-  return reportsWith([...objects.map(resultOfRequest), ...audited.flatMap(resultsOf)], time, infos);
+  return REPORTS.openreports([...objects.map(resultOfRequest), ...audited.flatMap(resultsOf)], time, infos);
 }
 
 /** What the audit lacks is a skip, so that a dashboard does not show the cluster as clean. */
@@ -32,8 +24,8 @@ function resultsOf({ problem, audit, findings }: Selected): readonly Result[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),
-    ...findings.map(({ policy, result, message, dependsOnWriter, ...workload }) =>
-      judgedAs(workload, { policy, action: dependsOnWriter ? 'DependsOnWriter' : ACTIONS[result], message }),
+    ...findings.map(({ policy, check, result, message, dependsOnWriter, ...workload }) =>
+      judgedAs(workload, { policy, check, action: dependsOnWriter ? 'DependsOnWriter' : ACTIONS[result], message }),
     ),
   ];
 }

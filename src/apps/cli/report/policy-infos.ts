@@ -16,7 +16,7 @@ import type { Project } from '#fleet/project';
 import type { PolicyInfo } from '#fleet/report';
 
 /** By the name of the policy. Files that cannot be read cost only these labels, so that is a note. */
-export async function policyInfos({ policies }: Project, io: Io): Promise<ReadonlyMap<string, PolicyInfo>> {
+export async function policyInfos({ policies, help }: Project, io: Io): Promise<ReadonlyMap<string, PolicyInfo>> {
   const files = await readManifests(policies, io).catch((error: unknown) => {
     if (!(error instanceof InputError)) throw error;
     io.err(`the report has no severities or controls: ${error.message}\n`);
@@ -39,6 +39,7 @@ export async function policyInfos({ policies }: Project, io: Io): Promise<Readon
       const info = {
         severity: annotation('postern/severity'),
         category: annotation('postern/category'),
+        helpUrl: annotation('postern/help-url') || help?.url,
         controls: namesOf(controls),
         checkControls: new Map([...ofChecks].map(([check, own]) => [check, namesOf(own.controls)])),
       };

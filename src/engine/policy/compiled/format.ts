@@ -155,6 +155,9 @@ export type CompiledValidation = TypeOf<typeof compiledValidation>;
 const help = object({ url: optional(string), contact: optional(string) });
 export type Help = TypeOf<typeof help>;
 
+const policyClass = object({ severity: optional(string), category: optional(string) });
+export type PolicyClass = TypeOf<typeof policyClass>;
+
 const compiledValidatingPolicy = object({
   ...policyMembers,
   bindings: listOf(compiledValidatingBinding),
@@ -162,6 +165,8 @@ const compiledValidatingPolicy = object({
   backstop: optional(boolean),
   /** Where a user whom it denies gets help. It changes no verdict. */
   help: optional(help),
+  /** For the reports that senders write. It changes no verdict. */
+  class: optional(policyClass),
   validations: listOf(compiledValidation),
   auditAnnotations: listOf(object({ key: string, valueExpression: compiledExpression })),
 });

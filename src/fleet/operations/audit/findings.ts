@@ -53,6 +53,7 @@ const RESULT_OF = {
   Error: 'denied',
   Undecided: 'undecided',
   DependsOnWriter: 'undecided',
+  NotChecked: 'undecided',
   Warn: 'warned',
   Audit: 'audited',
 } as const;

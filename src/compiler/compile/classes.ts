@@ -1,0 +1,17 @@
+/** The severity and category of policies, by which reports are filtered. They change no verdict. */
+import type { PolicyClass } from '#engine/policy';
+import { type JsonObject, stringAt } from '#engine/values';
+
+/** By the name of the policy. Of a mutating and a validating policy with one name, the validating one makes the findings. */
+export function classesIn(objects: readonly JsonObject[]): ReadonlyMap<string, PolicyClass> {
+  const policies = ['MutatingAdmissionPolicy', 'ValidatingAdmissionPolicy'].flatMap((kind) =>
+    objects.filter((one) => one['kind'] === kind),
+  );
+  return new Map(
+    policies.map((policy) => {
+      const annotation = (field: string): string => stringAt(policy, 'metadata', 'annotations', `postern/${field}`);
+      const [severity, category] = [annotation('severity'), annotation('category')];
+      return [stringAt(policy, 'metadata', 'name'), { ...(severity && { severity }), ...(category && { category }) }];
+    }),
+  );
+}

@@ -1,0 +1,246 @@
+/** What `check` says about files when a policy reads what only a cluster has. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { postern } from '#apps/cli/postern.ts';
+import {
+  apply,
+  jsonPatch,
+  mutating,
+  neverReinvoked,
+  validating,
+  validation,
+} from '../../engine/policy/policy-fixtures.ts';
+import { testIo } from './fake-io.ts';
+
+const rule = '{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}';
+const object = (kind, name, namespace, more = {}) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name, namespace },
+  ...more,
+});
+const pod = (spec = {}) =>
+  object('Pod', 'web', undefined, { spec: { containers: [{ name: 'a', image: 'a' }], ...spec } });
+const HOST_POD = pod({ hostNetwork: true });
+const OWNERS = object('ConfigMap', 'owners', 'platform', { data: { web: 'yes' } });
+const shop = (labels) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } });
+const QUOTA = object('ResourceQuota', 'limits', 'shop');
+const rbac = (kind, more) => ({ ...object(kind, 'a', 'platform', more), apiVersion: 'rbac.authorization.k8s.io/v1' });
+const ADMIN = rbac('RoleBinding', {
+  roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+  subjects: [{ kind: 'User', name: 'ada' }],
+});
+
+const DENY = 'validationActions: [Deny]';
+const PARAM_KIND = 'paramKind: {apiVersion: v1, kind: ConfigMap}';
+const paramRef = (what = 'name: owners', action = 'Deny') =>
+  `paramRef: {${what}, namespace: platform, parameterNotFoundAction: ${action}}`;
+const denying = (expression, parts = {}) => validating({ rule, spec: validation(expression), ...parts });
+const byParam = (ref = paramRef(), actions = DENY) =>
+  validating({ rule, spec: `${PARAM_KIND}\n${validation("'web' in params.data")}`, binding: `${actions}\n${ref}` });
+const NO_HOST = '!has(object.spec.hostNetwork)';
+const selecting = (selector) =>
+  denying(NO_HOST, { binding: `${DENY}\nmatchResources: {namespaceSelector: ${selector}}` });
+const UNLESS_EXEMPT = selecting('{matchExpressions: [{key: exempt, operator: DoesNotExist}]}');
+const BY_LIST = denying("size(resource.List('v1', 'resourcequotas', request.namespace).items) > 0");
+const BY_RIGHT = denying("authorizer.group('').resource('secrets').namespace('platform').check('get').allowed()");
+const both = (first, second) => `${first}---${second.replace('{name: b}', '{name: other}')}`;
+
+async function check(policies, objects, { flags = [], ofCluster = [] } = {}) {
+  const folder = await mkdtemp(join(tmpdir(), 'postern-missing-facts-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const lines = (some) => some.map((one) => (typeof one === 'string' ? one : JSON.stringify(one))).join('\n');
+  await writeFile(join(folder, 'policies.yaml'), policies);
+  await writeFile(join(folder, 'cluster.json'), lines(ofCluster));
+
+  const io = testIo(lines(objects));
+  const given = ofCluster.length > 0 ? ['--cluster-objects', join(folder, 'cluster.json')] : [];
+  const code = await postern(['check', '-', '-n', 'shop', '-f', join(folder, 'policies.yaml'), ...given, ...flags], io);
+  return { code, out: io.output(), text: `${io.output()}${io.errors()}`.replace(/\s+/g, ' ') };
+}
+const SKIP = ['--missing-facts', 'skip'];
+const says = (code, text) => ({ code, text: expect.stringContaining(text) });
+
+describe.each([
+  ['a param', byParam(), 1, 'kubectl get configmaps owners -n platform -o yaml', [OWNERS], 0],
+  [
+    'a param that may be absent',
+    byParam(paramRef('name: owners', 'Allow')),
+    0,
+    'configmaps owners',
+    [{ ...OWNERS, data: { a: '' } }],
+    1,
+  ],
+  [
+    'a param of a warning',
+    byParam(paramRef('name: owners', 'Allow'), 'validationActions: [Warn]'),
+    0,
+    'configmaps owners',
+    [OWNERS],
+    0,
+  ],
+  [
+    'params by label',
+    byParam(paramRef('selector: {matchLabels: {a: b}}')),
+    1,
+    "configmaps -l 'a in (b)' -n platform",
+    [{ ...OWNERS, metadata: { ...OWNERS.metadata, labels: { a: 'b' } } }],
+    0,
+  ],
+  ['a label that exempts', UNLESS_EXEMPT, 1, 'kubectl get namespace', [shop({ exempt: '' })], 0],
+  [
+    'a label that selects',
+    selecting('{matchLabels: {strict: "yes"}}'),
+    0,
+    'kubectl get namespace',
+    [shop({ strict: 'yes' })],
+    1,
+  ],
+  [
+    'the namespace in an expression',
+    denying("'team' in namespaceObject.metadata.labels"),
+    1,
+    'kubectl get namespace',
+    [shop({ team: 'a' })],
+    0,
+  ],
+  ['a list', BY_LIST, 1, 'kubectl get resourcequotas -n shop -o yaml', [QUOTA], 0],
+  [
+    'an object by name',
+    denying("resource.Get('v1', 'configmaps', 'platform', 'owners').data.web == 'yes'"),
+    1,
+    'configmaps owners -n platform',
+    [OWNERS],
+    0,
+  ],
+])('%s', (_, policies, plainCode, command, ofCluster, informedCode) => {
+  it('gets a hint from a plain check, which keeps its exit code', async () => {
+    expect(await check(policies, [HOST_POD])).toMatchObject(says(plainCode, command));
+  });
+
+  it.each([
+    ['skip', 0],
+    ['fail', 3],
+  ])('is not checked with --missing-facts %s', async (mode, code) => {
+    const result = await check(policies, [HOST_POD], { flags: ['--missing-facts', mode] });
+    expect(result).toMatchObject(says(code, 'p: not checked: no file has'));
+    expect(result.text).toContain(command);
+    expect(result.text).not.toContain('ignored');
+  });
+
+  it('decides once --cluster-objects has it', async () => {
+    const result = await check(policies, [HOST_POD], { flags: ['--missing-facts', 'fail'], ofCluster });
+    expect(result).toMatchObject(says(informedCode, '1 object:'));
+    expect(result.text).not.toContain('not checked');
+  });
+});
+
+it('says what a policy would object to if it selected the namespace, and nothing if the object passes anyway', async () => {
+  expect(await check(UNLESS_EXEMPT, [HOST_POD], { flags: SKIP })).toMatchObject(
+    says(0, 'If the policy applies: failed expression'),
+  );
+  expect((await check(UNLESS_EXEMPT, [pod()], { flags: ['--missing-facts', 'fail'] })).out).toBe(
+    '1 object: 1 allowed\n',
+  );
+});
+
+it('still denies by the policies that lack nothing', async () => {
+  const result = await check(both(byParam(), denying(NO_HOST, { name: 'q' })), [HOST_POD], { flags: SKIP });
+  expect(result).toMatchObject(says(1, 'q: failed expression'));
+  expect(result.text).toContain('p: not checked');
+});
+
+it("does not take a chart's own objects for all that the cluster has", async () => {
+  expect(await check(BY_LIST, [pod(), QUOTA], { flags: SKIP })).toMatchObject(says(0, 'p: not checked'));
+  const other = { ...ADMIN, metadata: { name: 'a', namespace: 'shop' } };
+  const flags = [...SKIP, '--as', 'ada'];
+  expect(await check(BY_RIGHT, [pod(), other], { flags })).toMatchObject(says(0, 'the roles of the cluster'));
+  expect(await check(BY_RIGHT, [pod()], { flags, ofCluster: [other] })).toMatchObject({ code: 1 });
+  expect(await check(BY_RIGHT, [pod()], { flags, ofCluster: [ADMIN] })).toMatchObject(says(0, '1 allowed'));
+});
+
+it('does not guess the user', async () => {
+  const policies = denying("request.userInfo.username == 'flux'");
+  expect(await check(policies, [pod()], { flags: SKIP })).toMatchObject(says(0, 'not checked: give --as'));
+  expect(await check(policies, [pod()], { flags: [...SKIP, '--as', 'ada'] })).toMatchObject({ code: 1 });
+});
+
+describe('after a mutation that lacks its param', () => {
+  const LABEL = apply('Object{metadata: Object.metadata{labels: params.data}}');
+  const patch = (path) => jsonPatch(`[JSONPatch{op: "add", path: ${path}, value: params.data}]`);
+  const HAS_LABELS = 'has(object.metadata.labels)';
+
+  it.each([
+    ['is not checked if it reads the changed field', LABEL, HAS_LABELS, 0],
+    ['still denies if it reads another field', LABEL, NO_HOST, 1],
+    ['is not checked after a JSON Patch of its field', patch('"/metadata/labels"'), HAS_LABELS, 0],
+    ['still denies after a JSON Patch of another field', patch('"/metadata/labels"'), NO_HOST, 1],
+    ['is not checked if the changed field is computed', patch('"/spec/" + params.data.web'), NO_HOST, 0],
+  ])('a validation %s', async (_, change, expression, code) => {
+    const mutation = mutating({
+      name: 'm',
+      rule,
+      spec: `${PARAM_KIND}\n${neverReinvoked(change)}`,
+      binding: paramRef(),
+    });
+    const result = await check(both(mutation, denying(expression)), [HOST_POD], { flags: SKIP });
+
+    expect(result).toMatchObject(says(code, 'm: not checked: no file has the ConfigMap platform/owners'));
+    expect(result.text.includes('the mutation m has not run')).toBe(code === 0);
+  });
+});
+
+it.each([
+  ['a param', byParam(), OWNERS, 0],
+  [
+    'a looked-up object',
+    denying("resource.Get('v1', 'configmaps', 'platform', 'owners').data.web == 'yes'"),
+    OWNERS,
+    0,
+  ],
+  ['a role binding', BY_RIGHT, ADMIN, 0],
+  ["another object of a param's kind", byParam(), object('ConfigMap', 'other', 'platform'), 2],
+  ['a role binding that no policy reads', denying('true'), ADMIN, 2],
+])('--namespace and %s in another namespace', async (_, policies, other, code) => {
+  expect(await check(policies, [pod(), other], { flags: ['--as', 'ada'] })).toMatchObject({ code });
+});
+
+it('a policy that was not checked is a warning in a pull request, and a skip in a report', async () => {
+  const report = async (format) => (await check(byParam(), [pod()], { flags: [...SKIP, '-o', format] })).out;
+
+  expect(await report('github')).toMatch(/^::warning file=.*,line=1,title=p::Pod shop\/web: p: not checked/);
+  expect(JSON.parse(await report('codequality'))).toMatchObject([
+    { check_name: 'p', severity: 'minor', location: { lines: { begin: 1 } } },
+  ]);
+  expect(JSON.parse(await report('openreports')).items).toMatchObject([{ summary: { skip: 1, fail: 0 } }]);
+});
+
+it.each(['openreports', 'wgpolicy'])('-o %s has the check, severity, category and help link', async (format) => {
+  const annotations = '{postern/severity: high, postern/category: Network, postern/help-url: "https://example.com/p"}';
+  const spec = `validations: [{expression: "false", message: "one: a"}, {expression: "false", message: "two: b"}]`;
+  const policies = validating({ rule: rule.replace('pods', 'pods, configmaps'), spec }).replace(
+    '{name: p}',
+    `{name: p, annotations: ${annotations}}`,
+  );
+  const { out } = await check(policies, [pod(), object('ConfigMap', 'web')], { flags: ['-o', format] });
+  const [{ results }] = JSON.parse(out).items;
+
+  expect(results[0]).toMatchObject({
+    rule: expect.any(String),
+    severity: 'high',
+    category: 'Network',
+    properties: { help: 'https://example.com/p' },
+  });
+  expect(new Set(results.map(({ properties }) => properties.resultID)).size).toBe(4);
+});
+
+it.each([
+  [['--values', 'a.yaml'], [], '--values needs --render'],
+  [['--render', '--release', '{{ 1 }}'], [], 'is not the name of a Helm release'],
+  [[...SKIP, '--outage'], [], '--missing-facts does not go with --outage'],
+  [[], ['{"kind": "Namespace", '], '--cluster-objects: '],
+])('refuses %j %j', async (flags, ofCluster, text) => {
+  expect(await check(byParam(), [pod()], { flags, ofCluster })).toMatchObject(says(2, text));
+});
