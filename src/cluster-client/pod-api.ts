@@ -2,12 +2,12 @@
 
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
+import { Agent } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { JsonError, type JsonObject, objectAt, parseDeepJson, stringAt } from '#engine/values';
+import { openResponse, readWhole } from '#runtime/http-client/client.ts';
 import { isBrokenConnection, parseRetryAfter, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
-import { closeIdleConnections } from '#runtime/retry/node/idle-connections.ts';
 import { ClusterError, ResponseTooLong } from './cluster-error.ts';
 import type { ClientIo } from './io.ts';
 
@@ -51,26 +51,16 @@ export function podApi(env: ClientIo['env']): PodApi | undefined {
   const agent = new Agent({ keepAlive: true, timeout: 5_000 });
   const send: PodApi = async (path, { body, timeoutMs = TIMEOUT_MS, signal } = {}) => {
     // The kubelet replaces the token before it expires, so each request reads it again.
-    const [token, ca] = await Promise.all([readFile(join(folder, 'token'), 'utf8'), readFile(join(folder, 'ca.crt'))]);
+    const read = (file: string): Promise<string> => readFile(join(folder, file), 'utf8');
+    const [token, certificate] = await Promise.all([read('token'), read('ca.crt')]);
     const headers = {
       accept: 'application/json',
       authorization: `Bearer ${token.trim()}`,
       'user-agent': 'postern',
       ...(body !== undefined && { 'content-type': 'application/json' }),
     };
-    return new Promise((resolve, reject) => {
-      const sent = request(`${server}${path}`, {
-        method: body === undefined ? 'GET' : 'POST',
-        headers,
-        ca,
-        signal,
-        agent,
-      });
-      const timer = setTimeout(() => sent.destroy(new Error(`no answer within ${timeoutMs / 1000} s`)), timeoutMs);
-      sent.on('close', () => clearTimeout(timer));
-      sent.on('error', () => closeIdleConnections(agent));
-      sent.on('error', reject).on('response', resolve).end(body);
-    });
+    const method = body === undefined ? 'GET' : 'POST';
+    return openResponse(`${server}${path}`, { method, headers, body, certificate, agent, timeoutMs, signal });
   };
   return (path, options) => send(path, options).catch(throwUnreachable);
 }
@@ -86,18 +76,10 @@ export function throwUnreachable(error: Error): never {
 
 /** The whole body. Rejects with `ClusterError` when it is cut short, or too long. */
 async function textOf(response: IncomingMessage, maxBytes = Number.POSITIVE_INFINITY): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.byteLength;
-      if (bytes > maxBytes) throw new ResponseTooLong('other', `a response has more than ${maxBytes / 2 ** 20} MiB`);
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    throwUnreachable(error as Error);
-  }
-  return Buffer.concat(chunks).toString('utf8');
+  const body = await readWhole(response, (_, totalBytes) => {
+    if (totalBytes > maxBytes) throw new ResponseTooLong('other', `a response has more than ${maxBytes / 2 ** 20} MiB`);
+  }).catch(throwUnreachable);
+  return body.toString('utf8');
 }
 
 /** The response to a GET that succeeds. Rejects with `ClusterError`. */

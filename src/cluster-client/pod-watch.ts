@@ -56,7 +56,6 @@ export async function* eventsSince(
         if (event.type !== 'BOOKMARK') yield event;
       }
     } catch (error) {
-      // Node says only "aborted".
       const hasStalled = performance.now() - started >= lengthMs * MOST_SHARE * LEAST_SHARE;
       throw hasStalled ? new ClusterError('other', `the watch of ${place} has stalled`) : error;
     }

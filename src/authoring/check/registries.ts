@@ -1,8 +1,8 @@
 /** `postern check --verify-images`: the command asks registries as the function would. */
 import type { Io } from '#authoring/output';
 import type { ImageSource } from '#runtime/facts';
+import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
 import { createImageVerifier } from '#runtime/images';
-import { registryFetch } from '#runtime/serve/node/registry-fetch.ts';
 import { readRegistryAuth } from '#runtime/settings';
 import type { Targets } from './targets.ts';
 

@@ -10,7 +10,7 @@ import {
   readSigningKey,
   type Signer,
 } from '#runtime/bundle';
-import { fetchTrusting } from '#runtime/serve/node/send-request.ts';
+import { fetchTrusting } from '#runtime/http-client/send-request.ts';
 import { functionStore } from '#runtime/store/function.ts';
 import { textOf } from './variables.ts';
 

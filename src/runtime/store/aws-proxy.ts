@@ -1,5 +1,5 @@
 /** `HTTPS_PROXY` for the clients of the AWS SDK, which does not read it. */
-import { proxyAgent } from '#runtime/serve/node/proxy.ts';
+import { proxyAgent } from '#runtime/http-client/proxy.ts';
 
 interface AwsProxyConfig {
   readonly requestHandler?: { readonly httpsAgent: NonNullable<ReturnType<typeof proxyAgent>> };

@@ -16,9 +16,9 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { abortable, type BundleStore, checkedKey, checkSize, type PutResult, StoreError } from '#runtime/bundle';
+import { closeIdleConnections, closeStaleConnections } from '#runtime/http-client/idle-connections.ts';
+import { proxyAgent } from '#runtime/http-client/proxy.ts';
 import { isBrokenConnection, RETRIES, type Retry, retryForStatus } from '#runtime/retry';
-import { closeIdleConnections, closeStaleConnections } from '#runtime/retry/node/idle-connections.ts';
-import { proxyAgent } from '#runtime/serve/node/proxy.ts';
 import { awsProxyConfig } from './aws-proxy.ts';
 import { retryingStore, StoreUnavailable } from './retrying.ts';
 

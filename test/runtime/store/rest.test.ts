@@ -7,6 +7,7 @@ import { parseStoreAddress } from '#runtime/settings/schemes.ts';
 import { azureBlobProtocol } from '#runtime/store/rest/azure-blob.ts';
 import { gcsProtocol } from '#runtime/store/rest/gcs.ts';
 import { restStore } from '#runtime/store/rest/store.ts';
+import { transfer } from '#runtime/store/rest/transfer.ts';
 
 const BYTES = Uint8Array.of(1);
 const answer = (status, body, headers) => (_, response) => response.writeHead(status, headers).end(body);
@@ -106,6 +107,28 @@ describe('limits', () => {
 
   it.each(stalls)('when %s stalls, the read fails after the timeout', async (_, handle) => {
     await expect((await open(GCS, handle, { timeoutMs: 50 })).get('a')).rejects.toThrow('no answer in 50 ms');
+  });
+
+  it('a chunked body has time while its bytes keep coming, and fails once they stop', async () => {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => vi.useRealTimers() && server.close().closeAllConnections());
+
+    const url = `http://127.0.0.1:${server.address().port}`;
+    const checkSize = (_, bytes) => server.emit(`read ${bytes}`);
+    const failure = transfer({ method: 'GET', url }, { timeoutMs: 3_000, checkSize }).catch(({ message }) => message);
+    const [, response] = await once(server, 'request');
+
+    // Each part earns ten seconds.
+    for (const parts of [1, 2, 3]) {
+      response.write(Buffer.alloc(200_000));
+      await Promise.race([once(server, `read ${parts * 200_000}`), failure]);
+      vi.advanceTimersByTime(9_000);
+    }
+    vi.advanceTimersByTime(6_000);
+
+    expect(await failure).toBe('no answer in 33000 ms');
   });
 
   it.each([...stalls, ['the login', GCS.missingObject, { login: () => new Promise(() => undefined) }]])(

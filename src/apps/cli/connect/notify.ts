@@ -1,8 +1,8 @@
 /** `postern doctor --notify`: tells a team through an incoming webhook, as Slack, Mattermost and Google Chat have. */
 import { type Io, oneLine } from '#authoring/output';
 import type { Finding } from '#fleet/operations';
+import { sendRequest } from '#runtime/http-client/send-request.ts';
 import { isBrokenConnection, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
-import { sendRequest } from '#runtime/serve/node/send-request.ts';
 
 /** The hour in UTC in which warnings alone are sent. An hourly run then repeats them once a day, and needs no state. */
 const WARNING_HOUR = 8;

@@ -2,7 +2,7 @@
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { selfSigned } from '#fleet/project/self-signed.ts';
-import { withoutBrackets } from '#runtime/serve/node/proxy-settings.ts';
+import { withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import type { Arguments } from '../arguments.ts';
 import { curlLines } from './curl-lines.ts';

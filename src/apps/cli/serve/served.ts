@@ -2,8 +2,8 @@
 import { isIP } from 'node:net';
 import { InputError } from '#engine/diagnostics';
 import type { BundleStore } from '#runtime/bundle';
+import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
 import type { Tls } from '#runtime/serve/node';
-import { isLoopback, withoutBrackets } from '#runtime/serve/node/proxy-settings.ts';
 import type { Arguments } from '../arguments.ts';
 import type { Address, Listeners } from './listeners.ts';
 

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate } from 'node:tls';
 import { InputError } from '#engine/diagnostics';
-import { connectTls } from '#runtime/serve/node/proxy.ts';
+import { connectTls } from '#runtime/http-client/proxy.ts';
 
 const TIMEOUT_MS = 10_000;
 

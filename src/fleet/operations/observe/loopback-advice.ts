@@ -3,7 +3,7 @@
  * laptop.
  */
 import type { Cluster } from '#runtime/bundle';
-import { isLoopback, withoutBrackets } from '#runtime/serve/node/proxy-settings.ts';
+import { isLoopback, withoutBrackets } from '#runtime/http-client/proxy-settings.ts';
 import { connectionOf } from '../documents/connection.ts';
 import { formatOfFunction } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';

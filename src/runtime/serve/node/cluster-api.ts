@@ -1,8 +1,8 @@
 /** Connects to the API servers of clusters, with the tokens that their documents have sealed for this function. */
 import { Agent } from 'node:https';
 import { unseal } from '#runtime/bundle';
+import { sendRequest } from '#runtime/http-client/send-request.ts';
 import type { ConnectApi } from '../decide/fact-sources.ts';
-import { sendRequest } from './send-request.ts';
 
 const MAX_CONNECTIONS = 16;
 

@@ -5,6 +5,7 @@
  */
 
 import { orAfter } from '#runtime/facts';
+import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
 import type { Credentials } from '#runtime/images';
 import { reject } from '#runtime/review';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
@@ -15,7 +16,6 @@ import { clusterApi } from './cluster-api.ts';
 import type { QueueTicket } from './fair-queue.ts';
 import { readLimits, sizeFor } from './limits.ts';
 import { overloadDetector } from './overload.ts';
-import { registryFetch } from './registry-fetch.ts';
 import { sharedLookups } from './shared-lookups.ts';
 import type { Thread } from './thread-client.ts';
 import { createThreads, timeLeft, type Unfinished } from './threads.ts';

@@ -1,9 +1,7 @@
 /** One HTTP request to an object store, with limits for its time and for the size of its response. */
-import { Agent as HttpAgent, type IncomingHttpHeaders, type IncomingMessage, request as requestHttp } from 'node:http';
-import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
-import { abortable } from '#runtime/bundle';
-import { closeIdleConnections, closeStaleConnections } from '#runtime/retry/node/idle-connections.ts';
-import { proxyAgent, USER_AGENT } from '#runtime/serve/node/proxy.ts';
+import { Agent as HttpAgent, type IncomingHttpHeaders } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import { agentFor, openResponse, readWhole } from '#runtime/http-client/client.ts';
 
 export interface RestRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
@@ -35,51 +33,39 @@ const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
 const AGENTS = { http: new HttpAgent(AGENT_OPTIONS), https: new HttpsAgent(AGENT_OPTIONS) };
 
 /** Resolves for any status, and follows no redirect. Rejects with `TransferTimeout`, or with the error of Node. */
-export async function transfer(request: RestRequest, limits: TransferLimits): Promise<RestResponse> {
-  const agent = request.url.startsWith('http:') ? AGENTS.http : (proxyAgent() ?? AGENTS.https);
-  closeStaleConnections(agent);
-
+export async function transfer({ url, ...request }: RestRequest, limits: TransferLimits): Promise<RestResponse> {
   const cancellation = new AbortController();
   const signal = limits.signal ? AbortSignal.any([limits.signal, cancellation.signal]) : cancellation.signal;
-  const withinTimeFor = <T>(bytes: number, step: Promise<T>): Promise<T> => {
-    const allowedMs = limits.timeoutMs + Math.ceil(bytes / SLOWEST_BYTES_PER_MS);
-    const timer = setTimeout(() => cancellation.abort(new TransferTimeout(`no answer in ${allowedMs} ms`)), allowedMs);
-    return abortable(step, signal).finally(() => clearTimeout(timer));
+
+  let timer: NodeJS.Timeout | undefined;
+  /** Gives a step that began at `since` the time for so many bytes. */
+  const allowTimeFor = (bytes: number, since: number): void => {
+    const allowedMs = limits.timeoutMs + Math.floor(bytes / SLOWEST_BYTES_PER_MS);
+    const expire = (): void => cancellation.abort(new TransferTimeout(`no answer in ${allowedMs} ms`));
+    clearTimeout(timer);
+    timer = setTimeout(expire, Math.max(0, since + allowedMs - performance.now()));
   };
 
   try {
-    const response = await withinTimeFor(request.body?.byteLength ?? 0, send(request, agent, cancellation.signal));
+    allowTimeFor(request.body?.byteLength ?? 0, performance.now());
+    const response = await openResponse(url, { ...request, agent: agentFor(url, AGENTS), signal });
     const { statusCode: status = 0, headers } = response;
 
+    const bodyBegan = performance.now();
     const announcedBytes = Number(headers['content-length'] ?? 0);
     limits.checkSize(status, announcedBytes);
-    return { status, headers, body: await withinTimeFor(announcedBytes, readBody(response, limits)) };
+    allowTimeFor(announcedBytes, bodyBegan);
+
+    // A chunked body, such as Azure's listing, announces no size. It earns its time as its bytes come.
+    const body = await readWhole(response, (_, totalBytes) => {
+      limits.checkSize(status, totalBytes);
+      if (totalBytes > announcedBytes) allowTimeFor(totalBytes, bodyBegan);
+    });
+    return { status, headers, body };
   } catch (error) {
     cancellation.abort();
-    closeIdleConnections(agent);
     throw error;
+  } finally {
+    clearTimeout(timer);
   }
-}
-
-function send(request: RestRequest, agent: HttpAgent, signal: AbortSignal): Promise<IncomingMessage> {
-  const { method, url, body } = request;
-  const headers = { 'user-agent': USER_AGENT, ...request.headers };
-  const open = url.startsWith('http:') ? requestHttp : requestHttps;
-
-  return new Promise((resolve, reject) => {
-    open(url, { method, headers, agent, signal }, resolve).on('error', reject).end(body);
-  });
-}
-
-/** Node rejects if the connection ends before the body does. */
-async function readBody(response: IncomingMessage, { checkSize }: TransferLimits): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-
-  for await (const chunk of response) {
-    size += chunk.length;
-    checkSize(response.statusCode ?? 0, size);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }

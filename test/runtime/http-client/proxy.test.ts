@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { presentedChain } from '#fleet/operations/certificates/chain.ts';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { proxyAgent } from '#runtime/http-client/proxy.ts';
+import { proxyFor } from '#runtime/http-client/proxy-settings.ts';
+import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
 import { fetchTrusting, sendRequest } from '#runtime/serve/node';
-import { proxyAgent } from '#runtime/serve/node/proxy.ts';
-import { proxyFor } from '#runtime/serve/node/proxy-settings.ts';
-import { registryFetch } from '#runtime/serve/node/registry-fetch.ts';
 import { s3Store } from '#runtime/store/s3.ts';
 
 it.each([
@@ -116,4 +116,16 @@ it('a signal ends the wait for a silent proxy', async () => {
     askRegistry(url, signal),
   ]);
   expect(results.map(({ reason }) => reason.name)).toEqual(['TimeoutError', 'TimeoutError']);
+});
+
+it('a proxy that never answers is given up', async () => {
+  const { url, tunnels } = await start();
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => vi.useRealTimers());
+
+  const failure = sendRequest(url, TRUSTING).catch(({ message }) => message);
+  while (tunnels.length === 0) await new Promise(setImmediate);
+  vi.advanceTimersByTime(10_000);
+
+  expect(await failure).toMatch(/opens no tunnel to 127.0.0.1:\d+: no answer within 10000 ms/);
 });

@@ -1,12 +1,13 @@
 /** TLS connections through an HTTP proxy, with CONNECT (RFC 9110, 9.3.6). Node 20 has no support for proxies. */
+import { EventEmitter } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { request as requestHttp } from 'node:http';
-import { Agent, request as requestHttps } from 'node:https';
-import { isIP, isIPv6, type Socket } from 'node:net';
+import type { ClientRequest } from 'node:http';
+import { Agent } from 'node:https';
+import { isIPv6, type Socket } from 'node:net';
 import { unescape as percentDecode } from 'node:querystring';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
-import { RELEASE } from '../release.ts';
-import { proxyAddress, proxyFor, withoutBrackets } from './proxy-settings.ts';
+import { RELEASE } from '#runtime/serve/release.ts';
+import { proxyAddress, proxyFor } from './proxy-settings.ts';
 
 /** Cloudflare challenges a client that sends none. */
 export const USER_AGENT: string = `postern/${RELEASE}`;
@@ -24,7 +25,7 @@ export async function connectTls(options: ConnectionOptions): Promise<TLSSocket>
   // A proxy that inspects TLS presents its own certificate. Node ignores NODE_EXTRA_CA_CERTS for a connection that has
   // `ca`.
   const trust = ca === undefined ? {} : { ca: [ca, await extraAuthorities()].flat() };
-  const socket = await openTunnel(proxy, `${isIPv6(host) ? `[${host}]` : host}:${port}`);
+  const socket = await openTunnel(proxy, host, Number(port));
   return connect({ ...options, ...trust, socket }).setTimeout(timeout);
 }
 
@@ -47,34 +48,38 @@ async function extraAuthorities(): Promise<string[]> {
   return pem ? [pem] : [];
 }
 
-/** A refusal of the proxy is an error. As a response, its 403 or 404 would be taken for the answer of the server. */
-function openTunnel(proxy: URL, target: string): Promise<Socket> {
+/**
+ * The library makes only the tunnel, and is not the agent of requests. As an agent, it would pass on a refusal of the
+ * proxy as a response, whose 403 or 404 would be taken for the answer of the server.
+ */
+async function openTunnel(proxy: URL, host: string, port: number): Promise<Socket> {
+  const { HttpsProxyAgent } = await import('https-proxy-agent');
+
+  // The library would throw for a password with a bare `%`.
   const login = Buffer.from(percentDecode(`${proxy.username}:${proxy.password}`)).toString('base64');
   const headers = {
-    host: target,
-    'user-agent': USER_AGENT,
-    ...(proxy.username !== '' && { 'proxy-authorization': `Basic ${login}` }),
+    'User-Agent': USER_AGENT,
+    ...(proxy.username !== '' && { 'Proxy-Authorization': `Basic ${login}` }),
   };
-  // Node would take the name for the proxy's certificate from the header Host.
-  const servername = isIP(withoutBrackets(proxy.hostname)) ? '' : proxy.hostname;
-  const send = proxy.protocol === 'https:' ? requestHttps : requestHttp;
 
-  return new Promise((resolve, reject) => {
-    const sent = send(proxy.origin, { method: 'CONNECT', path: target, headers, servername, agent: false });
-    const timer = setTimeout(
-      () => sent.destroy(new Error(`no answer within ${TUNNEL_TIMEOUT_MS} ms`)),
-      TUNNEL_TIMEOUT_MS,
-    );
-    const fail = (why: string): void =>
-      reject(new Error(`the proxy ${proxy.host} (HTTPS_PROXY) opens no tunnel to ${target}: ${why}`));
-
-    sent.on('close', () => clearTimeout(timer));
-    sent.on('error', ({ message }) => fail(message));
-    sent.on('connect', ({ statusCode }, socket) => {
-      if (statusCode === 200) return resolve(socket);
-      socket.destroy();
-      fail(`it answers ${statusCode}`);
-    });
-    sent.end();
+  // The library reports the proxy's status as an event of the request.
+  let status = 0;
+  const request = new EventEmitter().on('proxyConnect', ({ statusCode }: { statusCode: number }) => {
+    status = statusCode;
   });
+
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), TUNNEL_TIMEOUT_MS);
+  try {
+    const agent = new HttpsProxyAgent(proxy.origin, { headers, keepAlive: true, signal: timeout.signal });
+    const socket = await agent.connect(request as ClientRequest, { host, port, secureEndpoint: false });
+    if (status !== 200) throw new Error(`it answers ${status}`);
+    return socket;
+  } catch (error) {
+    const target = `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+    const why = timeout.signal.aborted ? `no answer within ${TUNNEL_TIMEOUT_MS} ms` : (error as Error).message;
+    throw new Error(`the proxy ${proxy.host} (HTTPS_PROXY) opens no tunnel to ${target}: ${why}`);
+  } finally {
+    clearTimeout(timer);
+  }
 }
