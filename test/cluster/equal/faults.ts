@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect } from 'vitest';
 import { factsKey, readSigningKey, signedStore } from '#runtime/bundle';
+import { MIRROR_TIMES } from '#snapshots/mirror.ts';
 import { callApi } from '../production/api.ts';
 import { soon } from '../soon.ts';
 import { changeFact } from './play.ts';
@@ -12,6 +13,8 @@ import { GROUP } from './policies.ts';
 
 const SENDER = 'postern-facts';
 const DEFINITION = `apis/apiextensions.k8s.io/v1/customresourcedefinitions/limits.${GROUP}`;
+/** A listing, and one whole watch. */
+const RECOVERY_MS = 1.5 * MIRROR_TIMES.watchSeconds * 1000;
 
 /** For each fault that makes sources old: those that it may. */
 export const OLD_SOURCES = {
@@ -25,6 +28,10 @@ export function faultsOf({ server, host, pods, relay, postern, warm }) {
   const { api } = server;
   const healthy = () => soon(() => postern('status'));
   const nothing = async () => undefined;
+
+  /** A watch that breaks again before it has run its time is a failure, and makes its source old. So faults keep apart. */
+  let watchesBrokeAt = 0;
+  const untilWatchesRecover = () => sleep(Math.max(0, watchesBrokeAt + RECOVERY_MS - Date.now()));
 
   async function mustSend(...call) {
     const { status, text } = await api.send(...call);
@@ -64,11 +71,14 @@ export function faultsOf({ server, host, pods, relay, postern, warm }) {
       return async () => {
         await mustSend('PATCH', DEFINITION, { spec: { conversion: { strategy: 'None', webhook: null } } });
         await healthy();
+        watchesBrokeAt = Date.now();
       };
     },
 
     async 'connections are cut'() {
+      await untilWatchesRecover();
       relay.cut();
+      watchesBrokeAt = Date.now();
       return nothing;
     },
 
