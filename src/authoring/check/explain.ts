@@ -9,7 +9,7 @@ import { assumptionNote } from './assumed-namespace.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { json, patchFields, skippedRow } from './reports.ts';
-import { exitCodeFor, isSkipped, type Result, reportCopy, type Status, statusOf } from './results.ts';
+import { exitCodeFor, type Finding, isSkipped, type Result, reportCopy, type Status, statusOf } from './results.ts';
 import type { Targets } from './targets.ts';
 import { titleOf } from './text-report.ts';
 
@@ -65,8 +65,16 @@ export async function explainObjects(
   return exitCodeFor(statuses);
 }
 
+function isOutsideOfStories({ policy, action }: Finding): boolean {
+  return policy === '' || action === 'NotChecked';
+}
+
 function linesOf(one: Result, stories: readonly Story[], isWhole: boolean, io: Io): readonly string[] {
-  const notes = isSkipped(one) ? [one.reason] : one.findings.flatMap(({ policy, message }) => (policy ? [] : message));
+  const notes = isSkipped(one)
+    ? [one.reason]
+    : one.findings
+        .filter(isOutsideOfStories)
+        .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
   return [
     titleOf(one, io),
     ...notes.map((note) => `  ${oneLine(note)}`),

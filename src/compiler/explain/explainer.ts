@@ -18,6 +18,7 @@ import type {
 import {
   admit,
   attributesOf,
+  CannotDecide,
   collectParams,
   type EvaluatedCode,
   factsReader,
@@ -93,7 +94,8 @@ export function createExplainer(
     admit(phase, request, facts, work) {
       evaluated = [];
       const answer = admit(set, phase, request, facts, work);
-      if (answer.kind === 'outcome') asked.set(answer, { phase, request, facts, evaluated });
+      const outcome = answer.kind === 'undecided' ? answer.partial : answer;
+      if (outcome?.kind === 'outcome') asked.set(outcome, { phase, request, facts, evaluated });
       return answer;
     },
     explain(outcome) {
@@ -154,7 +156,7 @@ function applicationsOf(policy: AnyPolicy, context: Context): readonly Applicati
   const { name, bindings } = policy;
   const { runs, decisions } = context;
   const general = decisions.filter(({ binding }) => binding === undefined);
-  const reason = whyNotAtAll(policy, context);
+  const reason = orMissingFact(() => whyNotAtAll(policy, context));
   if (reason || general.length > 0)
     return [{ policy: name, ...(reason ? { reason } : {}), steps: [], decisions: general }];
   return bindings.flatMap((binding): readonly Application[] => {
@@ -164,7 +166,7 @@ function applicationsOf(policy: AnyPolicy, context: Context): readonly Applicati
     if (found.length === 0) {
       const why =
         whyExcepted(excepted[0]) ??
-        whyNotBound(policy, binding, context) ??
+        orMissingFact(() => whyNotBound(policy, binding, context)) ??
         (own.length === 0 ? whyNotReached(context) : undefined);
       return [{ policy: name, binding: binding.name, ...(why ? { reason: why } : {}), steps: [], decisions: own }];
     }
@@ -182,6 +184,16 @@ function applicationsOf(policy: AnyPolicy, context: Context): readonly Applicati
       };
     });
   });
+}
+
+/** A policy that lacks a fact was left out of the outcome, and that is then the reason. */
+function orMissingFact(findReason: () => Reason | undefined): Reason | undefined {
+  try {
+    return findReason();
+  } catch (thrown) {
+    if (!(thrown instanceof CannotDecide)) throw thrown;
+    return { field: '', message: thrown.message };
+  }
 }
 
 function whyExcepted(found: ExceptedMutation | undefined): Reason | undefined {

@@ -4,6 +4,7 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseJson, stringAt } from '#engine/values';
 import { IMAGE_FILE, namesOf, SECRETS } from '#fleet/project';
+import { writeApplicationCheck } from './application-check.ts';
 import { gitLabRolesText } from './ci/gitlab-roles.ts';
 import { HOOK_TEXT, projectScript } from './ci/scripts.ts';
 import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
@@ -85,6 +86,7 @@ export async function copyBuilt(
 
   await writeFile(join(folder, 'postern/.gitattributes'), GENERATED);
   await writeFile(join(folder, 'postern/ci/project.sh'), projectScript(values));
+  await writeApplicationCheck(source, folder, values);
   if (values.ci === 'gitlab' && values.address.scheme === 's3') {
     const roles = await readFile(join(source, 'deploy/aws/github.yaml'), 'utf8');
     await writeFile(join(folder, 'postern/aws/gitlab.yaml'), gitLabRolesText(roles, values.gitHost ?? 'gitlab.com'));

@@ -130,6 +130,12 @@ describe.each([
     expect(result.text).not.toContain('ignored');
   });
 
+  it('is named by --explain', async () => {
+    expect(await check(policies, [HOST_POD], { flags: [...SKIP, '--explain', '-v'] })).toMatchObject(
+      says(0, 'p: not checked'),
+    );
+  });
+
   it('decides once --cluster-objects has it', async () => {
     const result = await check(policies, [HOST_POD], { flags: ['--missing-facts', 'fail'], ofCluster });
     expect(result).toMatchObject(says(informedCode, '1 object:'));

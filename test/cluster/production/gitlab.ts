@@ -25,8 +25,8 @@ export async function runnerPath() {
   return [join(folder, 'node_modules/.bin'), node, rsync, process.env.PATH].join(':');
 }
 
-/** Serves the bare repositories in `root`. Every role gets `credentials`. */
-export async function startGitLab(root, { accessKeyId, secretAccessKey }) {
+/** Serves the bare repositories in `root`. Every role gets `credentials`. With a `jobToken`, only a job may read them. */
+export async function startGitLab(root, { accessKeyId, secretAccessKey }, jobToken) {
   /** The answers of the API, by their paths below the project. */
   const api = {};
   /** `<role> <token>` of each sign-in. */
@@ -41,6 +41,8 @@ export async function startGitLab(root, { accessKeyId, secretAccessKey }) {
 
   function serveGit({ url, method, headers }, input, response) {
     if (url.includes('receive-pack') && headers.authorization !== `Basic ${btoa(`postern:${TOKEN}`)}`)
+      return response.writeHead(401, { 'www-authenticate': 'Basic' }).end();
+    if (jobToken && headers.authorization !== `Basic ${btoa(`gitlab-ci-token:${jobToken}`)}`)
       return response.writeHead(401, { 'www-authenticate': 'Basic' }).end();
 
     const [PATH_INFO, QUERY_STRING] = url.split('?');

@@ -158,7 +158,7 @@ export const check: Verb = defineVerb({
 
 /** The policies that the flags name; else the bundle that decided about a line of the log; else those of the project. */
 async function policiesFrom(
-  args: Arguments<'bundle' | 'exclude' | 'policies' | 'project'>,
+  args: Arguments<'bundle' | 'exclude' | 'missing-facts' | 'policies' | 'project'>,
   line: LoggedReview | undefined,
   { kubernetes, declared }: Pick<JudgingCluster, 'kubernetes' | 'declared'>,
   io: Io,
@@ -169,6 +169,8 @@ async function policiesFrom(
   if (bundle !== undefined) return { compiled: (await openBundleFile(bundle)).bundle.compiled };
   if (given.length === 0 && line?.digest) return { compiled: await policiesOfDigest(line.digest, args, io) };
   const { policies, help } = given.length > 0 ? { policies: given, help: undefined } : await readProject(args);
-  const read = await readPolicies(policies, { exclude: args.texts('exclude'), kubernetes, declared }, io);
+  // An application's pattern for its own files, such as `secrets`, must not leave out a policy with that name.
+  const exclude = args.given('missing-facts') ? [] : args.texts('exclude');
+  const read = await readPolicies(policies, { exclude, kubernetes, declared }, io);
   return { ...read, compiled: withDefaultHelp(read.compiled, help) };
 }

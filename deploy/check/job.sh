@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Checks an application's manifests in its CI job: `job.sh github` or `job.sh gitlab`. `postern init --upgrade` replaces this file.
+# Each input is a variable CHECK_<name>. It comes from the application's repository, so it only ever becomes the value of a flag.
+set -euo pipefail
+
+fail() {
+  echo "error: $1" >&2
+  exit 2
+}
+
+[ -n "${CHECK_CLUSTER:-}" ] || fail 'set the input "cluster" to the name of the cluster that the manifests are for'
+[ -n "${CHECK_NAMESPACE:-}" ] || fail 'set the input "namespace" to the namespace that the manifests are applied to'
+case ${CHECK_FAIL_IF_NOT_CHECKED:-false} in
+  true) arguments=(--missing-facts=fail) ;;
+  false) arguments=(--missing-facts=skip) ;;
+  *) fail 'the input "fail-if-not-checked" must be true or false' ;;
+esac
+
+# Adds one argument for each line of the text $2, with the prefix $1.
+add() {
+  local line
+  while read -r line; do
+    line=${line%$'\r'}
+    if [ -n "$line" ]; then arguments+=("$1$line"); fi
+  done <<< "$2"
+}
+
+arguments+=("--cluster=$CHECK_CLUSTER" "--namespace=$CHECK_NAMESPACE")
+add --values= "${CHECK_VALUES:-}"
+add --release= "${CHECK_RELEASE:-}"
+add --cluster-objects= "${CHECK_CLUSTER_OBJECTS:-}"
+add --exclude= "${CHECK_EXCLUDE:-}"
+add --as= "${CHECK_AS:-}"
+arguments+=(--)
+add '' "${CHECK_PATH:-.}"
+
+check() {
+  bash "$(dirname "$0")/check.sh" "$@" "${arguments[@]}" < /dev/null
+}
+
+# The first run is for the log, and gives the exit code. The second puts the same findings beside the code.
+code=0
+check || code=$?
+case $1 in
+  # A harmless skip, such as a file of another tool, needs no annotation.
+  github) check --output=github 2> /dev/null | grep -v '^::notice .*title=skipped::' || true ;;
+  gitlab) check --output=codequality 2> /dev/null > postern-code-quality.json || true ;;
+esac
+exit "$code"

@@ -1,0 +1,68 @@
+/** The files with which an application's repository runs `postern check` by this project's policies: in its CI, and before a commit. */
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join, posix } from 'node:path';
+import { isMap, isSeq, parseDocument } from 'yaml';
+import { withLineEndsOf } from '#authoring/files';
+import { shellCommand } from '#authoring/output';
+import { namesOf } from '#fleet/project';
+import { readText, replaceText } from './disk.ts';
+import { filled, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
+
+const FOLDER = 'postern/check';
+
+/** pre-commit looks for it only in the root of a repository, so all projects of one repository share it. */
+const HOOKS_FILE = '.pre-commit-hooks.yaml';
+
+/** Nothing in the project's own repository runs these files. `source` is the folder of the package. Throws `InputError`. */
+export async function writeApplicationCheck(source: string, folder: string, values: ProjectValues): Promise<void> {
+  const subfolder = subfolderOf(folder);
+  const fromRepository = (name: string): string => shellCommand([posix.join(subfolder ?? '', FOLDER, name)]);
+  const copy = async (name: string, fill = (text: string): string => text): Promise<void> =>
+    writeFile(join(folder, FOLDER, name), fill(await readFile(join(source, 'deploy/check', name), 'utf8')));
+
+  await mkdir(join(folder, FOLDER), { recursive: true });
+  await copy('job.sh');
+  await copy('check.sh');
+  await chmod(join(folder, FOLDER, 'check.sh'), 0o755);
+
+  if (values.ci === 'github') await copy('action.yml');
+  else
+    await copy('gitlab.yml', (template) =>
+      filled(template, [
+        [/(?<=default: )main/, JSON.stringify(values.defaultBranch)],
+        [/postern\/check\/job\.sh/, fromRepository('job.sh')],
+      ]),
+    );
+
+  await addHook(
+    join(folder, fromRoot(subfolder, HOOKS_FILE)),
+    `${namesOf(values.name).id}-check`,
+    fromRepository('check.sh'),
+  );
+}
+
+/** The file can have the user's own hooks and edits. So a hook is only ever added, and only to a list that a new item can follow. */
+async function addHook(path: string, id: string, entry: string): Promise<void> {
+  const before = (await readText(path)) ?? '';
+  const hook = `- id: ${id}
+  name: postern check
+  description: Checks manifests, kustomizations and Helm charts by the admission policies of a cluster.
+  entry: ${JSON.stringify(entry)}
+  language: script
+  files: \\.(ya?ml|json|tpl)$
+  # A chart is rendered as a whole, so its folder is one of the hook's args.
+  pass_filenames: false
+  # Shows warnings too.
+  verbose: true
+`;
+  const after = `${before.trimEnd()}\n${hook}`.trimStart();
+  if (hookIds(before).includes(id) || !hookIds(after).includes(id)) return;
+
+  await replaceText(path, before === '' ? after : withLineEndsOf(await readFile(path, 'utf8'), after));
+}
+
+/** None for a text that is not a list in YAML. */
+function hookIds(text: string): readonly unknown[] {
+  const { contents, errors } = parseDocument(text);
+  return errors.length === 0 && isSeq(contents) ? contents.items.map((hook) => isMap(hook) && hook.get('id')) : [];
+}

@@ -1,0 +1,258 @@
+/** An application's repository checks its chart as docs/guides/application-teams.md says: by the Action, on GitLab, and by pre-commit. */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { interpolate } from '../../cluster/production/expressions.ts';
+import { runnerPath, startGitLab } from '../../cluster/production/gitlab.ts';
+import { validating, validation } from '../../engine/policy/policy-fixtures.ts';
+import { condaPrograms } from '../../support/conda.ts';
+import { pythonPrograms } from '../../support/python.ts';
+
+const helm = await condaPrograms('kubernetes-helm=4.2.0');
+const preCommit = await pythonPrograms('pre-commit==4.7.0');
+const runner = await runnerPath();
+
+const page = await readFile('docs/guides/application-teams.md', 'utf8');
+const [WORKFLOW, PIPELINE, HOOKS] = [...page.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, text]) => parse(text));
+
+const rule = '{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}';
+const named = (policy) => policy.replace('{name: b}', `{name: ${/policyName: (.*)/.exec(policy)[1]}}`);
+const FLEET = {
+  'policies/host/policy.yaml': named(
+    validating({ name: 'no-host', rule, spec: validation('!has(object.spec.hostNetwork)') }),
+  ),
+  'policies/owner.yaml': named(
+    validating({
+      name: 'known-owner',
+      rule,
+      spec: `paramKind: {apiVersion: v1, kind: ConfigMap}\n${validation('request.namespace in params.data')}`,
+      binding:
+        'validationActions: [Deny]\nparamRef: {name: owners, namespace: platform, parameterNotFoundAction: Deny}',
+    }),
+  ),
+  'policies/sidecar.yaml': `{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicy, metadata: {name: team}, spec: {
+    matchConstraints: {resourceRules: [${rule}]}, reinvocationPolicy: Never,
+    mutations: [{patchType: ApplyConfiguration, applyConfiguration: {expression: "Object{metadata: Object.metadata{labels: {'team': 'shop'}}}"}}]}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingAdmissionPolicyBinding, metadata: {name: team}, spec: {policyName: team}}`,
+  'cluster-objects/edge/owners.yaml':
+    '{apiVersion: v1, kind: ConfigMap, metadata: {name: owners, namespace: platform}, data: {shop: a}}',
+};
+const EXCEPTION = `{apiVersion: postern.dev/v1, kind: Exception, metadata: {name: web}, spec: {policies: [no-host], clusters: [edge],
+  namespaces: [shop], objects: [{kind: Deployment, name: web}], reason: a test, owner: shop, expires: "2099-01-01"}}`;
+const TEMPLATE = 'chart/templates/web.yaml';
+const APPLICATION = {
+  'chart/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n',
+  'chart/values.yaml': 'host: false\n',
+  [TEMPLATE]: `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: "{{ .Release.Name }}"}
+spec:
+  template:
+    spec:
+      hostNetwork: {{ .Values.host }}
+      containers: [{name: app, image: "app:1"}]
+`,
+  'values-prod.yaml': 'host: true\n',
+  'plain.yaml':
+    '# A Pod\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {hostNetwork: true, containers: [{name: a, image: "a:1"}]}\n',
+};
+
+let home = '';
+const at = (path) => join(home, path);
+
+/** With no credentials of any kind. */
+function bash(script, folder, variables = {}) {
+  const git = { GIT_AUTHOR_NAME: 'a', GIT_COMMITTER_NAME: 'a', EMAIL: 'a@example.com', GIT_TERMINAL_PROMPT: '0' };
+  const PATH = [helm, preCommit, process.env.PATH].join(':');
+  const env = {
+    HOME: home,
+    PATH,
+    POSTERN: resolve('dist/postern.mjs'),
+    AWS_EC2_METADATA_DISABLED: 'true',
+    ...git,
+    ...variables,
+  };
+  return new Promise((done) => {
+    const args = ['--norc', '-eo', 'pipefail', '-c', `exec 2>&1\n${script}`];
+    execFile('bash', args, { cwd: at(folder), env }, (error, out) => done({ code: error?.code ?? 0, out }));
+  });
+}
+
+async function succeed(script, folder) {
+  const { code, out } = await bash(script, folder);
+  expect(code, out).toBe(0);
+}
+
+async function write(folder, files) {
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(dirname(at(`${folder}/${name}`)), { recursive: true });
+    await writeFile(at(`${folder}/${name}`), text);
+  }
+}
+
+/** A committed repository whose project has a bucket as its store. `prod` and `edge` differ by an exception and by `cluster-objects`. */
+async function createFleet(repository, project, ci) {
+  await mkdir(at(repository), { recursive: true });
+  await succeed(`git init -qb main; node "$POSTERN" init ${project} --ci ${ci} --store s3://acme-policies`, repository);
+
+  const folder = `${repository}/${project}`;
+  const settings = parse(await readFile(at(`${folder}/postern.yaml`), 'utf8'));
+  const clusters = { prod: {}, edge: {} };
+  await write(folder, {
+    ...FLEET,
+    'policies/exception.yaml': EXCEPTION,
+    'postern.yaml': stringify({ ...settings, clusters }),
+  });
+  await succeed('git add -A; git commit -qm policies', repository);
+}
+
+async function createApplication(files = {}) {
+  const folder = (await mkdtemp(at('application-'))).slice(home.length + 1);
+  await write(folder, { ...APPLICATION, ...files });
+  await succeed('git init -qb main; git add -A; git commit -qm application', folder);
+  return folder;
+}
+
+beforeAll(async () => {
+  home = await mkdtemp(join(tmpdir(), 'postern-application-'));
+  await createFleet('github/policies', '.', 'github');
+  // The runner downloads an Action as an archive of its whole repository.
+  await succeed('mkdir ../download; git archive HEAD | tar -xC ../download', 'github/policies');
+}, 60_000);
+afterAll(() => rm(home, { recursive: true }));
+
+describe.skipIf(!helm)('the Action', { timeout: 60_000 }, () => {
+  async function runAction(changes = {}, files = {}) {
+    const step = WORKFLOW.jobs.check.steps.at(-1);
+    const path = at(`github/download/${/^acme\/policies\/(.+)@/.exec(step.uses)[1]}`);
+    const action = parse(await readFile(join(path, 'action.yml'), 'utf8'));
+    const given = { ...step.with, ...changes };
+    expect(Object.keys(action.inputs)).toEqual(expect.arrayContaining(Object.keys(given)));
+
+    const inputs = Object.fromEntries(
+      Object.entries(action.inputs).map(([name, one]) => [name, given[name] ?? one.default]),
+    );
+    const [{ run, env }] = action.runs.steps;
+    const folder = await createApplication(files);
+    const script = interpolate({ run }, { inputs }).run;
+    const { code, out } = await bash(script, folder, { GITHUB_ACTION_PATH: path, ...interpolate(env, { inputs }) });
+    return { code, out, folder, annotations: out.split('\n').filter((line) => /^\s*::/.test(line)) };
+  }
+
+  it('fails at the template, and warns of the policy that it could not check', async () => {
+    const { code, out, annotations } = await runAction();
+
+    expect(code, out).toBe(1);
+    expect(annotations).toEqual([
+      expect.stringMatching(`^::error file=${TEMPLATE},line=2,title=no-host::Deployment shop/release-name: its Pods`),
+      expect.stringMatching(
+        `^::warning file=${TEMPLATE},line=2,title=known-owner::.*not checked.*kubectl get configmaps owners`,
+      ),
+    ]);
+    expect(out).not.toContain('store');
+  });
+
+  it.each([
+    ['passes with other values', { values: '' }, 0, '1 not checked'],
+    ['can fail for a policy that was not checked', { values: '', 'fail-if-not-checked': true }, 3, '::error file='],
+    [
+      "has the cluster's exceptions and objects",
+      { cluster: 'edge', release: 'web', 'fail-if-not-checked': true },
+      0,
+      '1 warned',
+    ],
+    ["lacks another cluster's exception", { release: 'web' }, 1, '1 denied'],
+    [
+      'finds the line of a plain manifest',
+      { path: 'plain.yaml\r\n\nchart\n', values: '' },
+      1,
+      '::error file=plain.yaml,line=2,',
+    ],
+    ['leaves out no policy for a pattern', { exclude: 'host' }, 1, 'no-host'],
+    ['names the clusters after a slip', { cluster: 'prd' }, 2, 'there are prod, edge'],
+    ['needs a namespace', { namespace: '' }, 2, 'set the input "namespace"'],
+    ['takes no other word for true', { 'fail-if-not-checked': 'yes' }, 2, 'must be true or false'],
+  ])('%s', async (_, inputs, code, text) => {
+    expect(await runAction(inputs)).toMatchObject({ code, out: expect.stringContaining(text) });
+  });
+
+  it('takes its inputs as text', async () => {
+    const odd = `$(touch ran) "; touch ran; ' *`;
+    const files = { [`${odd}.yaml`]: 'host: true', '--policies=x.yaml': APPLICATION['plain.yaml'] };
+    const inputs = { values: `${odd}.yaml`, path: 'chart\n--policies=x.yaml', exclude: odd, as: odd };
+    const { code, out, folder } = await runAction(inputs, files);
+
+    expect([code, existsSync(at(`${folder}/ran`))], out).toEqual([1, false]);
+    expect(out).toContain('2 objects: 2 denied');
+  });
+});
+
+it.skipIf(!helm)("the page's command shows a patch", async () => {
+  const [command] = /^\.\.\/policies\/.*/m.exec(page);
+  await write('github/shop', APPLICATION);
+  const { out } = await bash(command, 'github/shop');
+  expect(out).toMatch(/All changes:\n(.*\n)* +\+ +team: shop/);
+});
+
+it.skipIf(!helm || !preCommit)('the hook refuses a commit until the chart is fixed', { timeout: 60_000 }, async () => {
+  const repos = [{ ...HOOKS.repos[0], repo: at('github/policies') }];
+  const folder = await createApplication({ '.pre-commit-config.yaml': stringify({ repos }) });
+  await succeed('pre-commit install', folder);
+  const commit = (values) => bash(`echo '${values}' > values-prod.yaml; git commit -qam values`, folder);
+
+  expect(await commit('host: yes')).toMatchObject({ code: 1, out: expect.stringContaining(`${TEMPLATE}:2`) });
+  expect(await commit('host: false')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('known-owner: not checked'),
+  });
+});
+
+it.skipIf(!helm || !runner)(
+  "GitLab's job fetches a project in a folder with its job token",
+  { timeout: 120_000 },
+  async () => {
+    await createFleet('gitlab/work', 'admission', 'gitlab');
+    await succeed('git clone -q --bare . ../acme/policies.git', 'gitlab/work');
+    // gitlab-ci-local reads an included file without credentials.
+    const [open, guarded] = [await startGitLab(at('gitlab'), {}), await startGitLab(at('gitlab'), {}, 'of-the-job')];
+    onTestFinished(() => [open, guarded].forEach((server) => void server.stop()));
+
+    const [included] = PIPELINE.include;
+    const values = '$HOME `touch ran`.yaml';
+    const include = [{ ...included, file: `admission/${included.file}`, inputs: { ...included.inputs, values } }];
+    const folder = await createApplication({ '.gitlab-ci.yml': stringify({ include }), [values]: 'host: true' });
+    const script = `git remote add origin ${open.url}/acme/shop.git
+    gitlab-ci-local --force-shell-executor --variable CI_SERVER_URL=${guarded.url} --variable CI_JOB_TOKEN=of-the-job`;
+    const { code, out } = await bash(script, folder, { PATH: `${helm}:${runner}` });
+
+    expect([code, existsSync(at(`${folder}/ran`))], out).toEqual([1, false]);
+    expect(out).toContain('1 object: 1 denied');
+    expect(JSON.parse(await readFile(at(`${folder}/postern-code-quality.json`), 'utf8'))).toMatchObject([
+      { check_name: 'no-host', severity: 'major', location: { path: TEMPLATE, lines: { begin: 2 } } },
+      { check_name: 'known-owner', severity: 'minor' },
+    ]);
+    expect(parse(await readFile(at('gitlab/work/.pre-commit-hooks.yaml'), 'utf8'))).toMatchObject([
+      { id: 'postern-check', entry: 'admission/postern/check/check.sh' },
+    ]);
+  },
+);
+
+it("an upgrade adds the files once, and keeps the user's own hooks", { timeout: 60_000 }, async () => {
+  const own = '# Ours\r\n- {id: lint, name: lint, entry: lint.sh, language: script}';
+  await succeed('git clone -q policies older; rm -r older/postern/check', 'github');
+  await write('github/older', { '.pre-commit-hooks.yaml': own });
+  await succeed(
+    'node "$POSTERN" init --upgrade .; node "$POSTERN" init --upgrade .; test -x postern/check/check.sh',
+    'github/older',
+  );
+
+  const hooks = await readFile(at('github/older/.pre-commit-hooks.yaml'), 'utf8');
+  expect(hooks.startsWith(`${own}\r\n`)).toBe(true);
+  expect(parse(hooks).map(({ id }) => id)).toEqual(['lint', 'postern-check']);
+  expect(existsSync(at('github/older/postern/check/action.yml'))).toBe(true);
+});
