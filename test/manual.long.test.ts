@@ -35,6 +35,12 @@ it.each(GUIDES)('the examples of docs/guides/%s.md work', async (name) => {
   expect(await runExamples(`docs/guides/${name}.md`, await newProject())).toBeGreaterThan(0);
 });
 
+it('the recipes print what they show, and lint finds nothing in them', async () => {
+  const project = await newProject();
+  expect(await runExamples('docs/guides/recipes.md', project)).toBeGreaterThan(0);
+  expect(await project.run('postern lint')).toContain('nothing to report');
+});
+
 it.each([
   ['a\nb', 'first\na\nb\nlast\n', true],
   ['a\nb', 'a\nbetween\nb\n', false],
