@@ -27,6 +27,11 @@ updates:
       # These two must fit the version of wrangler.
       - dependency-name: miniflare
       - dependency-name: "@cloudflare/vitest-pool-workers"
+  - package-ecosystem: npm
+    directory: /site
+    schedule: {interval: weekly}
+    versioning-strategy: increase
+    cooldown: {default-days: 7}
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}

@@ -8,8 +8,7 @@ const policies = join(root, 'policies');
 
 export async function examples() {
   const names = (await readdir(policies)).sort();
-  const all = await Promise.all(names.map(example));
-  return all.filter(({ requests }) => requests.length > 0);
+  return Promise.all(names.map(example));
 }
 
 async function example(name) {
@@ -31,14 +30,14 @@ async function example(name) {
     cluster: [policy, binding, attestor, answers, ...params, ...namespaces]
       .filter((text) => text !== undefined)
       .join('---\n'),
-    requests: requestsOf(tests),
+    requests: [request, reviewRequest].map((convert) => requestsOf(tests, convert)).find((found) => found.length > 0),
   };
 }
 
 /** First those that the policy denies, warns about or changes. Without any, there is nothing to see. */
-function requestsOf(tests) {
-  const effective = tests.filter(hasEffect).flatMap(request);
-  return effective.length === 0 ? [] : [...effective, ...tests.filter((test) => !hasEffect(test)).flatMap(request)];
+function requestsOf(tests, convert) {
+  const effective = tests.filter(hasEffect).flatMap(convert);
+  return effective.length === 0 ? [] : [...effective, ...tests.filter((test) => !hasEffect(test)).flatMap(convert)];
 }
 
 function hasEffect({ expect }) {
@@ -69,6 +68,15 @@ function request(test) {
   return [
     { name, object: yaml(object ?? oldObject), oldObject: old, operation, user: username, groups: groups.join(', ') },
   ];
+}
+
+/**
+ * For a policy without a test that fits those fields. A whole request, such as an `exec`, becomes an AdmissionReview.
+ * An object that the test sends `raw` gets the defaults of the API server.
+ */
+function reviewRequest({ raw: _, request: whole, ...test }) {
+  const review = whole && { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', request: whole };
+  return request(review ? { ...test, object: review } : test);
 }
 
 function yaml(object) {

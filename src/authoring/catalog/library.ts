@@ -35,7 +35,7 @@ export function libraryFolder(io: Io): string {
 }
 
 /** Reads all policies, by name. Throws `InputError` when the command was copied without them. */
-export async function readLibrary(io: Io): Promise<readonly LibraryPolicy[]> {
+export async function readLibrary(io: Pick<Io, 'built'>): Promise<readonly LibraryPolicy[]> {
   const folder = join(await packageFolder(io, 'the policy library'), 'policies');
   const names = await readdir(folder);
   return Promise.all(names.sort().map((name) => readPolicy(folder, name)));

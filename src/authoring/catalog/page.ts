@@ -15,8 +15,8 @@ is, too: \`kubectl apply -f policies/<policy>\`. Those that [verify images](../g
   never denied for a rule about Pods.
 - **Older objects keep working.** An update that does not touch what a policy is about passes. [A restore](../guides/exceptions.md#restore-a-backup) creates them again.
 - **Each policy has limits.** Its "Exceptions" name the ways around it that stay open, and the ordinary work that it stops.
-- **Operators create objects that no chart shows.** Where a policy stops a common one, such as cert-manager's solver, the README in
-  [its folder](../../policies) has the setting or a ready exception.
+- **Operators create objects that no chart shows.** Where a policy stops a common one, such as cert-manager's solver, the link
+  "More about" below that policy leads to the setting or a ready exception.
 - **To update your copies,** run \`postern add --update\`. [It keeps your edits](../guides/policies.md#update-shipped-policies).
 - **Settings** are in \`params.yaml\`, a ConfigMap in \`kube-system\`, where only administrators can change it.
 - **Do not delete the last policy with settings** from a cluster that runs policies itself: its API server (seen in 1.36) does not
@@ -39,21 +39,26 @@ export function policiesPage(policies: readonly LibraryPolicy[]): string {
   return `${[INTRODUCTION, ['| | |', '|---|---|', ...contents, ''].join('\n'), sections.join('\n\n')].join('\n')}\n`;
 }
 
-function section({ name, kind, severity, standards, kubernetes, before, after, readme }: LibraryPolicy): string {
-  const [left, right] = kind === 'MutatingAdmissionPolicy' ? ['changes', 'into'] : ['denied', 'write instead'];
+function section(policy: LibraryPolicy): string {
+  const { name, severity, standards, kubernetes, readme } = policy;
   return `### ${name}
 
 ${readme.What}
 
-| ${left} | ${right} |
-|---|---|
-| ${code(before)} | ${code(after)} |
+${exampleTable(policy)}
 
 ${readme.Why}
 
 - Set: ${readme.Set}
 - Exceptions: ${readme.Exceptions}
-- Severity ${severity}. ${standards}. Kubernetes ${kubernetes}.`;
+- Severity ${severity}. ${standards}. Kubernetes ${kubernetes}.
+- [More about ${name}](../../policies/${name}/README.md)`;
+}
+
+/** A Markdown table with what the policy denies and what to write instead, or with what it changes. */
+export function exampleTable({ kind, before, after }: LibraryPolicy): string {
+  const [left, right] = kind === 'MutatingAdmissionPolicy' ? ['changes', 'into'] : ['denied', 'write instead'];
+  return `| ${left} | ${right} |\n|---|---|\n| ${code(before)} | ${code(after)} |`;
 }
 
 /** Text as code in a cell of a table. */

@@ -1,0 +1,39 @@
+/** The site's sidebars. The README's table of pages gives their order and their names, so there is no second list. */
+import { byCategory, type LibraryPolicy } from '#authoring/catalog/library.ts';
+import { capitalized } from './markdown.ts';
+
+/** VitePress's `SidebarItem`. */
+interface Item {
+  readonly text: string;
+  readonly link?: string;
+  readonly collapsed?: boolean;
+  readonly items?: readonly Item[];
+}
+
+/** The sidebars by the path below which each is shown. */
+export function sidebars(readme: string, library: readonly LibraryPolicy[]): Record<string, readonly Item[]> {
+  return { '/policies/': policySidebar(library), '/': manualSidebar(readme) };
+}
+
+/** A group for each row like `| start | [install](docs/start/install.md), … |` below the heading "Manual". */
+function manualSidebar(readme: string): readonly Item[] {
+  const table = readme.slice(readme.indexOf('\n## Manual'));
+
+  return [...table.matchAll(/^\| (\w+) \| (\[.+) \|/gm)].map(([, group = '', links = '']) => ({
+    text: capitalized(group),
+    collapsed: false,
+    items: [...links.matchAll(/\[(.+?)\]\((.+?)\.md\)/g)].map(([, text = '', path]) => ({
+      text: capitalized(text),
+      link: `/${path}`,
+    })),
+  }));
+}
+
+function policySidebar(library: readonly LibraryPolicy[]): readonly Item[] {
+  const categories = byCategory(library).map(([category, policies]) => ({
+    text: category,
+    collapsed: true,
+    items: policies.map(({ name }) => ({ text: name, link: `/policies/${name}/` })),
+  }));
+  return [{ text: 'All shipped policies', link: '/docs/reference/policies' }, ...categories];
+}

@@ -1,0 +1,59 @@
+/** Collects the pages of the site in site/pages, and runs VitePress on them. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
+import type { Example } from '#apps/console/page/examples.tsx';
+import { readLibrary } from '#authoring/catalog/library.ts';
+import { linkedFiles } from './linked-files.ts';
+import { policyPages } from './policy-pages.ts';
+import { sidebars } from './sidebars.ts';
+
+const OPTIONS = {
+  build: { type: 'boolean', default: false },
+  /** The path below which the site is published, such as `/postern/`. */
+  base: { type: 'string', default: '/' },
+  port: { type: 'string', default: '4173' },
+} as const;
+
+export async function site(root: string, examples: readonly Example[], args: string[]): Promise<void> {
+  const { build, base, port } = parseArgs({ args, options: OPTIONS }).values;
+  const folder = join(root, 'site');
+  const vitepress = join(folder, 'node_modules/vitepress/bin/vitepress.js');
+
+  await collectPages(root, examples, join(folder, 'pages'));
+  if (!isInstalled(folder)) run(folder, 'npm', ['ci']);
+
+  process.env['SITE_BASE'] = base;
+  run(folder, process.execPath, [vitepress, 'build']);
+  if (!build) run(folder, process.execPath, [vitepress, 'preview', '--port', port]);
+}
+
+async function collectPages(root: string, examples: readonly Example[], pages: string): Promise<void> {
+  const library = await readLibrary({ built: pathToFileURL(join(root, 'dist/')) });
+  const files = linkedFiles(root, await policyPages(root, library, examples));
+  files.set('sidebars.json', JSON.stringify(sidebars(readFileSync(join(root, 'README.md'), 'utf8'), library)));
+
+  rmSync(pages, { recursive: true, force: true });
+  for (const [path, content] of files) {
+    mkdirSync(dirname(join(pages, path)), { recursive: true });
+    writeFileSync(join(pages, path), content);
+  }
+
+  // The console needs the server of `postern console`, so only the playground is published.
+  cpSync(join(root, 'dist/console'), join(pages, 'public/playground'), { recursive: true });
+  rmSync(join(pages, 'public/playground/console.html'));
+}
+
+/** Whether npm has installed the site's packages since their lock file last changed. */
+function isInstalled(folder: string): boolean {
+  const installed = statSync(join(folder, 'node_modules/.package-lock.json'), { throwIfNoEntry: false });
+  return installed !== undefined && installed.mtimeMs >= statSync(join(folder, 'package-lock.json')).mtimeMs;
+}
+
+function run(cwd: string, command: string, args: readonly string[]): void {
+  const shell = command === 'npm' && process.platform === 'win32';
+  const { status } = spawnSync(command, args, { cwd, stdio: 'inherit', shell });
+  if (status !== 0) process.exit(status ?? 1);
+}

@@ -1,0 +1,154 @@
+/** `npm run site`, with its installation, below a path as on GitHub Pages, in a real browser. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { linkedFiles } from '../scripts/site/linked-files.ts';
+import { browserPath, launchBrowser } from './apps/console/browser.ts';
+import { freePort } from './cluster/cluster.ts';
+
+const BASE = '/postern/';
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 375, height: 740 };
+
+const builtFile = (path) => join('site/dist', path.endsWith('/') ? `${path}index.html` : path);
+const builtPages = () => readdirSync('site/dist', { recursive: true }).filter((name) => name.endsWith('.html'));
+
+/** The links and images of a built page that lead to no file of the site, or to no anchor in it. */
+function deadLinks(page) {
+  const html = readFileSync(builtFile(page), 'utf8');
+  const links = [...html.matchAll(/<(?:a|img|source)\b[^>]*? (?:href|src|srcset)="([^"]+)"/g)].map(([, link]) => link);
+
+  return [...new Set(links)].filter((link) => {
+    const { host, pathname, hash } = new URL(link, `https://site${BASE}${page}`);
+    if (host !== 'site') return false;
+
+    const file = builtFile(pathname.slice(BASE.length - 1));
+    if (!pathname.startsWith(BASE) || !existsSync(file)) return true;
+
+    // The fragment of a link to the playground is its state.
+    const hasAnchor = hash !== '' && !pathname.includes('/playground/');
+    return hasAnchor && !readFileSync(file, 'utf8').includes(` id="${hash.slice(1)}"`);
+  });
+}
+
+it('a link to a missing file stops the build, and names the page', () => {
+  const root = mkdtempSync(join(tmpdir(), 'postern-site-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  writeFileSync(join(root, 'README.md'), '`[code](no-link.md)`, and [a guide](guide.md)');
+  writeFileSync(join(root, 'guide.md'), '[a page](gone.md#top)');
+
+  expect(() => linkedFiles(root, new Map())).toThrow('guide.md links to gone.md, which does not exist');
+});
+
+describe.skipIf(!browserPath)('the site', () => {
+  let server: ChildProcess;
+  let browser: Browser;
+  let address: string;
+
+  beforeAll(async () => {
+    const port = await freePort();
+    address = `http://localhost:${port}${BASE}`;
+    // In a group of its own, so that VitePress ends with npm. NODE_ENV would make it build for tests.
+    server = spawn('npm', ['run', 'site', '--', '--base', BASE, '--port', `${port}`], {
+      detached: true,
+      env: { ...process.env, NODE_ENV: undefined },
+    });
+
+    let printed = '';
+    await new Promise((resolve, reject) => {
+      const read = (text) => {
+        printed += text;
+        if (printed.includes(address)) resolve();
+      };
+      server.stdout.on('data', read);
+      server.stderr.on('data', read);
+      server.on('close', () => reject(new Error(printed)));
+    });
+    browser = await launchBrowser();
+  }, 900_000);
+
+  afterAll(async () => {
+    await browser?.close();
+    if (server.exitCode === null) process.kill(-server.pid);
+  });
+
+  /** A page of the site. The test fails for an error in the page, and for a request to another host. */
+  async function open(path, viewport = DESKTOP) {
+    const page = await browser.newPage({ viewport });
+    const faults = [];
+    page.on('pageerror', ({ message }) => faults.push(message));
+    page.on('console', (message) => message.type() === 'error' && faults.push(message.text()));
+    page.on('request', (request) => request.url().startsWith(address) || faults.push(request.url()));
+    onTestFinished(async () => {
+      await page.close();
+      expect(faults).toEqual([]);
+    });
+
+    await page.goto(address + path, { waitUntil: 'networkidle' });
+    return page;
+  }
+
+  it('has no dead link', () => {
+    const pages = builtPages();
+
+    expect(pages).toContain('docs/start/tutorial.html');
+    expect(pages.flatMap((page) => deadLinks(page).map((link) => `${page}: ${link}`))).toEqual([]);
+  });
+
+  it('has each page of the manual in its sidebar', async () => {
+    const page = await open('');
+    const links = await page.locator('.VPSidebar a').evaluateAll((all) => all.map((link) => link.href));
+    const manual = readdirSync('docs', { recursive: true }).filter((name) => /^(?!adr\/).*\.md$/.test(name));
+
+    expect(links).toEqual(expect.arrayContaining(manual.map((name) => `${address}docs/${name.slice(0, -3)}.html`)));
+  });
+
+  it.each([
+    ['toleration', 'Add a toleration'],
+    ['signing key lost', 'The signing key is lost'],
+    ['ingress-snippets', 'ingress-snippets'],
+  ])('finds "%s" among its first three hits', async (words, heading) => {
+    const page = await open('');
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill(words);
+    await page.locator('.results li:nth-child(-n+3) a', { hasText: heading }).first().click();
+
+    await page.locator('main').getByRole('heading', { name: heading }).waitFor();
+    expect(page.url()).toContain('#');
+  });
+
+  it('has a page for each shipped policy, with its settings, gaps and source', () => {
+    for (const name of readdirSync('policies')) {
+      const html = readFileSync(builtFile(`policies/${name}/`), 'utf8');
+      const ids = [...html.matchAll(/<h2 id="([^"]+)"/g)].map(([, id]) => id);
+
+      expect(ids, name).toEqual(expect.arrayContaining(['settings', 'exceptions-and-known-gaps', 'source']));
+      expect(html, name).not.toMatch(/>undefined\b/);
+    }
+  });
+
+  it.each([
+    ['required-labels', 'labels'],
+    ['pod-exec', 'you may not run commands in it'],
+  ])('opens %s in the playground, with a request that it denies', async (name, message) => {
+    const page = await open(`policies/${name}/`);
+    await page.getByRole('link', { name: 'Open it in the playground' }).click();
+    await page.getByRole('status').getByText('Denied').waitFor();
+
+    expect(await page.getByRole('region', { name: 'Answer' }).textContent()).toMatch(
+      new RegExp(`${name}.*${message}`, 's'),
+    );
+  });
+
+  it.each(['', 'docs/operate/security.html', 'policies/pod-security-baseline/'])(
+    'fits /%s on a phone',
+    async (path) => {
+      const page = await open(path, PHONE);
+
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(PHONE.width);
+    },
+  );
+});
