@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { importSource, root } from './bundle-module.mjs';
 
-const { readLibrary } = await importSource('src/authoring/catalog/library.ts');
+const { readShippedPolicies } = await importSource('src/authoring/catalog/shipped.ts');
 const { policiesPage } = await importSource('src/authoring/catalog/page.ts');
 const built = pathToFileURL(join(root, 'dist/'));
-await writeFile(join(root, 'docs/reference/policies.md'), policiesPage(await readLibrary({ built })));
+await writeFile(join(root, 'docs/reference/policies.md'), policiesPage(await readShippedPolicies({ built })));
 const { cliPage } = await importSource('scripts/cli-page.ts');
 await writeFile(join(root, 'docs/reference/cli.md'), await cliPage());
 const { SCHEMAS } = await importSource('scripts/schemas.ts');

@@ -3,18 +3,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeFragment } from '#apps/console/link.ts';
 import type { Example } from '#apps/console/page/examples.tsx';
-import type { LibraryPolicy } from '#authoring/catalog/library.ts';
 import { exampleTable } from '#authoring/catalog/page.ts';
+import type { ShippedPolicy } from '#authoring/catalog/shipped.ts';
 import { capitalized, codeBlock } from './markdown.ts';
 
 /** The pages by the path of the README that each replaces. */
 export async function policyPages(
   root: string,
-  library: readonly LibraryPolicy[],
+  shipped: readonly ShippedPolicy[],
   examples: readonly Example[],
 ): Promise<Map<string, string>> {
   const pages = new Map<string, string>();
-  for (const policy of library) {
+  for (const policy of shipped) {
     const folder = `policies/${policy.name}`;
     const link = await playgroundLink(policy, examples);
     pages.set(`${folder}/README.md`, policyPage(join(root, folder), policy, link));
@@ -23,7 +23,7 @@ export async function policyPages(
 }
 
 /** A link that opens the policy with the first request of its tests that it denies or changes. */
-async function playgroundLink({ name }: LibraryPolicy, examples: readonly Example[]): Promise<string> {
+async function playgroundLink({ name }: ShippedPolicy, examples: readonly Example[]): Promise<string> {
   const example = examples.find((candidate) => candidate.name === name);
   if (!example?.requests[0]) throw new Error(`policies/${name} has no test that the playground can show`);
 
@@ -33,7 +33,7 @@ async function playgroundLink({ name }: LibraryPolicy, examples: readonly Exampl
   return `<a href="../../playground/index.html#${fragment}" target="_self">Open it in the playground</a>`;
 }
 
-function policyPage(folder: string, policy: LibraryPolicy, playground: string): string {
+function policyPage(folder: string, policy: ShippedPolicy, playground: string): string {
   const { name, readme, category, severity, standards, kubernetes } = policy;
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8').replaceAll('\r\n', '\n');
   const shown = (...files: string[]): string[] =>

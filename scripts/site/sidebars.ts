@@ -1,5 +1,5 @@
 /** The site's sidebars. The README's table of pages gives their order and their names, so there is no second list. */
-import { byCategory, type LibraryPolicy } from '#authoring/catalog/library.ts';
+import { byCategory, type ShippedPolicy } from '#authoring/catalog/shipped.ts';
 import { capitalized } from './markdown.ts';
 
 /** VitePress's `SidebarItem`. */
@@ -11,8 +11,8 @@ interface Item {
 }
 
 /** The sidebars by the path below which each is shown. */
-export function sidebars(readme: string, library: readonly LibraryPolicy[]): Record<string, readonly Item[]> {
-  return { '/policies/': policySidebar(library), '/': manualSidebar(readme) };
+export function sidebars(readme: string, shipped: readonly ShippedPolicy[]): Record<string, readonly Item[]> {
+  return { '/policies/': policySidebar(shipped), '/': manualSidebar(readme) };
 }
 
 /** A group for each row like `| start | [install](docs/start/install.md), … |` below the heading "Manual". */
@@ -29,8 +29,8 @@ function manualSidebar(readme: string): readonly Item[] {
   }));
 }
 
-function policySidebar(library: readonly LibraryPolicy[]): readonly Item[] {
-  const categories = byCategory(library).map(([category, policies]) => ({
+function policySidebar(shipped: readonly ShippedPolicy[]): readonly Item[] {
+  const categories = byCategory(shipped).map(([category, policies]) => ({
     text: category,
     collapsed: true,
     items: policies.map(({ name }) => ({ text: name, link: `/policies/${name}/` })),

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Example } from '#apps/console/page/examples.tsx';
-import { readLibrary } from '#authoring/catalog/library.ts';
+import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import { linkedFiles } from './linked-files.ts';
 import { policyPages } from './policy-pages.ts';
 import { sidebars } from './sidebars.ts';
@@ -31,9 +31,9 @@ export async function site(root: string, examples: readonly Example[], args: str
 }
 
 async function collectPages(root: string, examples: readonly Example[], pages: string): Promise<void> {
-  const library = await readLibrary({ built: pathToFileURL(join(root, 'dist/')) });
-  const files = linkedFiles(root, await policyPages(root, library, examples));
-  files.set('sidebars.json', JSON.stringify(sidebars(readFileSync(join(root, 'README.md'), 'utf8'), library)));
+  const shipped = await readShippedPolicies({ built: pathToFileURL(join(root, 'dist/')) });
+  const files = linkedFiles(root, await policyPages(root, shipped, examples));
+  files.set('sidebars.json', JSON.stringify(sidebars(readFileSync(join(root, 'README.md'), 'utf8'), shipped)));
 
   rmSync(pages, { recursive: true, force: true });
   for (const [path, content] of files) {

@@ -3,7 +3,7 @@
  * that drops a field, a built-in or an aggregated role. The policy alone denies each, or its README names the gap.
  */
 import { describe, expect, it } from 'vitest';
-import { readLibrary } from '#authoring/catalog/library.ts';
+import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import { once } from '#engine/values';
 import { testIo } from '../apps/cli/fake-io.ts';
 import { clusterWith, readmeOf, VALIDATING } from './all-denying.ts';
@@ -349,7 +349,9 @@ describe.for(Object.entries(HARMS))('%s', ([name, ways]) => {
 });
 
 it('each policy against a serious harm is tried', async () => {
-  const serious = (await readLibrary(testIo())).filter(({ severity }) => ['high', 'critical'].includes(severity));
+  const serious = (await readShippedPolicies(testIo())).filter(({ severity }) =>
+    ['high', 'critical'].includes(severity),
+  );
   // Those for signatures need a registry, and test/runtime/images tries them.
   const untried = serious.filter(({ name }) => VALIDATING.includes(name) && !HARMS[name]).map(({ name }) => name);
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
-import { readLibrary } from '#authoring/catalog/library.ts';
+import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import { parseCheckControls, parseControls } from '#authoring/catalog/standards.ts';
 import { admission } from '#authoring/check/checked-admission.ts';
 import { readDocument } from '#authoring/files/read-document.ts';
@@ -19,7 +19,7 @@ import { testIo } from '../apps/cli/fake-io.ts';
 import { load } from './load.ts';
 
 const root = fileURLToPath(new URL('../../policies', import.meta.url));
-const library = await readLibrary(testIo());
+const library = await readShippedPolicies(testIo());
 
 describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
   const folder = join(root, name);

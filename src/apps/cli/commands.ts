@@ -7,8 +7,8 @@ type Commands = Readonly<Record<string, () => Promise<Verb>>>;
 export const TASKS: Readonly<Record<string, Commands>> = {
   'write policies': {
     init: async () => (await import('./fleet/init.ts')).init,
-    catalog: async () => (await import('./library/catalog.ts')).catalog,
-    add: async () => (await import('./library/add.ts')).add,
+    catalog: async () => (await import('./catalog/catalog.ts')).catalog,
+    add: async () => (await import('./catalog/add.ts')).add,
     import: async () => (await import('./migrate/import.ts')).importPolicies,
   },
   'try them': {

@@ -1,4 +1,4 @@
-/** Copies policies of the library into a repository, and compares copies with the library. */
+/** Copies shipped policies into a repository, and compares copies with them. */
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -7,8 +7,8 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import { BINDING, DENY_OFF, FILES, filesOf, OLD_DENY, SETTINGS } from './copy-files.ts';
-import { libraryFolder, readLibrary } from './library.ts';
 import { recordCopy } from './origin.ts';
+import { readShippedPolicies, shippedFolder } from './shipped.ts';
 
 export interface AddOptions {
   readonly names: readonly string[];
@@ -20,14 +20,14 @@ export interface AddOptions {
 export interface Added {
   /** The new folders. None when any exists. */
   readonly added: readonly string[];
-  /** `patch` is a unified diff from the copy to the library, without the user's params; empty when they are equal. */
+  /** `patch` is a unified diff from the copy to the shipped policy, without the user's params; empty when they are equal. */
   readonly existing: readonly { readonly folder: string; readonly patch: string }[];
 }
 
 /** Overwrites nothing. Rejects with `InputError` for an unknown name. */
 export async function addPolicies({ names, to, deny }: AddOptions, io: Io): Promise<Added> {
   await requireShipped(names, io);
-  const copies = [...new Set(names)].map((name) => ({ source: join(libraryFolder(io), name), folder: join(to, name) }));
+  const copies = [...new Set(names)].map((name) => ({ source: join(shippedFolder(io), name), folder: join(to, name) }));
   const existing = await Promise.all(
     copies
       .filter(({ folder }) => existsSync(folder))
@@ -46,7 +46,7 @@ export async function addPolicies({ names, to, deny }: AddOptions, io: Io): Prom
 
 /** Rejects with `InputError` for a name that no shipped policy has. */
 export async function requireShipped(names: readonly string[], io: Io): Promise<void> {
-  const known = (await readLibrary(io)).map(({ name }) => name);
+  const known = (await readShippedPolicies(io)).map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
     const near = nearest(unknown, known);
@@ -59,9 +59,9 @@ export async function requireShipped(names: readonly string[], io: Io): Promise<
 async function changes(folder: string, source: string, deny: boolean): Promise<string> {
   const copy = await filesOf(folder);
   const denies = copy.has(OLD_DENY) || /validationActions:[^:]*Deny/.test(copy.get(BINDING) ?? '');
-  const library = await shipped(source, deny || denies);
+  const shippedFiles = await shipped(source, deny || denies);
   return FILES.map((name) => {
-    const [before, after] = [copy.get(name)?.replaceAll('\r\n', '\n'), library.get(name)];
+    const [before, after] = [copy.get(name)?.replaceAll('\r\n', '\n'), shippedFiles.get(name)];
     if (before === after || (SETTINGS.includes(name) && before !== undefined)) return '';
     const path = (text: string | undefined): string => (text === undefined ? '/dev/null' : join(folder, name));
     return createTwoFilesPatch(path(before), path(after), before ?? '', after ?? '', undefined, undefined, {

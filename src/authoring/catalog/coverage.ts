@@ -1,7 +1,7 @@
-/** How far the policies of a project cover a standard, and which policies of the library would add to it. */
+/** How far the policies of a project cover a standard, and which shipped policies would add to it. */
 import { type CompiledPolicies, type CompiledValidatingPolicy, checksOf } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
-import type { LibraryPolicy } from './library.ts';
+import type { ShippedPolicy } from './shipped.ts';
 import {
   CHECK_CONTROLS_ANNOTATION,
   CONTROLS_ANNOTATION,
@@ -15,7 +15,7 @@ export interface ControlCoverage extends Control {
   /** `elsewhere`: no policy of the project has it, and admission cannot enforce it. */
   readonly status: 'denies' | 'warns' | 'lacks' | 'elsewhere';
   readonly policies: readonly CoveringPolicy[];
-  /** The validating policies of the library that carry the control, and that the project does not have. */
+  /** The shipped validating policies that carry the control, and that the project does not have. */
   readonly available: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export interface ProjectPolicies {
 export function coverageOf(
   standard: Standard,
   project: ProjectPolicies | undefined,
-  library: readonly LibraryPolicy[],
+  shipped: readonly ShippedPolicy[],
 ): { readonly controls: readonly ControlCoverage[]; readonly unknown: readonly string[] } {
   const { validating = [], activeExceptions = [] } = project?.compiled ?? {};
   const unknown: string[] = [];
@@ -59,15 +59,15 @@ export function coverageOf(
         checksOf(policy).includes(check) ? own.unknown : [`it has no check \`${check}\``],
       );
       unknown.push(...[...parsed.unknown, ...slips].map((text) => `${policy.name}: ${text}`));
-      // A copy from a release without the annotation has the library's controls. Its category shows that it is a copy.
+      // A copy from a release without the annotation has the shipped policy's controls. Its category shows that it is a copy.
       const isOldCopy = written === '' && stringAt(manifest, 'metadata', 'annotations', 'postern/category') !== '';
-      const controls = isOldCopy ? library.find(({ name }) => name === policy.name)?.controls : parsed.controls;
+      const controls = isOldCopy ? shipped.find(({ name }) => name === policy.name)?.controls : parsed.controls;
       const exceptions = activeExceptions.filter(({ policies }) => policies.includes(policy.name)).length;
       return { ids: controls?.[standard.id] ?? [], policy: { name: policy.name, ...effectOf(policy), exceptions } };
     });
   const controls = standard.controls.map((control): ControlCoverage => {
     const policies = labelled.filter(({ ids }) => ids.includes(control.id)).map(({ policy }) => policy);
-    const available = carrying(standard, library)
+    const available = carrying(standard, shipped)
       .filter(
         (one) => one.controls[standard.id]?.includes(control.id) && !policies.some(({ name }) => name === one.name),
       )
@@ -96,8 +96,8 @@ function effectOf({
   return { action: denying.length > 0 ? 'denies' : 'warns', isPartial };
 }
 
-function carrying({ id }: Standard, library: readonly LibraryPolicy[]): readonly LibraryPolicy[] {
-  return library.filter(({ kind, controls }) => kind === 'ValidatingAdmissionPolicy' && controls[id]);
+function carrying({ id }: Standard, shipped: readonly ShippedPolicy[]): readonly ShippedPolicy[] {
+  return shipped.filter(({ kind, controls }) => kind === 'ValidatingAdmissionPolicy' && controls[id]);
 }
 
 /** pod-security-restricted denies all that these deny, so beside it they would only repeat its messages. */
@@ -106,9 +106,9 @@ const WITHIN_RESTRICTED: readonly string[] = ['host-namespaces', 'pod-security-b
 /** What `postern add --standard` copies. Those that `needAttestor` reject every image until they have your keys, so they are only named. */
 export function policiesFor(
   standard: Standard,
-  library: readonly LibraryPolicy[],
+  shipped: readonly ShippedPolicy[],
 ): { readonly names: readonly string[]; readonly needAttestor: readonly string[] } {
-  const all = carrying(standard, library).map(({ name }) => name);
+  const all = carrying(standard, shipped).map(({ name }) => name);
   const needAttestor = all.filter((name) => ['image-provenance', 'image-signatures'].includes(name));
   return { names: all.filter((name) => ![...WITHIN_RESTRICTED, ...needAttestor].includes(name)), needAttestor };
 }

@@ -12,7 +12,7 @@ import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, stringAt, valueAt } from '#engine/values';
 import { requireShipped } from './add.ts';
 import { BINDING, DENY_OFF, filesOf, OLD_DENY } from './copy-files.ts';
-import { libraryFolder } from './library.ts';
+import { shippedFolder } from './shipped.ts';
 
 interface Switch {
   readonly folder: string;
@@ -37,10 +37,10 @@ export async function enforcePolicies(names: readonly string[], to: string, io: 
 
 async function planSwitch(name: string, folder: string, io: Io): Promise<Switch> {
   const copy = await filesOf(folder);
-  const library = await filesOf(join(libraryFolder(io), name));
+  const shippedFiles = await filesOf(join(shippedFolder(io), name));
   const path = join(folder, BINDING);
   const current = copy.get(BINDING);
-  const denying = copy.get(DENY_OFF) ?? library.get(DENY_OFF);
+  const denying = copy.get(DENY_OFF) ?? shippedFiles.get(DENY_OFF);
   if (current === undefined)
     throw new InputError(`${path} does not exist; \`postern add ${name} --deny\` copies the policy`);
   if (denying === undefined) return { folder, outcome: 'mutates, and has nothing to deny' };
@@ -51,10 +51,14 @@ async function planSwitch(name: string, folder: string, io: Io): Promise<Switch>
   if (copy.has(OLD_DENY) || (own ? denies(own) : documents.some(denies))) return { folder, outcome: 'denies already' };
   if (!own) throw byHand(path, `it has no binding named \`${name}\``);
 
-  const isUnedited = current === withLineEndsOf(current, library.get(BINDING) ?? '');
+  const isUnedited = current === withLineEndsOf(current, shippedFiles.get(BINDING) ?? '');
   if (isUnedited) return { folder, text: withLineEndsOf(current, denying), outcome: 'denies now' };
 
-  const text = withTargets(documents, { binding: own, base: parse(library.get(BINDING) ?? ''), file: path }, targets);
+  const text = withTargets(
+    documents,
+    { binding: own, base: parse(shippedFiles.get(BINDING) ?? ''), file: path },
+    targets,
+  );
   const warning = documents.filter((document) => document !== own && !denies(document)).map(nameOf);
   const rest = warning.length > 0 ? `; your own bindings still only warn: ${warning.join(', ')}` : '';
   return { folder, text: withLineEndsOf(current, text), outcome: `denies now, with your edits${rest}` };

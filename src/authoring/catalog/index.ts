@@ -1,9 +1,9 @@
 export { addPolicies } from './add.ts';
 export { type ControlCoverage, coverageOf, type ProjectPolicies, policiesFor } from './coverage.ts';
 export { enforcePolicies } from './enforce.ts';
-export { byCategory, readLibrary, shippedPolicy } from './library.ts';
 export { recordCopy } from './origin.ts';
 export { policiesPage } from './page.ts';
+export { byCategory, readShippedPolicies, shippedPolicy } from './shipped.ts';
 export {
   CHECK_CONTROLS_ANNOTATION,
   CONTROLS_ANNOTATION,

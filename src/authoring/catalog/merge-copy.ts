@@ -1,4 +1,4 @@
-/** Merges the changes of the library into the files of one copy, in memory. */
+/** Merges the changes of a release into the files of one copy, in memory. */
 import { parseAllDocuments } from 'yaml';
 import { compileSources, type Merged, mergeText } from '#authoring/files';
 import type { Io } from '#authoring/output';
@@ -13,10 +13,10 @@ export interface Versions {
   readonly shipped: Files;
 }
 
-/** One file that the library has changed, and that the copy lacks the change of. */
+/** One file that a release has changed, and that the copy lacks the change of. */
 export interface Outdated {
   readonly name: string;
-  /** The file of the library that it follows: a `binding.yaml` that denies follows `deny.yaml.off`. */
+  /** The shipped file that it follows: a `binding.yaml` that denies follows `deny.yaml.off`. */
   readonly source: string;
 }
 

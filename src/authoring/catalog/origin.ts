@@ -1,4 +1,4 @@
-/** The shipped files that a copy came from. An update needs them to tell the team's edits from changes of the library. */
+/** The shipped files that a copy came from. An update needs them to tell the team's edits from changes of a release. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -9,7 +9,7 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { changesOf } from './changes.ts';
 import { type Files, filesOf, normalized, POLICY } from './copy-files.ts';
-import { libraryFolder } from './library.ts';
+import { shippedFolder } from './shipped.ts';
 
 /** It is JSON. With that extension, `kubectl apply -f` would read it. */
 const RECORD_FILE = '.origin';
@@ -30,7 +30,7 @@ export interface Origin {
 }
 
 export async function shippedOrigin(name: string, io: Io): Promise<Origin> {
-  return { files: normalized(await filesOf(join(libraryFolder(io), name))), changes: changesOf(name).length };
+  return { files: normalized(await filesOf(join(shippedFolder(io), name))), changes: changesOf(name).length };
 }
 
 /** Rejects with `InputError`. */
@@ -82,7 +82,7 @@ interface Archive {
 }
 
 async function readArchive(release: string, io: Io): Promise<Archive> {
-  const bytes = await readFile(join(libraryFolder(io), `../deploy/policies-${release}.json.gz`));
+  const bytes = await readFile(join(shippedFolder(io), `../deploy/policies-${release}.json.gz`));
   return { release, policies: JSON.parse(gunzipSync(bytes).toString()) };
 }
 

@@ -1,5 +1,5 @@
 /** `docs/reference/policies.md`: what each policy denies, and what to write instead. */
-import { byCategory, type LibraryPolicy } from './library.ts';
+import { byCategory, type ShippedPolicy } from './shipped.ts';
 
 const INTRODUCTION = `# Policies
 
@@ -29,8 +29,8 @@ CIS numbers are those of the CIS Kubernetes Benchmark 1.12. Which policy serves 
 runs it for clusters of any version.
 `;
 
-/** The page of a library. */
-export function policiesPage(policies: readonly LibraryPolicy[]): string {
+/** The page of these policies. */
+export function policiesPage(policies: readonly ShippedPolicy[]): string {
   const categories = byCategory(policies);
   const contents = categories.map(
     ([category, members]) => `| ${category} | ${members.map(({ name }) => `[${name}](#${name})`).join(', ')} |`,
@@ -39,7 +39,7 @@ export function policiesPage(policies: readonly LibraryPolicy[]): string {
   return `${[INTRODUCTION, ['| | |', '|---|---|', ...contents, ''].join('\n'), sections.join('\n\n')].join('\n')}\n`;
 }
 
-function section(policy: LibraryPolicy): string {
+function section(policy: ShippedPolicy): string {
   const { name, severity, standards, kubernetes, readme } = policy;
   return `### ${name}
 
@@ -56,7 +56,7 @@ ${readme.Why}
 }
 
 /** A Markdown table with what the policy denies and what to write instead, or with what it changes. */
-export function exampleTable({ kind, before, after }: LibraryPolicy): string {
+export function exampleTable({ kind, before, after }: ShippedPolicy): string {
   const [left, right] = kind === 'MutatingAdmissionPolicy' ? ['changes', 'into'] : ['denied', 'write instead'];
   return `| ${left} | ${right} |\n|---|---|\n| ${code(before)} | ${code(after)} |`;
 }

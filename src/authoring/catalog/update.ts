@@ -1,5 +1,5 @@
 /**
- * Brings the changes of the library into a team's copies. A copy gets all of them or none, since its tests and bindings
+ * Brings the changes of a release into a team's copies. A copy gets all of them or none, since its tests and bindings
  * must fit its policy. A run that was killed can be repeated.
  */
 import { existsSync } from 'node:fs';
@@ -11,9 +11,9 @@ import { InputError } from '#engine/diagnostics';
 import { requireShipped } from './add.ts';
 import { changesOf, changesText } from './changes.ts';
 import { FILES, type Files, filesOf, normalized, OLD_DENY, POLICY } from './copy-files.ts';
-import { readLibrary } from './library.ts';
 import { mergeFile, type Outdated, outdatedFiles, type Versions } from './merge-copy.ts';
 import { type Origin, originFinder, shippedOrigin, writeOrigin } from './origin.ts';
+import { readShippedPolicies } from './shipped.ts';
 
 export interface Updated {
   readonly folder: string;
@@ -35,7 +35,7 @@ interface Copy {
 
 /** The names of the shipped policies that have a folder in `to`. Rejects with `InputError`. */
 export async function copiedPolicies(to: string, io: Io): Promise<readonly string[]> {
-  return (await readLibrary(io)).map(({ name }) => name).filter((name) => existsSync(join(to, name, POLICY)));
+  return (await readShippedPolicies(io)).map(({ name }) => name).filter((name) => existsSync(join(to, name, POLICY)));
 }
 
 /** Those of them that `updatePolicies` would change. Rejects with `InputError`. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
-import { coverageOf, policiesFor, readLibrary, STANDARDS } from '#authoring/catalog';
+import { coverageOf, policiesFor, readShippedPolicies, STANDARDS } from '#authoring/catalog';
 import { exception, policy } from '../../fleet/operations/manifests.ts';
 import { testIo } from './fake-io.ts';
 
@@ -18,7 +18,7 @@ const add = (...args) => run('add', '--to', at('policies'), ...args);
 const catalog = (...args) => run('catalog', '--project', folder, '--standard', ...args);
 const controls = async (...args) =>
   Object.fromEntries(JSON.parse((await catalog(...args, '-o', 'json')).out).controls.map((one) => [one.id, one]));
-const library = await readLibrary(testIo());
+const library = await readShippedPolicies(testIo());
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'postern-standards-'));

@@ -6,7 +6,7 @@ import { InputError } from '#engine/diagnostics';
 import type { Finding } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 
-/** Only warnings. There are none from the copy of the command in a project, which comes without the library. */
+/** Only warnings. There are none from the copy of the command in a project, which comes without the shipped policies. */
 export async function policyUpdates({ policies }: Project, io: Io): Promise<readonly Finding[]> {
   if (!(await hasPackage(io))) return [];
 

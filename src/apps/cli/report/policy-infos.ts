@@ -32,7 +32,7 @@ export async function policyInfos({ policies, help }: Project, io: Io): Promise<
       const name = stringAt(policy, 'metadata', 'name');
       const annotation = (key: string): string => stringAt(policy, 'metadata', 'annotations', key);
       const { controls } = parseControls(annotation(CONTROLS_ANNOTATION));
-      // A copy from a release without this annotation has that of the library. Its category shows that it is a copy.
+      // A copy from a release without this annotation has that of the shipped policy. Its category shows that it is a copy.
       const isOldCopy = annotation(CHECK_CONTROLS_ANNOTATION) === '' && annotation('postern/category') !== '';
       const labelled = isOldCopy ? await shippedPolicy(name, io) : policy;
       const ofChecks = parseCheckControls(stringAt(labelled, 'metadata', 'annotations', CHECK_CONTROLS_ANNOTATION));

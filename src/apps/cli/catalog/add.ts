@@ -7,7 +7,7 @@ import {
   copiedPolicies,
   enforcePolicies,
   policiesFor,
-  readLibrary,
+  readShippedPolicies,
   STANDARDS,
   standardNamed,
   updatePolicies,
@@ -83,7 +83,7 @@ export const add: Verb = defineVerb({
 
 async function enforce(named: readonly string[], standard: string | undefined, to: string, io: Io): Promise<ExitCode> {
   const { names = [], needAttestor = [] } =
-    standard === undefined ? {} : policiesFor(standardNamed(standard), await readLibrary(io));
+    standard === undefined ? {} : policiesFor(standardNamed(standard), await readShippedPolicies(io));
   const copied = [...names, ...needAttestor].filter((name) => existsSync(join(to, name)));
   if (named.length + copied.length === 0)
     throw new InputError(
@@ -119,13 +119,13 @@ async function copiedFor(standard: string | undefined, to: string, io: Io): Prom
   const copied = await copiedPolicies(to, io);
   if (standard === undefined) return copied;
 
-  const { names, needAttestor } = policiesFor(standardNamed(standard), await readLibrary(io));
+  const { names, needAttestor } = policiesFor(standardNamed(standard), await readShippedPolicies(io));
   return copied.filter((name) => [...names, ...needAttestor].includes(name));
 }
 
 /** The policies for a standard that the folder `to` lacks. Says on standard error what is left out. */
 async function missingFor(standard: string, to: string, io: Io): Promise<readonly string[]> {
-  const { names, needAttestor } = policiesFor(standardNamed(standard), await readLibrary(io));
+  const { names, needAttestor } = policiesFor(standardNamed(standard), await readShippedPolicies(io));
   const isThere = (name: string): boolean => existsSync(join(to, name));
   const [kept, optional] = [names.filter(isThere), needAttestor.filter((name) => !isThere(name))];
   if (kept.length > 0) io.err(`already there, and not changed: ${kept.join(', ')}\n`);

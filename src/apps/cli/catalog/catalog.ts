@@ -1,6 +1,6 @@
 /** `postern catalog`: lists the policies that ship with postern. */
 
-import { byCategory, policiesPage, readLibrary, STANDARDS, standardNamed } from '#authoring/catalog';
+import { byCategory, policiesPage, readShippedPolicies, STANDARDS, standardNamed } from '#authoring/catalog';
 import { COLUMNS, type ExitCode, paint, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { CLUSTER_FLAG } from '../cluster-flag.ts';
@@ -38,7 +38,7 @@ export const catalog: Verb = defineVerb({
     }
     if (args.text('cluster') !== undefined) throw new InputError('--cluster needs --standard');
     const words = args.paths.map((word) => word.toLowerCase());
-    const policies = (await readLibrary(io)).filter((policy) => {
+    const policies = (await readShippedPolicies(io)).filter((policy) => {
       const text = JSON.stringify({ ...policy, controls: undefined }).toLowerCase();
       return words.every((word) => text.includes(word));
     });

@@ -7,7 +7,7 @@ import type { Io } from '#authoring/output';
 import { type Json, stringAt } from '#engine/values';
 import { type Controls, controlsText, parseControls } from './standards.ts';
 
-export interface LibraryPolicy {
+export interface ShippedPolicy {
   readonly name: string;
   readonly kind: string;
   readonly category: string;
@@ -30,25 +30,25 @@ const README_LINES = ['What', 'Why', 'Set', 'Exceptions'] as const;
 type ReadmeLine = (typeof README_LINES)[number];
 
 /** The folder of the policies beside the built command. */
-export function libraryFolder(io: Io): string {
+export function shippedFolder(io: Io): string {
   return fileURLToPath(new URL('../policies', io.built));
 }
 
 /** Reads all policies, by name. Throws `InputError` when the command was copied without them. */
-export async function readLibrary(io: Pick<Io, 'built'>): Promise<readonly LibraryPolicy[]> {
-  const folder = join(await packageFolder(io, 'the policy library'), 'policies');
+export async function readShippedPolicies(io: Pick<Io, 'built'>): Promise<readonly ShippedPolicy[]> {
+  const folder = join(await packageFolder(io, 'the shipped policies'), 'policies');
   const names = await readdir(folder);
   return Promise.all(names.sort().map((name) => readPolicy(folder, name)));
 }
 
 /** The manifest of the shipped policy of a name; `undefined` if there is none. */
 export async function shippedPolicy(name: string, io: Io): Promise<Json | undefined> {
-  const path = join(libraryFolder(io), basename(name), 'policy.yaml');
+  const path = join(shippedFolder(io), basename(name), 'policy.yaml');
   const text = await readFile(path, 'utf8').catch(() => undefined);
   return text === undefined ? undefined : readDocument(path, text);
 }
 
-async function readPolicy(folder: string, name: string): Promise<LibraryPolicy> {
+async function readPolicy(folder: string, name: string): Promise<ShippedPolicy> {
   const path = join(folder, name, 'policy.yaml');
   const policy = readDocument(path, await readFile(path, 'utf8'));
   const readme = await readFile(join(folder, name, 'README.md'), 'utf8');
@@ -71,8 +71,8 @@ async function readPolicy(folder: string, name: string): Promise<LibraryPolicy> 
 
 /** The policies of each category, both by name. */
 export function byCategory(
-  policies: readonly LibraryPolicy[],
-): readonly (readonly [string, readonly LibraryPolicy[]])[] {
+  policies: readonly ShippedPolicy[],
+): readonly (readonly [string, readonly ShippedPolicy[]])[] {
   const categories = [...new Set(policies.map(({ category }) => category))].sort();
   return categories.map((category) => [category, policies.filter((policy) => policy.category === category)]);
 }

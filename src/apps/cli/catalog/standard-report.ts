@@ -1,5 +1,11 @@
 /** `postern catalog --standard`: which controls the project denies, warns about or lacks. */
-import { type ControlCoverage, coverageOf, type ProjectPolicies, readLibrary, type Standard } from '#authoring/catalog';
+import {
+  type ControlCoverage,
+  coverageOf,
+  type ProjectPolicies,
+  readShippedPolicies,
+  type Standard,
+} from '#authoring/catalog';
 import { readPolicies } from '#authoring/check';
 import { type Io, paint, plural, wrap } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -25,7 +31,7 @@ export async function reportStandard(
 ): Promise<void> {
   const output = args.text('output') ?? 'text';
   if (output === 'markdown') throw new InputError('--standard has the formats text and json');
-  const { controls, unknown } = coverageOf(standard, await projectPolicies(args, io), await readLibrary(io));
+  const { controls, unknown } = coverageOf(standard, await projectPolicies(args, io), await readShippedPolicies(io));
   for (const line of unknown) io.err(`${line}\n`);
   const { id, title, scope } = standard;
   if (output === 'json') {
@@ -65,7 +71,7 @@ function detailOf({ status, policies, available, elsewhere }: ControlCoverage): 
 
 async function projectPolicies(args: Arguments<'cluster' | 'project'>, io: Io): Promise<ProjectPolicies | undefined> {
   if (args.text('project') === undefined && !(await findProject(undefined))) {
-    io.err('postern.yaml was not found, so this shows only the policies of the library\n');
+    io.err('postern.yaml was not found, so this shows only the shipped policies\n');
     return undefined;
   }
   const view = await viewRequest(args, io);
