@@ -94,13 +94,35 @@ it('the sources and the manual name earlier releases by version or store format,
   expect(matchesIn(pattern, 'src', 'docs', 'README.md', 'CHANGELOG.md')).toEqual(['store format']);
 });
 
-it('the README leads to every page', () => {
+// The site's sidebar is made from this table.
+it("the README's table leads to every page", () => {
+  const [, table] = textOf('README.md').split('\n## Manual\n');
   const pages = PAGES.filter((page) => page.startsWith('docs/') && !page.includes('/adr/'));
-  expect(pages.filter((page) => !textOf('README.md').includes(`(${page})`))).toEqual([]);
+  expect(pages.filter((page) => !table.includes(`(${page})`))).toEqual([]);
 });
 
 it("the README's example policy is that of the tutorial", () => {
-  expect(textOf('docs/start/tutorial.md')).toContain(textOf('examples/policies/no-host-network.yaml'));
+  for (const page of ['README.md', 'docs/start/tutorial.md'])
+    expect(textOf(page)).toContain(textOf('examples/policies/no-host-network.yaml'));
+});
+
+it('the glossary has each term once, in the order of the alphabet', () => {
+  const lists = textOf('docs/reference/glossary.md')
+    .split(/^## .*/m)
+    .slice(1)
+    .map((section) => section.match(/(?<=^### ).+/gm));
+
+  expect(lists).toEqual(lists.map((terms) => terms.toSorted()));
+  expect([...new Set(lists.flat())]).toEqual(lists.flat());
+});
+
+it.each([
+  // Stored fields keep the older name, as in `backstop: true`, and so does the JSON field `backstopDue`.
+  ['native copy', /\b(?:a|the|no|native) backstop|(?<=[a-z])Backstop|\bbackstop(?!Due)[A-Z]/],
+  ['shipped polic', /policy library|library polic|LibraryPolicy/],
+])('the manual and the sources say "%s…", and use no other name', (term, others) => {
+  const pattern = new RegExp(`${term}|${others.source}`, 'g');
+  expect(matchesIn(pattern, 'src', 'docs', 'policies', 'README.md')).toEqual([term]);
 });
 
 it.each([
