@@ -37,9 +37,7 @@ function policyPage(folder: string, policy: ShippedPolicy, playground: string): 
   const { name, readme, category, severity, standards, kubernetes } = policy;
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8').replaceAll('\r\n', '\n');
   const shown = (...files: string[]): string[] =>
-    files
-      .filter((file) => existsSync(join(folder, file)))
-      .flatMap((file) => [`\`${file}\``, codeBlock('yaml', read(file))]);
+    files.filter((file) => existsSync(join(folder, file))).map((file) => codeBlock('yaml', `# ${file}\n${read(file)}`));
 
   // The README's last item says how to enforce or stop the policy. Sections of its own can follow.
   const [, lastTitle, lastText = '', sections = ''] =

@@ -35,5 +35,9 @@ function policySidebar(shipped: readonly ShippedPolicy[]): readonly Item[] {
     collapsed: true,
     items: policies.map(({ name }) => ({ text: name, link: `/policies/${name}/` })),
   }));
-  return [{ text: 'All shipped policies', link: '/docs/reference/policies' }, ...categories];
+  return [
+    { text: 'Back to the manual', link: '/' },
+    { text: 'All shipped policies', link: '/docs/reference/policies' },
+    ...categories,
+  ];
 }

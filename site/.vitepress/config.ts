@@ -43,19 +43,18 @@ export default defineConfig({
       { text: 'Recipes', link: '/docs/guides/recipes' },
       { text: 'Policies', link: '/docs/reference/policies' },
       { text: 'Playground', link: '/playground/index.html', target: '_self' },
+      ...(GITHUB_REPOSITORY ? [{ text: 'GitHub', link: `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}` }] : []),
     ],
     sidebar,
     outline: [2, 3],
     search: {
       provider: 'local',
       options: {
-        detailedView: true,
         // A hit has all the words, as users expect of a search.
         miniSearch: { searchOptions: { combineWith: 'AND' } },
         // The source of the shipped policies would match almost every field name of Kubernetes.
         _render: (text, page, markdown) => markdown.render(text.replace(/^## Source\n[\s\S]*/m, ''), page),
       },
     },
-    socialLinks: GITHUB_REPOSITORY ? [{ icon: 'github', link: `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}` }] : [],
   },
 });
