@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeFragment } from '#apps/console/link.ts';
-import type { Example } from '#apps/console/page/examples.tsx';
 import { exampleTable } from '#authoring/catalog/page.ts';
 import type { ShippedPolicy } from '#authoring/catalog/shipped.ts';
+import type { Example } from '../../src/apps/console/page/examples.tsx';
 import { capitalized, codeBlock } from './markdown.ts';
 
 /** The pages by the path of the README that each replaces. */

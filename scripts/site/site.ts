@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import type { Example } from '#apps/console/page/examples.tsx';
 import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
+import type { Example } from '../../src/apps/console/page/examples.tsx';
 import { linkedFiles } from './linked-files.ts';
 import { policyPages } from './policy-pages.ts';
 import { sidebars } from './sidebars.ts';
