@@ -22,6 +22,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, Program>>>> = {
     images: { file: 'test/bench/images.ts', about: 'reviews that verify signatures' },
     lookups: { file: 'test/bench/lookups.ts', about: 'reviews that look up other objects' },
     prefilter: { file: 'test/bench/prefilter.ts', about: "the API server's CPU time to compile it" },
+    review: { file: 'test/bench/review.ts', about: 'the CPU time of a review, beside a webhook that does nothing' },
     runtime: { file: 'test/bench/runtime.ts', about: 'bursts, reads of the store, memory and cost' },
     sender: { file: 'test/bench/sender.ts', about: "the sender's memory, with many Pods under a look-up and an audit" },
     start: { file: 'test/bench/start.ts', about: 'the CPU time that the command needs to start' },

@@ -43,12 +43,14 @@ export async function startScript(name: string): Promise<Webhook> {
   };
 }
 
-/** A built function with one cluster. */
+/** A built function with one cluster. `nodeBuild` is the folder of another build of the Node server. */
 export async function startPostern(
   platform: 'node' | 'worker' | 'lambda',
   compiled: CompiledPolicies,
+  nodeBuild?: string,
 ): Promise<Webhook> {
-  const start = { node: startNode, worker: startWorker, lambda: startLambda }[platform];
+  const node: typeof startNode = (settings) => startNode(settings, nodeBuild);
+  const start = { node, worker: startWorker, lambda: startLambda }[platform];
   const { store, listening, stop } = await start(SETTINGS);
   await fill(store, compiled);
   const { port, certificate, pid } = listening;

@@ -17,6 +17,7 @@ const RUNS = [
   ['images', /five new images .* 35 requests/],
   ['lookups', /'denied of 200': 200.*'denied of 16': 16/s],
   ['prefilter', /a new Pod \| \d/],
+  ['review', /dist +\d+ µs +\d/],
   ['runtime burst 0', /│ true +│ 0 /],
   ['runtime cost', /'lambda'/],
   ['runtime plateau', /│ 800 /],

@@ -99,12 +99,8 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
 
   const { result, snapshot, ...use } = await bySnapshot(question);
   const answer = encodeAnswer(input, review, result);
-  return {
-    ...answer,
-    ...writer,
-    ...use,
-    ...(snapshot && answer.subject && { subject: { ...answer.subject, snapshot } }),
-  };
+  if (snapshot && answer.subject) Object.assign(answer.subject, { snapshot });
+  return Object.assign(answer, writer, use);
 }
 
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {

@@ -84,14 +84,16 @@ export function deferringAnswerer(): (question: ReviewQuestion, fetched: Fetched
   });
   return (question, fetched) => {
     const { source, images: cache } = question;
+    const onNeeds = ({ images, objects }: Needs): void => {
+      const needs = { ...(images && { images }), ...(objects && fetched.objects && { objects }) };
+      if (needs.images || needs.objects) throw Object.assign(new Deferral(), { needs });
+    };
+
     return answerReview({
+      onNeeds,
       ...question,
       ...(source && fetched.objects && { source: withObjects(source, fetched.objects) }),
       images: cache && { known: (need) => fetched.images.get(need.key) ?? cache.known(need) },
-      onNeeds({ images, objects }) {
-        const needs = { ...(images && { images }), ...(objects && fetched.objects && { objects }) };
-        if (needs.images || needs.objects) throw Object.assign(new Deferral(), { needs });
-      },
     }).catch((error: unknown) => (error instanceof Deferral ? { deferred: error.needs } : Promise.reject(error)));
   };
 }

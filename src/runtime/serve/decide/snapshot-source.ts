@@ -72,7 +72,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     // The engine uses a namespace at hand also where it does not need one, and would not say so.
     atHand: (namespace) =>
       snapshot && hasCurrentNamespaces
-        ? { ...atHandIn(snapshot, namespace), onNamespaceRead: onCurrentRead }
+        ? { onNamespaceRead: onCurrentRead, ...atHandIn(snapshot, namespace) }
         : NO_FACTS,
 
     async answer(needs, request) {
