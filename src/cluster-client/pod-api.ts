@@ -16,7 +16,8 @@ const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 const TIMEOUT_MS = 60_000;
 
 export interface ApiRequest {
-  /** With a body it is a POST. */
+  /** By default a request with a body is a POST. A PATCH is a server-side apply. */
+  readonly method?: 'PATCH' | 'DELETE';
   readonly body?: string;
   /** The time until the whole answer must have arrived, not only its headers. */
   readonly timeoutMs?: number;
@@ -49,7 +50,10 @@ export function podApi(env: ClientIo['env']): PodApi | undefined {
   const folder = env['POSTERN_SERVICE_ACCOUNT_DIR'] || ACCOUNT_FOLDER;
   // With NODE_USE_ENV_PROXY, the global agent would send these requests to a proxy. The options are those of that agent.
   const agent = new Agent({ keepAlive: true, timeout: 5_000 });
-  const send: PodApi = async (path, { body, timeoutMs = TIMEOUT_MS, signal } = {}) => {
+  const send: PodApi = async (
+    path,
+    { body, method = body === undefined ? 'GET' : 'POST', timeoutMs = TIMEOUT_MS, signal } = {},
+  ) => {
     // The kubelet replaces the token before it expires, so each request reads it again.
     const read = (file: string): Promise<string> => readFile(join(folder, file), 'utf8');
     const [token, certificate] = await Promise.all([read('token'), read('ca.crt')]);
@@ -57,9 +61,10 @@ export function podApi(env: ClientIo['env']): PodApi | undefined {
       accept: 'application/json',
       authorization: `Bearer ${token.trim()}`,
       'user-agent': 'postern',
-      ...(body !== undefined && { 'content-type': 'application/json' }),
+      ...(body !== undefined && {
+        'content-type': method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json',
+      }),
     };
-    const method = body === undefined ? 'GET' : 'POST';
     return openResponse(`${server}${path}`, { method, headers, body, certificate, agent, timeoutMs, signal });
   };
   return (path, options) => send(path, options).catch(throwUnreachable);
@@ -95,7 +100,7 @@ interface Exchange {
 }
 
 /**
- * A request that changes nothing, with its whole response. As in client-go, it is repeated after a broken connection,
+ * A request that is safe to repeat, with its whole response. As in client-go, it is repeated after a broken connection,
  * and after a status that comes with `Retry-After`. Rejects with `ClusterError`.
  */
 export function exchange(api: PodApi, path: string, options: ApiRequest = {}): Promise<Exchange> {
@@ -119,7 +124,7 @@ export async function readBody(api: PodApi, path: string, options?: ApiRequest):
   return result.text;
 }
 
-function statusError(path: string, { response, text }: Exchange): StatusError {
+export function statusError(path: string, { response, text }: Exchange): StatusError {
   const retryAfterMs = parseRetryAfter(response.headers['retry-after']);
   return new StatusError(response.statusCode ?? 0, path, stringAt(objectIn(text), 'message'), retryAfterMs);
 }

@@ -1,4 +1,4 @@
-/** The cluster that a Pod runs in, without kubectl. It can do what a sender needs: read, and make dry runs. */
+/** The cluster that a Pod runs in, without kubectl. It can do what a sender needs: read, make dry runs, and write its reports. */
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, stringAt, stringifyJson } from '#engine/values';
 import { collectionPath } from '#runtime/facts';
@@ -9,6 +9,7 @@ import { keptObjects, pageOf, pagesOf, type ReadText } from './listing.ts';
 import { exchange, objectIn, type PodApi, readBody } from './pod-api.ts';
 import { discoverInPod, pathOf } from './pod-discovery.ts';
 import { eventsSince } from './pod-watch.ts';
+import { applyInPod, deleteInPod } from './pod-write.ts';
 
 /** RFC 7234: `299 - "text"`, where a backslash escapes the next character. */
 const WARNING = /^\d{3} \S+ "((?:[^"\\]|\\.)*)"/;
@@ -21,7 +22,7 @@ export function podClient(api: PodApi): ClusterClient {
   const listOne = async (query: Query): Promise<readonly JsonObject[]> =>
     keptObjects(read, await pathOf(api, query), query);
   const unsupported = (): Promise<never> =>
-    Promise.reject(new ClusterError('other', 'this needs kubectl and a context: a Pod only reads its cluster'));
+    Promise.reject(new ClusterError('other', 'this needs kubectl and a context'));
   return {
     async info() {
       const version = objectIn(await read('/version'));
@@ -39,10 +40,10 @@ export function podClient(api: PodApi): ClusterClient {
     },
     dryRun: (object) => dryRun(api, object).catch(({ message }: Error) => ({ isAdmitted: false, text: message })),
     watch: (query, onChange, signal) => watch(api, query, onChange, signal),
+    apply: (objects) => applyInPod(api, objects),
+    delete: (references) => deleteInPod(api, references),
     get: unsupported,
-    apply: unsupported,
     checkRights: unsupported,
-    delete: unsupported,
     endpoint: unsupported,
     credentials: unsupported,
   };

@@ -13,7 +13,7 @@ const BEAT_MS = 10_000;
 export function startHeartbeat(
   io: Io,
   { everyMs, signal }: { readonly everyMs: number; readonly signal: AbortSignal },
-): (job: keyof typeof LONGEST_TURN_MS) => void {
+): (job: string) => void {
   const file = io.env['POSTERN_HEARTBEAT_FILE'];
   if (!file) return () => undefined;
   const startedAt = performance.now();

@@ -7,6 +7,7 @@ import type { Sent } from '#fleet/operations/facts/send.ts';
 import type { Fleet } from '#fleet/operations/fleet.ts';
 import { WEBHOOK_RESOURCES } from '#fleet/operations/objects/installed.ts';
 import { queriesOf } from '#snapshots';
+import type { ReportsOptions } from './keep-reports.ts';
 import { keepWatching } from './keep-watching.ts';
 import { pausesAfter } from './pauses.ts';
 import { createProber, type ProberOptions } from './prober.ts';
@@ -30,7 +31,7 @@ interface Watched {
   readonly isUnsettled?: boolean;
 }
 
-interface AuditOptions extends WatchOptions<Audit | undefined> {
+interface AuditOptions extends WatchOptions<Audit | undefined>, Pick<ReportsOptions, 'onReports'> {
   /** Called after each turn, with why the cluster is not being audited, if it is not. */
   readonly onFailure?: (failure: AuditFailure | undefined) => void;
   /** As for `createAuditor`. */

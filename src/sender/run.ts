@@ -19,6 +19,7 @@ export interface SenderRun extends SenderTarget {
   onSnapshot(result: Sent | Error): void;
   onProbe(result: SentProbe | undefined | Error): void;
   onAudit(result: Audit | undefined | Error): void;
+  onReports(failure: string | undefined): void;
 }
 
 /** How often the settings are read. The kubelet takes up to a minute to update a volume. */
@@ -52,7 +53,8 @@ async function nextSession(
 ): Promise<Session | undefined> {
   while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
     try {
-      const isWorking = Object.keys(readiness.failures()).length === 0;
+      // Reports go to the cluster, so their failure says nothing about the key.
+      const isWorking = Object.keys(readiness.failures()).every((job) => job === 'reports');
       const settings = await readSenderSettings(run, io, { key: current.key, isWorking });
       if (settings.id === current.id) continue;
       const fleet = await settings.open();
@@ -97,6 +99,10 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
       ...options,
       maxFactsBytes: api && factsBudget(),
       onResult: run.onAudit,
+      onReports(failure) {
+        run.onReports(failure);
+        readiness.note('reports', failure, true);
+      },
       onFailure: (failure) => readiness.note('audit', failure?.message, failure?.lacksOnlyRights),
     }),
   ]);

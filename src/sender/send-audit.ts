@@ -1,12 +1,13 @@
 /** The sender's side: audits its own cluster when that is due, and stores the findings, and its inventory if it has one. */
 
-import { storedRules } from '#authoring/check';
+import { policyClasses, storedRules } from '#authoring/check';
 import { timeSince } from '#engine/values';
 import { auditViews, type EnforcedView, policiesIn } from '#fleet/operations/audit/audit-views.ts';
 import { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from '#fleet/operations/audit/document.ts';
 import { firstEndOfExceptions, type Gap } from '#fleet/operations/audit/findings.ts';
 import { nextHistory } from '#fleet/operations/audit/history.ts';
 import { auditReader } from '#fleet/operations/audit/reader.ts';
+import { reportAccessOf } from '#fleet/operations/audit/report-rights.ts';
 import { isInAuditRole } from '#fleet/operations/audit/rights.ts';
 import { scanCluster } from '#fleet/operations/audit/scan.ts';
 import { readSurroundings, withShadowGaps } from '#fleet/operations/audit/surroundings.ts';
@@ -19,6 +20,7 @@ import { auditKey, type Channel, type Cluster, canonicalJson } from '#runtime/bu
 import { backoffMs } from '#runtime/retry';
 import { keptBy } from './audit-exclusions.ts';
 import { requireOwnCluster } from './identity.ts';
+import { createReportKeeper, type ReportKeeper, type ReportsOptions } from './keep-reports.ts';
 import { sendInventory } from './send-inventory.ts';
 
 /**
@@ -37,7 +39,7 @@ export interface AuditFailure {
   readonly lacksOnlyRights?: true;
 }
 
-interface AuditorOptions {
+interface AuditorOptions extends Pick<ReportsOptions, 'onReports'> {
   readonly context?: string | undefined;
   readonly signal?: AbortSignal;
   /** The most bytes of JSON that the facts of an audit may have. */
@@ -51,12 +53,12 @@ interface AuditorOptions {
 /**
  * Each call of the result audits the cluster if that is due: at first, after a new revision, when an exception ends, and each hour. It
  * resolves to `undefined` otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
- * all, and with `StoreError` or `BundleError`. The stored audit then stays, and grows old.
+ * all, and with `StoreError` or `BundleError`. The stored audit then stays, and grows old. Each call also keeps the cluster's reports.
  */
 export function createAuditor(
   fleet: Fleet,
   name: string,
-  { context, signal, maxFactsBytes, onOutcome, onRetry }: AuditorOptions = {},
+  { context, signal, maxFactsBytes, onOutcome, onRetry, onReports }: AuditorOptions = {},
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
   let exceptedUntil = Number.POSITIVE_INFINITY;
@@ -67,8 +69,10 @@ export function createAuditor(
     pauseMs = Math.min(backoffMs(backoff, last.failures), AUDIT_INTERVAL_MS);
     onRetry?.(last.at + pauseMs);
   };
-  return async () => {
-    const cluster = await existingCluster(fleet.store, name);
+  const reports = createReportKeeper({ now: fleet.now, signal, onReports });
+  const contextIn = (cluster: Cluster): string => context ?? contextOf(fleet.project, name, cluster);
+
+  const auditIfDue = async (cluster: Cluster): Promise<Audit | undefined> => {
     const connection = connectionOf(name, cluster);
     if (!isAudited(connection)) return void onOutcome?.(undefined);
     const { channel } = await existingChannel(fleet.store, cluster.channel);
@@ -81,6 +85,7 @@ export function createAuditor(
       connection.inventory,
       connection.inventoryFields,
       connection.auditExcludes,
+      connection.reports,
     ]);
     const isLate = timeSince(last.at, fleet.now()) >= pauseMs;
     const isDue = inputs !== last.inputs || isLate || fleet.now() >= exceptedUntil;
@@ -90,7 +95,8 @@ export function createAuditor(
     last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
     // An archive of its own, or the sender would keep every bundle that it has ever read.
     const own = { ...fleet, archive: createArchive(fleet.store) };
-    const audit = await sendAudit(own, name, cluster, channel, context ?? contextOf(fleet.project, name, cluster), {
+    const audit = await sendAudit(own, name, cluster, channel, contextIn(cluster), {
+      reports,
       signal,
       maxFactsBytes,
     }).catch((error: Error) => {
@@ -108,6 +114,16 @@ export function createAuditor(
     if (audit) exceptedUntil = firstEndOfExceptions(audit.time, audit.findings);
     return audit;
   };
+
+  return async () => {
+    const cluster = await existingCluster(fleet.store, name);
+    const { reports: isOn, record } = connectionOf(name, cluster);
+    try {
+      return await auditIfDue(cluster);
+    } finally {
+      await reports.turn(fleet.cluster(contextIn(cluster)), reportAccessOf(isOn, record.rights));
+    }
+  };
 }
 
 async function sendAudit(
@@ -116,7 +132,15 @@ async function sendAudit(
   cluster: Cluster,
   channel: Channel,
   context: string,
-  { signal, maxFactsBytes }: { readonly signal: AbortSignal | undefined; readonly maxFactsBytes: number | undefined },
+  {
+    reports,
+    signal,
+    maxFactsBytes,
+  }: {
+    readonly reports: ReportKeeper;
+    readonly signal: AbortSignal | undefined;
+    readonly maxFactsBytes: number | undefined;
+  },
 ): Promise<Audit | undefined> {
   const { store, now } = fleet;
   await requireOwnCluster(fleet, name, cluster, fleet.cluster(context));
@@ -129,6 +153,7 @@ async function sendAudit(
     inventory,
     inventoryFields: fields = [],
     auditExcludes: excludes,
+    reports: hasReports,
   } = connectionOf(name, cluster);
   const views = auditViews(name, cluster, channel);
   const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
@@ -180,6 +205,7 @@ async function sendAudit(
     history: trend,
   };
   await storeAudit(store, name, audit, etag);
+  if (hasReports) reports.note(audit, policyClasses({ compiled: present }));
   if (inventory)
     await sendInventory(fleet, name, { reader, sets, kubernetes: version.kubernetes, provider, fields, signal });
   return audit;

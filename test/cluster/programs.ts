@@ -123,8 +123,7 @@ export async function moduleProgram(
   say: (text: string) => void,
 ): Promise<string | undefined> {
   try {
-    const { stdout } = await go(['mod', 'download', '-json', module]);
-    const { Dir: source } = JSON.parse(stdout) as { readonly Dir: string };
+    const source = await moduleFolder(module);
     const target = join(programs, program);
     if (!existsSync(target)) {
       say(`building ${program}`);
@@ -135,6 +134,12 @@ export async function moduleProgram(
     if (!lacksGo(error)) throw error;
     return missing(`Go, which builds ${program}`);
   }
+}
+
+/** The folder with the files of a Go module, like `example.com/module@v1.2.3`. Rejects without Go. */
+export async function moduleFolder(module: string): Promise<string> {
+  const { stdout } = await go(['mod', 'download', '-json', module]);
+  return (JSON.parse(stdout) as { readonly Dir: string }).Dir;
 }
 
 function lacksGo(error: unknown): boolean {

@@ -31,7 +31,9 @@ export {
 } from './log-line.ts';
 export { MISSING_FACTS } from './missing-facts.ts';
 export { meantPath } from './misspelt-path.ts';
+export { reportEntry } from './open-reports.ts';
 export { checkOutage, findRefusals, type OutageOptions, printFleetOutage } from './outage.ts';
+export { type PolicyClasses, policyClasses } from './policy-classes.ts';
 export { printManifests } from './print-manifests.ts';
 export { readPolicies } from './read-policies.ts';
 export { withRegistries } from './registries.ts';

@@ -1,5 +1,5 @@
 /** The severity and category of policies, by which reports are filtered. They change no verdict. */
-import type { PolicyClass } from '#engine/policy';
+import type { CompiledPolicies, PolicyClass } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
 /** By the name of the policy. Of a mutating and a validating policy with one name, the validating one makes the findings. */
@@ -14,4 +14,14 @@ export function classesIn(objects: readonly JsonObject[]): ReadonlyMap<string, P
       return [stringAt(policy, 'metadata', 'name'), { ...(severity && { severity }), ...(category && { category }) }];
     }),
   );
+}
+
+/** Gives each validating policy the class that its manifest among `objects` has. */
+export function withClasses(compiled: CompiledPolicies, objects: readonly JsonObject[]): CompiledPolicies {
+  const classes = classesIn(objects);
+  const validating = compiled.validating.map((policy) => {
+    const found = classes.get(policy.name) ?? {};
+    return Object.keys(found).length > 0 ? { ...policy, class: found } : policy;
+  });
+  return { ...compiled, validating };
 }

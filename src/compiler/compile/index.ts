@@ -1,6 +1,6 @@
 export { parseUrl } from '#engine/policy';
 export { type Assist, assistFor, type Hover } from './assist.ts';
-export { classesIn } from './classes.ts';
+export { classesIn, withClasses } from './classes.ts';
 export { clusterWarnings } from './cluster-warnings.ts';
 export { compileExpression } from './compile-expression.ts';
 export { type Compilation, compilePolicies } from './compile-policies.ts';

@@ -89,6 +89,9 @@ export const CONNECTION_FIELDS = {
       ),
     ),
   ),
+  reports: v.exactOptional(
+    described('Let its sender audit it, and keep an OpenReports object in each namespace with findings.', v.boolean()),
+  ),
   secretParams: v.exactOptional(
     described('Let the function read the Secrets that bindings name as params.', v.boolean()),
   ),

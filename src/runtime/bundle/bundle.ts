@@ -31,6 +31,7 @@ const FEATURES: readonly (readonly [format: number, isUsed: (compiled: CompiledP
   [6, ({ exceptions = [] }) => exceptions.some(({ containerValues }) => containerValues)],
   [6, ({ validating }) => validating.some(({ help }) => help)],
   [8, ({ exceptions = [] }) => exceptions.some(({ mutations }) => mutations)],
+  [8, ({ validating }) => validating.some((policy) => policy.class)],
 ];
 
 /** The oldest format that holds these policies. */

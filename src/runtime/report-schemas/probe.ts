@@ -125,6 +125,8 @@ const SENDER_STATUS = v.object({
     snapshot: v.exactOptional(v.string()),
     probe: v.exactOptional(v.string()),
     audit: v.exactOptional(v.string()),
+    /** Format 8. */
+    reports: v.exactOptional(v.string()),
   }),
 });
 export type SenderStatus = Read<typeof SENDER_STATUS>;

@@ -181,3 +181,19 @@ describe('diff', () => {
     expect(changeLines(target.request, diff(target, { objects: new Map() }))).toEqual(['connect, failing open', APPLY]);
   });
 });
+
+it('gives a sender rights for reports only with `reports`, and afterwards only to remove them', () => {
+  const next = (reports, last) =>
+    rendered({ settings: { ...JOINED, reports }, given: NO_ACCESS, before: last?.document });
+  const verbsIn = ({ facts }) =>
+    facts.objects.find(({ metadata }) => metadata.name === 'postern-reports')?.rules[0].verbs;
+  const on = next(true);
+  const off = next(false, on);
+
+  expect([next(false), on, off, next(false, off)].map(verbsIn)).toEqual([
+    undefined,
+    ['list', 'create', 'patch', 'delete'],
+    ['list', 'delete'],
+    ['list', 'delete'],
+  ]);
+});

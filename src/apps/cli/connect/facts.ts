@@ -43,7 +43,13 @@ export const facts: Verb = defineVerb({
       const fleet = await (await readSenderSettings(target, io)).open();
       const code = print(name, await pushSnapshot(fleet, name, context), io);
       const ofProbe = printProbe(name, await sendProbe(fleet, name, context), io);
-      return printAudit(name, await createAuditor(fleet, name, { context })(), io) || ofProbe || code;
+      let ofReports: ExitCode = 0;
+      const onReports = (failure: string | undefined): void => {
+        ofReports = printReports(name, failure, io);
+      };
+      return (
+        printAudit(name, await createAuditor(fleet, name, { context, onReports })(), io) || ofReports || ofProbe || code
+      );
     }
     const stop = new AbortController();
     void io.interrupted().then(() => stop.abort());
@@ -55,6 +61,7 @@ export const facts: Verb = defineVerb({
         onSnapshot: (result) => print(name, result, io),
         onProbe: (result) => printProbe(name, result, io),
         onAudit: (result) => printAudit(name, result, io),
+        onReports: (failure) => printReports(name, failure, io),
       },
       io,
     );
@@ -89,6 +96,12 @@ function printAudit(name: string, result: Audit | undefined | Error, io: Io): Ex
   );
   for (const { what, reason } of gaps) io.err(`not audited in ${name}: ${what}: ${oneLine(reason)}\n`);
   return isComplete(gaps) ? 0 : 1;
+}
+
+function printReports(name: string, failure: string | undefined, io: Io): ExitCode {
+  if (failure === undefined) return 0;
+  io.err(`postern: cannot keep the reports of ${name}: ${oneLine(failure)}\n`);
+  return 1;
 }
 
 /** A probe that failed was still reported, so the sender itself works. */

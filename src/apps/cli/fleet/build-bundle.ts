@@ -4,7 +4,7 @@ import { compileSources, findTests, quotableIn, readManifests, withoutQuotes } f
 import { findTraps, fleetSlips } from '#authoring/lint';
 import { type Io, placeOf, plural, printDiagnostics } from '#authoring/output';
 import { printResults, runSuite } from '#authoring/testing';
-import { withDefaultHelp } from '#compiler/compile';
+import { withClasses, withDefaultHelp } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { ignoredFiles, type Project } from '#fleet/project';
 import { type EncodedBundle, encodeBundle } from '#runtime/bundle';
@@ -26,7 +26,7 @@ export async function buildBundle(
   const [exclude, kubernetes] = [args.texts('exclude'), args.text('kubernetes')];
   const files = await readManifests(paths, io, exclude);
   io.progress(`compiling ${plural(files.length, 'file')}`);
-  const { compiled, diagnostics, documents, source } = await compileSources(files, kubernetes);
+  const { compiled, diagnostics, documents, objects, source } = await compileSources(files, kubernetes);
   for (const name of await ignoredFiles(
     project,
     files.map(({ name }) => name),
@@ -54,6 +54,8 @@ export async function buildBundle(
   }
   const policies = compiled.validating.length + compiled.mutating.length;
   say(`${policies === 1 ? '1 policy' : `${policies} policies`}, ${plural(suite.results.length, 'test')} passed\n`);
-  const published = withDefaultHelp(compiled, project.help);
+  // Only reports need the classes, and a bundle that has them needs a function of format 8.
+  const hasReports = Object.values(project.clusters).some(({ reports }) => reports);
+  const published = withDefaultHelp(hasReports ? withClasses(compiled, objects) : compiled, project.help);
   return { compiled: published, bundle: await encodeBundle({ compiled: published, source }) };
 }

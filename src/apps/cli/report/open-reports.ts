@@ -2,9 +2,8 @@
 import { type Finding, type Judged, REPORTS, type Result, resultOf, skipped, type Workload } from '#authoring/check';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { asFinding } from '#fleet/operations/audit/findings.ts';
 import type { ObjectViolation, PolicyInfo, Selected, Summary } from '#fleet/report';
-
-const ACTIONS = { denied: 'Deny', undecided: 'Undecided', warned: 'Warn', audited: 'Audit', excepted: 'Warn' } as const;
 
 /** `time` is in RFC 3339. Throws `InputError` for several clusters: a report is an object of one of them. */
 export function openReports(
@@ -24,9 +23,7 @@ function resultsOf({ problem, audit, findings }: Selected): readonly Result[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),
-    ...findings.map(({ policy, check, result, message, dependsOnWriter, ...workload }) =>
-      judgedAs(workload, { policy, check, action: dependsOnWriter ? 'DependsOnWriter' : ACTIONS[result], message }),
-    ),
+    ...findings.map((finding) => judgedAs(finding, asFinding(finding))),
   ];
 }
 

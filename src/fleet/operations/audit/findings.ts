@@ -1,6 +1,6 @@
 /** What an audit keeps of a verdict: names and messages, and no part of the object. */
 
-import { isSkipped, NOT_DECODED, type Result, type Workload } from '#authoring/check';
+import { type Finding, isSkipped, NOT_DECODED, type Result, type Workload } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
 import { type GAP_CODES, RESULTS } from '#runtime/report-schemas';
@@ -57,6 +57,25 @@ const RESULT_OF = {
   Warn: 'warned',
   Audit: 'audited',
 } as const;
+
+const ACTION_OF = {
+  denied: 'Deny',
+  undecided: 'Undecided',
+  warned: 'Warn',
+  audited: 'Audit',
+  excepted: 'Warn',
+} as const;
+
+/** The other way round, for the formats of `check`. */
+export function asFinding({ policy, check, result, message, dependsOnWriter }: Objection): Finding {
+  return {
+    policy,
+    check,
+    message,
+    action: dependsOnWriter ? 'DependsOnWriter' : ACTION_OF[result],
+    isAboutPods: false,
+  };
+}
 
 /** The end of the note of an exception (`exceptionNote`). */
 const UNTIL = / until ([\dTZ:.-]{20,24})\)/g;

@@ -82,6 +82,7 @@ const SETTINGS = {
   },
   inventory: { read: ({ connection }) => onOrOff(connection.inventory) },
   'inventory fields': { read: ({ connection }) => connection.inventoryFields?.join(',') || 'none' },
+  reports: { read: ({ connection }) => onOrOff(connection.reports) },
   facts: { read: ({ connection }) => connection.facts, pending: (old) => `it still has ${old} facts` },
   'source ranges': {
     read: ({ connection }) => connection.sourceRanges?.join(',') ?? 'any',

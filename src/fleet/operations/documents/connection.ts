@@ -113,8 +113,9 @@ export function isAudited({
   sender = false,
   audit = sender,
   inventory = false,
-}: Pick<Stored, 'sender' | 'audit' | 'inventory'>): boolean {
-  return audit || inventory;
+  reports = false,
+}: Pick<Stored, 'sender' | 'audit' | 'inventory' | 'reports'>): boolean {
+  return audit || inventory || reports;
 }
 
 /** The public key of a cluster's sender, which signs its snapshots and the results of its probes. */

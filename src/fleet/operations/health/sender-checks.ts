@@ -13,7 +13,7 @@ import { type Check, Skipped } from './checks.ts';
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
-const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit' } as const;
+const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
 /** For a cluster that `client` reaches. None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. */
 export function senderChecks(state: ClusterState, client: ClusterClient): readonly Check[] {
@@ -54,7 +54,7 @@ export function reportedSenderChecks(state: ObservedCluster): readonly Check[] {
 /** The jobs that the sender has lately said it cannot do, with their causes. An older status can be that of a Pod which is gone. */
 function reportedFailures({ observed: { sender: status }, now }: ObservedCluster): Error | undefined {
   if (!status || now - Date.parse(status.time) > MAX_REPORT_AGE_MS) return undefined;
-  const causes = (['snapshot', 'probe', 'audit'] as const).flatMap((job) => {
+  const causes = (['snapshot', 'probe', 'audit', 'reports'] as const).flatMap((job) => {
     const cause = status.failures[job];
     return cause === undefined ? [] : [`it cannot ${JOBS[job]}: ${oneLine(cause)}`];
   });

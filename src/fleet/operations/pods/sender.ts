@@ -7,6 +7,7 @@ import type { JsonObject } from '#engine/values';
 import { PROJECT_FILE, type Project } from '#fleet/project';
 import { CLUSTER_KEY_FILES } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
+import { type ReportAccess, reportRights } from '../audit/report-rights.ts';
 import { AUDIT_ROLE, auditRights } from '../audit/rights.ts';
 import { FACTS_ACCOUNT, SENDER_ACCOUNT, snapshotRoles } from '../facts/rights.ts';
 import { probeRights } from '../observe/rights.ts';
@@ -56,6 +57,7 @@ export interface Sender {
   /** The views that it must be able to audit, if it audits. */
   readonly audited?: readonly CompiledPolicies[] | undefined;
   readonly hasInventory?: boolean | undefined;
+  readonly reports?: ReportAccess | undefined;
 }
 
 /** The account, its roles, the ConfigMap and the Deployment. Throws `InputError` when the sender needs a `url` that the project lacks. */
@@ -68,6 +70,7 @@ export function senderManifests(sender: Sender): readonly JsonObject[] {
     ...(scope ? snapshotRoles(scope, subjects) : []),
     ...(probes ? probeRights(subjects) : []),
     ...(audited ? auditRights(AUDIT_ROLE, audited, subjects, sender.hasInventory) : []),
+    ...(sender.reports ? reportRights(sender.reports, subjects) : []),
     ...(sender.credentials.kind === 'own' ? [NO_INGRESS] : []),
     ...workloadOf(sender),
   ];

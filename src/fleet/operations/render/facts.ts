@@ -11,6 +11,7 @@ import { isAddress } from '#fleet/project';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { isEmptyScope } from '#runtime/facts';
+import { reportAccessOf } from '../audit/report-rights.ts';
 import type { Connection } from '../documents/connection.ts';
 import { canDeploySender } from '../documents/connection.ts';
 import { priorityObjects } from '../facts/priority.ts';
@@ -125,6 +126,7 @@ function unmarkedObjects(installation: Installation, scope: FactsScope): readonl
       probes,
       audited: probes ? audited : undefined,
       hasInventory: settings.inventory,
+      reports: probes ? reportAccessOf(settings.reports, made) : undefined,
     }),
     ...(source === 'snapshot' ? priority(account) : []),
   ];

@@ -4,6 +4,7 @@ import { POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { RBAC_RESOURCES } from '#runtime/facts';
 import { RBAC_GROUP } from '#snapshots';
+import { REPORTS_ROLE } from '../audit/report-rights.ts';
 import { AUDIT_ROLE } from '../audit/rights.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import { FACTS_ACCOUNT, groupOf, rule, SENDER_ACCOUNT } from '../facts/rights.ts';
@@ -34,7 +35,7 @@ export const PLAN_RULES: readonly JsonObject[] = [
   rule('', ['services'], ['get'], [COPY_NAME]),
   rule('policy', ['poddisruptionbudgets'], ['get'], [COPY_NAME]),
   rule('', ['resourcequotas'], ['get'], [PRIORITY_QUOTA]),
-  rule(RBAC_GROUP, RBAC_RESOURCES, ['get'], [FACTS_ACCOUNT.name, PROBE_ROLE, AUDIT_ROLE]),
+  rule(RBAC_GROUP, RBAC_RESOURCES, ['get'], [FACTS_ACCOUNT.name, PROBE_ROLE, AUDIT_ROLE, REPORTS_ROLE]),
   rule(FLOW_CONTROL_GROUP, ['flowschemas', 'prioritylevelconfigurations'], ['get'], [FACTS_ACCOUNT.name]),
   // The probe. RBAC has no verb for a dry run.
   rule('networking.k8s.io', ['ingressclasses'], ['create']),

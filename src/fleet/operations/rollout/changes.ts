@@ -42,7 +42,7 @@ function decidersOf(policies: CompiledPolicies | undefined): ReadonlyMap<string,
     ['MutatingAdmissionPolicy', policies?.mutating],
   ] as const) {
     for (const { bindings, ...policy } of list) {
-      objects.set(`${kind} ${policy.name}`, { ...policy, help: undefined });
+      objects.set(`${kind} ${policy.name}`, { ...policy, help: undefined, class: undefined });
       for (const binding of bindings) objects.set(`${kind}Binding ${binding.name}`, binding);
     }
   }
@@ -86,6 +86,8 @@ function textsOf(policies: CompiledPolicies): ReadonlyMap<string, string> {
   }
   // Apart from its policy, or a new `help` of the project would make a policy that was rolled back look corrected.
   for (const { name, help } of policies.validating) if (help) objects.set(`Help ${name}`, canonicalJson(help));
+  for (const one of policies.validating)
+    if (one.class) objects.set(`Severity and category of ${one.name}`, canonicalJson(one.class));
   for (const exception of policies.exceptions ?? [])
     objects.set(`Exception ${exception.name}`, canonicalJson(exception));
   // The name and the date of a trusted root verify nothing, and bundles of store format 3 lack them.

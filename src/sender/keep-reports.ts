@@ -1,0 +1,114 @@
+/** Keeps the cluster's OpenReports objects as its last audit says, and removes them once `reports` is off. */
+import type { PolicyClasses } from '#authoring/check';
+import { type ClusterClient, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
+import { InputError } from '#engine/diagnostics';
+import { timeSince } from '#engine/values';
+import type { Audit } from '#fleet/operations/audit/document.ts';
+import {
+  REPORT_NAME,
+  REPORT_RESOURCES,
+  REPORTS_GROUP,
+  type ReportAccess,
+} from '#fleet/operations/audit/report-rights.ts';
+import { backoffMs } from '#runtime/retry';
+import { contentDigest, type NamespaceReports, namespaceReports } from './namespace-reports.ts';
+
+/** A sync often reaches the sender a moment before GitOps applies its rights. Somebody who installs the definitions should not wait long. */
+const RETRY = { firstMs: 5_000, longestMs: 300_000 };
+
+const NO_DEFINITION = `the cluster lacks the CustomResourceDefinitions ${REPORT_RESOURCES.map((one) => `${one}.${REPORTS_GROUP}`).join(' and ')}: install them (docs/guides/audit.md#reports-in-each-namespace), or turn \`reports\` off`;
+
+const NO_REPORTS: NamespaceReports = { namespaces: [], reportOf: () => undefined };
+
+export interface ReportsOptions {
+  readonly now: () => number;
+  readonly signal?: AbortSignal | undefined;
+  /** Called after each attempt, with why it failed, if it did. */
+  readonly onReports?: ((failure: string | undefined) => void) | undefined;
+}
+
+export interface ReportKeeper {
+  /** Takes a new audit, which the next `turn` writes. */
+  note(audit: Audit, classes: PolicyClasses): void;
+  /** Calls the cluster only after a new audit, after `reports` was turned off, and to retry. It reports a failure, and does not reject for it. */
+  turn(client: ClusterClient, access: ReportAccess | undefined): Promise<void>;
+}
+
+export function createReportKeeper({ now, signal, onReports }: ReportsOptions): ReportKeeper {
+  /** What the cluster should have, until it has that. */
+  let pending: NamespaceReports | undefined;
+  let lastAccess: ReportAccess | undefined;
+  let retry = { failures: 0, at: 0, pauseMs: 0 };
+  const plan = (wanted: NamespaceReports): void => {
+    pending = wanted;
+    retry = { failures: 0, at: 0, pauseMs: 0 };
+  };
+
+  return {
+    note: (audit, classes) => plan(namespaceReports(audit, classes)),
+    async turn(client, access) {
+      if (access !== 'write' && access !== lastAccess) plan(NO_REPORTS);
+      lastAccess = access;
+      if (!pending || timeSince(retry.at, now()) < retry.pauseMs) return;
+
+      const failure = await reconcile(client, pending, signal).catch((error: unknown) => {
+        if (!(error instanceof InputError)) throw error;
+        return error.message;
+      });
+      const failures = retry.failures + 1;
+      if (failure === undefined) pending = undefined;
+      else retry = { failures, at: now(), pauseMs: backoffMs(RETRY, failures) };
+      onReports?.(failure);
+    },
+  };
+}
+
+interface StoredReport {
+  readonly reference: ObjectReference;
+  readonly digest: string;
+}
+
+/** Resolves to the first failure of a write. One namespace that refuses its report does not stop the others. Rejects with `InputError`. */
+async function reconcile(
+  client: ClusterClient,
+  wanted: NamespaceReports,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
+  const stored = await storedReports(client).catch((error: unknown) =>
+    hasCode(error, 'not-served') ? undefined : Promise.reject(error),
+  );
+  if (!stored) return wanted === NO_REPORTS ? undefined : NO_DEFINITION;
+
+  let failure: string | undefined;
+  for (const namespace of new Set([...wanted.namespaces, ...stored.keys()])) {
+    if (signal?.aborted) break;
+    const [report, before] = [wanted.reportOf(namespace), stored.get(namespace)];
+    try {
+      if (report && contentDigest(report) !== before?.digest) await client.apply([report]);
+      else if (!report && before) await client.delete([before.reference]);
+    } catch (error) {
+      if (!(error instanceof InputError)) throw error;
+      if (!NAMESPACE_IS_GONE.test(error.message)) failure ??= error.message;
+    }
+  }
+  return failure;
+}
+
+/** k8s: the two refusals of the plugin NamespaceLifecycle. A namespace can go between the audit and the write. */
+const NAMESPACE_IS_GONE = /because it is being terminated|namespaces "[^"]+" not found/;
+
+/** By their namespaces. They are read from the cluster, so a restart writes nothing, and an edited report is repaired. */
+async function storedReports(client: ClusterClient): Promise<ReadonlyMap<string, StoredReport>> {
+  const stored = new Map<string, StoredReport>();
+  for (const resource of REPORT_RESOURCES) {
+    const query = { resource: `${resource}.v1alpha1.${REPORTS_GROUP}`, name: REPORT_NAME };
+    for await (const page of client.pages?.(query) ?? [await client.list(query)]) {
+      for (const report of page) {
+        // A copy, because a string can keep the text of its whole page alive.
+        const reference = structuredClone(referenceOf(report));
+        stored.set(reference.namespace ?? '', { reference, digest: contentDigest(report) });
+      }
+    }
+  }
+  return stored;
+}

@@ -1,0 +1,100 @@
+/** An audit as objects of OpenReports: one Report for each namespace with findings, and a ClusterReport for objects without a namespace. */
+import { createHash } from 'node:crypto';
+import { type PolicyClasses, reportEntry } from '#authoring/check';
+import { goJson, groupBy, type JsonObject, objectsAt, order, stringAt, utf8Length } from '#engine/values';
+import type { Audit } from '#fleet/operations/audit/document.ts';
+import { type AuditFinding, asFinding } from '#fleet/operations/audit/findings.ts';
+import { isComplete } from '#fleet/operations/audit/history.ts';
+import { REPORT_NAME, REPORTS_GROUP } from '#fleet/operations/audit/report-rights.ts';
+import { canonicalJson } from '#runtime/bundle';
+
+/** Of the results of one report. `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
+export const MAX_RESULT_BYTES: number = 200 * 1024;
+
+/** A report that is too large keeps the results that come first here. */
+const RESULT_ORDER: readonly string[] = ['fail', 'error', 'warn', 'skip'];
+
+export interface NamespaceReports {
+  /** Those with findings. The empty name stands for the objects without a namespace. */
+  readonly namespaces: readonly string[];
+  /** `undefined` if the namespace should have no report. Each call makes the object anew, so that only one is in memory at a time. */
+  reportOf(namespace: string): JsonObject | undefined;
+}
+
+export function namespaceReports(
+  { time, findings, gaps }: Pick<Audit, 'time' | 'findings' | 'gaps'>,
+  classes: PolicyClasses,
+): NamespaceReports {
+  const byNamespace = groupBy(findings, ({ namespace }) => namespace);
+  const stamp = { source: 'postern', timestamp: { seconds: Math.floor(Date.parse(time) / 1000), nanos: 0 } };
+  const entryOf = ({ apiVersion, kind, namespace, name, ...objection }: AuditFinding): JsonObject => ({
+    ...reportEntry({ apiVersion, kind, metadata: { namespace, name } }, asFinding(objection), classes),
+    ...stamp,
+  });
+
+  // Findings that an audit has missed must not look fixed. The reason can name another team's objects, so it is left out.
+  const unaudited = gaps.filter((gap) => !isComplete([gap])).map(({ what }) => what);
+  const gapNotes =
+    unaudited.length > 0
+      ? [{ ...skipOf(`this list can be incomplete: not audited: ${unaudited.sort().join(', ')}`), ...stamp }]
+      : [];
+
+  return {
+    namespaces: [...byNamespace.keys()],
+    reportOf(namespace) {
+      const entries = (byNamespace.get(namespace) ?? []).map(entryOf).sort(byImportance);
+      if (entries.length + gapNotes.length === 0) return undefined;
+
+      const kept = withinLimit(entries);
+      const rest = entries.length - kept.length;
+      const cutNotes = rest > 0 ? [{ ...skipOf(`${rest} more results do not fit into this report`), ...stamp }] : [];
+      return report(namespace, [...kept, ...cutNotes, ...gapNotes], [...entries, ...cutNotes, ...gapNotes]);
+    },
+  };
+}
+
+function skipOf(message: string): JsonObject {
+  return { policy: 'skipped', result: 'skip', message };
+}
+
+/** The order does not depend on that of the audit, so the same findings give the same report. */
+function byImportance(a: JsonObject, b: JsonObject): number {
+  const rank = (entry: JsonObject): number => RESULT_ORDER.indexOf(stringAt(entry, 'result'));
+  const keyOf = (entry: JsonObject): string => {
+    const [resource] = objectsAt(entry, 'resources');
+    const parts = [stringAt(resource, 'kind'), stringAt(resource, 'name'), stringAt(entry, 'policy')];
+    return [...parts, stringAt(entry, 'properties', 'resultID')].join(' ');
+  };
+  return rank(a) - rank(b) || order(keyOf(a), keyOf(b));
+}
+
+function withinLimit(entries: readonly JsonObject[]): readonly JsonObject[] {
+  let bytes = 0;
+  return entries.filter((entry) => {
+    bytes += utf8Length(goJson(entry)) + 1;
+    return bytes <= MAX_RESULT_BYTES;
+  });
+}
+
+/** The summary counts `all` results, also those that are left out. An audit does not count what passes. */
+function report(namespace: string, results: readonly JsonObject[], all: readonly JsonObject[]): JsonObject {
+  const counts = RESULT_ORDER.map((result) => [result, all.filter((one) => one['result'] === result).length]);
+  return {
+    apiVersion: `${REPORTS_GROUP}/v1alpha1`,
+    kind: namespace === '' ? 'ClusterReport' : 'Report',
+    metadata: {
+      name: REPORT_NAME,
+      ...(namespace !== '' && { namespace }),
+      labels: { 'app.kubernetes.io/managed-by': 'postern' },
+    },
+    source: 'postern',
+    summary: { pass: 0, ...Object.fromEntries(counts) },
+    results,
+  };
+}
+
+/** Equal for two reports that say the same, whenever they were written. */
+export function contentDigest({ summary = null, ...rest }: JsonObject): string {
+  const results = objectsAt(rest, 'results').map(({ timestamp: _, ...result }) => result);
+  return createHash('sha256').update(canonicalJson({ summary, results })).digest('hex');
+}
