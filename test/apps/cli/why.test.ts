@@ -1,4 +1,6 @@
 /** `postern why` and `postern report`, over what the real function has recorded. */
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { askedObject } from '#fleet/report';
 import { concerns } from '#fleet/report/asked-object.ts';
@@ -107,6 +109,14 @@ describe('without a record', () => {
 
     expect(code).toBe(0);
     expect(out).toMatch(/^Nothing is recorded about ConfigMap shop\/web .*none at all of dev in.*compliant.*was down/s);
+  });
+
+  it('it advises `keepRecords` only to a project without it', async () => {
+    const { run, folder } = await recordingProject([policy('plain')]);
+    expect((await run('why', 'cm/web')).out).toContain('keepRecords');
+
+    await appendFile(join(folder, 'postern.yaml'), 'keepRecords: true\n');
+    expect((await run('why', 'cm/web')).out).not.toContain('keepRecords');
   });
 
   it.each([

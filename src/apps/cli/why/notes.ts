@@ -10,18 +10,20 @@ interface Search {
   readonly found: readonly ClusterViolations[];
   /** The events of such an object in other namespaces. */
   readonly elsewhere: readonly ObjectEvent[];
+  /** `keepRecords` of postern.yaml. */
+  readonly keepsRecords: boolean;
 }
 
-const TURN_ON =
-  'Set POSTERN_VIOLATIONS=true in the environment of the function, or for `postern serve`, `keepRecords: true` in postern.yaml.';
-
 /** Why an object can have no record, the likely reasons first. */
-export function reasonsForNothing({ asked, clusters, found, elsewhere }: Search): readonly string[] {
+export function reasonsForNothing({ asked, clusters, found, elsewhere, keepsRecords }: Search): readonly string[] {
   if (clusters.length === 0) return ['The store has no cluster yet: `postern sync` adds those of postern.yaml.'];
 
   const namespaces = [...new Set(elsewhere.flatMap(({ namespace }) => namespace ?? []))].sort();
   const silent = clusters.filter((name) => !found.some(({ cluster }) => cluster === name));
   const isKnownKind = asked.builtin !== undefined || elsewhere.length > 0;
+  const turnOn = keepsRecords
+    ? '`postern serve` keeps them. Any other function needs POSTERN_VIOLATIONS=true in its environment.'
+    : 'Set POSTERN_VIOLATIONS=true in the environment of the function, or for `postern serve`, `keepRecords: true` in postern.yaml.';
 
   return [
     namespaces.length > 0 &&
@@ -29,7 +31,7 @@ export function reasonsForNothing({ asked, clusters, found, elsewhere }: Search)
     !isKnownKind &&
       `\`${asked.kind}\` is not a built-in kind or a short name. For a custom resource, write its kind or its plural.`,
     silent.length > 0
-      ? `Records may be off: there is none at all of ${someOf(silent, 'clusters')} in this time. ${TURN_ON}`
+      ? `Records may be off: there is none at all of ${someOf(silent, 'clusters')} in this time. ${turnOn}`
       : 'Records were off at that moment. Other requests are recorded, so this is unlikely.',
     'The request was compliant. That leaves no record, and with a prefilter it makes no call to the function.',
     'The function was down, so the fail mode decided. `postern status` says whether it answers now.',

@@ -41,7 +41,8 @@ export const why: Verb = defineVerb({
     const now = io.now();
     const since = now - (durationOf(args, 'since') ?? WEEK_MS);
 
-    const store = await openProjectStore(await readProject(args), io);
+    const project = await readProject(args);
+    const store = await openProjectStore(project, io);
     const names = args.texts('cluster');
     const reading = { names, since, now, isDetailed: true, onProgress: io.progress, onUncached: () => undefined };
     const found = await readViolations(store, reading);
@@ -49,8 +50,9 @@ export const why: Verb = defineVerb({
 
     const anywhere = eventsOf(found, asked).filter(({ time }) => time >= iso(since));
     const events = anywhere.filter(({ namespace }) => namespaces.includes(namespace));
+    const search = { asked, clusters, found, elsewhere: anywhere, keepsRecords: project.keepRecords === true };
     const notes = [
-      ...(events.length === 0 ? reasonsForNothing({ asked, clusters, found, elsewhere: anywhere }) : []),
+      ...(events.length === 0 ? reasonsForNothing(search) : []),
       ...notesOnGaps(found, await nativePolicies(store, names)),
     ];
 
