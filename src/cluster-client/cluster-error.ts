@@ -55,10 +55,11 @@ export function unavailableApisIn(stderr: string): readonly string[] {
 export function errorOfKubectl(stderr: string, context: string): ClusterError {
   const cause = causeInKubectl(stderr);
   const [code = 'other'] = WORDINGS.find(([, wording]) => wording.test(cause)) ?? [];
-  return new ClusterError(
-    code,
-    `kubectl cannot use the context \`${context}\`: ${cause || 'it did not answer in time'}`,
-  );
+
+  // Where the API server has answered, the context works.
+  const hasAnswered = code !== 'other' || /^(?:Error from server|The \w+ ".*" is invalid)/.test(cause);
+  const what = hasAnswered ? 'failed in' : 'cannot use';
+  return new ClusterError(code, `kubectl ${what} the context \`${context}\`: ${cause || 'it did not answer in time'}`);
 }
 
 /**

@@ -27,6 +27,15 @@ it.each([
 ])('%s keeps its cause', (_, stderr, code, cause = stderr) => {
   expect(errorOfKubectl(stderr, 'prod')).toMatchObject({
     code,
-    message: `kubectl cannot use the context \`prod\`: ${cause}`,
+    message: expect.stringContaining(` the context \`prod\`: ${cause}`),
   });
+});
+
+it.each([
+  ['error: context "prod" does not exist', 'cannot use'],
+  ['Error from server (InternalError): conversion webhook failed', 'failed in'],
+  ['The Role "a" is invalid: rules[0].verbs: Required value', 'failed in'],
+  ['error: the server doesn\'t have a resource type "widgets"', 'failed in'],
+])('the context is blamed only if the API server has not answered: %s', (stderr, words) => {
+  expect(errorOfKubectl(stderr, 'prod').message).toBe(`kubectl ${words} the context \`prod\`: ${stderr}`);
 });
