@@ -5,7 +5,8 @@ import type { ClusterInfo } from './cluster-info.ts';
 
 export interface ClusterClient extends ClusterLister {
   info(): Promise<ClusterInfo>;
-  list(query: Query): Promise<readonly JsonObject[]>;
+  /** In a Pod, `onPage` gets what is kept of each page. It throws to end a listing that grows too large. */
+  list(query: Query, onPage?: (objects: readonly JsonObject[]) => void): Promise<readonly JsonObject[]>;
   /** The same objects a page at a time and with all their fields, so that a caller need not hold them all. */
   readonly pages?: ((query: Query) => AsyncIterable<readonly JsonObject[]>) | undefined;
   /** Those of the objects that exist. */

@@ -160,13 +160,16 @@ export async function keptObjects(
   read: ReadText,
   path: string,
   { lookup, anySelector }: Query,
+  onPage?: (objects: readonly JsonObject[]) => void,
 ): Promise<readonly JsonObject[]> {
   const cut = lookup && projection(lookup, SNAPSHOT_LIMITS);
   const kept: (readonly JsonObject[])[] = [];
   for await (const page of pagesOf(read, path)) {
     const objects = page.objects.filter((object) => matchesAnySelector(object, anySelector));
     // V8 keeps the text of a whole page for as long as a slice of it lives.
-    kept.push(cut ? objectsAt(parseJson(stringifyJson(objects.map(cut)))) : objects);
+    const ofPage = cut ? objectsAt(parseJson(stringifyJson(objects.map(cut)))) : objects;
+    onPage?.(ofPage);
+    kept.push(ofPage);
   }
   return kept.flat();
 }

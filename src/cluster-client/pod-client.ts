@@ -19,8 +19,8 @@ const WATCH_SECONDS = 40;
 
 export function podClient(api: PodApi): ClusterClient {
   const read = readerOf(api);
-  const listOne = async (query: Query): Promise<readonly JsonObject[]> =>
-    keptObjects(read, await pathOf(api, query), query);
+  const listOne: ClusterClient['list'] = async (query, onPage) =>
+    keptObjects(read, await pathOf(api, query), query, onPage);
   const unsupported = (): Promise<never> =>
     Promise.reject(new ClusterError('other', 'this needs kubectl and a context'));
   return {
@@ -29,8 +29,8 @@ export function podClient(api: PodApi): ClusterClient {
       if (!version) throw new ClusterError('other', 'the answer to /version is not JSON');
       return infoOfVersion(version);
     },
-    async list(query) {
-      const lists = query.resource.split(',').map((resource) => listOne({ ...query, resource }));
+    async list(query, onPage) {
+      const lists = query.resource.split(',').map((resource) => listOne({ ...query, resource }, onPage));
       return (await Promise.all(lists)).flat();
     },
     resources: () => discoverInPod(api),

@@ -16,6 +16,7 @@ import type { Fleet } from '#fleet/operations/fleet.ts';
 import { canonicalJson, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
 import { cutterFor, queriesOf } from '#snapshots';
+import { listingOnce } from './listing-once.ts';
 import { type ReadTexts, readTexts } from './read-texts.ts';
 
 /** Characters of JSON, which the sender holds in memory. Gzipped, they stay below what the function takes in one request. */
@@ -90,20 +91,6 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
     }
     total += length;
     return `${JSON.stringify(fields).slice(0, -1)},"objects":[${texts}]}`;
-  };
-}
-
-/** The facts that are stored must be those that the policies were run with. */
-function listingOnce(reader: AuditReader): AuditReader {
-  const lists = new Map<string, ReturnType<AuditReader['list']>>();
-  return {
-    ...reader,
-    pages: undefined,
-    list(query) {
-      const listed = lists.get(canonicalJson(query)) ?? reader.list(query);
-      lists.set(canonicalJson(query), listed);
-      return listed;
-    },
   };
 }
 

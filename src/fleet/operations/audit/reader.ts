@@ -41,7 +41,7 @@ export function auditReader({ cluster, now, sleep }: Fleet, context: string, max
     maxFactsBytes,
     pages: pages && ((query) => pagesInTurn(pages(query))),
     resources: () => inTurn(() => client.resources()),
-    list: (query) => inTurn(() => client.list(query)),
+    list: (query, onPage) => inTurn(() => client.list(query, onPage)),
     async page(request) {
       refuseSecrets(request.served);
       return inTurn(() => client.page(request));

@@ -1,0 +1,37 @@
+/** The lists of facts that an inventory holds in memory. The facts that it stores must be those that the policies were run with. */
+import type { Query } from '#cluster-client';
+import { InputError } from '#engine/diagnostics';
+import { type JsonObject, stringifyJson } from '#engine/values';
+import type { AuditReader } from '#fleet/operations/audit/reader.ts';
+import { canonicalJson } from '#runtime/bundle';
+
+/**
+ * A reader that lists each query once. Users of one namespace can store any amount of params, so a list that takes all
+ * of them beyond the reader's `maxFactsBytes` rejects with `InputError`, and leaves its room to the others.
+ */
+export function listingOnce(reader: AuditReader): AuditReader {
+  const { maxFactsBytes = Number.POSITIVE_INFINITY } = reader;
+  const lists = new Map<string, Promise<readonly JsonObject[]>>();
+  let heldBytes = 0;
+
+  const listWithinLimit = async (query: Query): Promise<readonly JsonObject[]> => {
+    let ownBytes = 0;
+    const objects = await reader.list(query, (page) => {
+      ownBytes += stringifyJson(page).length;
+      if (heldBytes + ownBytes > maxFactsBytes)
+        throw new InputError(`the list of ${query.resource} is too large for the memory of the sender's Pod`);
+    });
+    heldBytes += ownBytes;
+    return objects;
+  };
+
+  return {
+    ...reader,
+    pages: undefined,
+    list(query) {
+      const listed = lists.get(canonicalJson(query)) ?? listWithinLimit(query);
+      lists.set(canonicalJson(query), listed);
+      return listed;
+    },
+  };
+}
