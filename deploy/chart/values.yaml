@@ -30,6 +30,18 @@ service:
   type: "" # ClusterIP, unless you name another
   annotations: {}
 
+# For the Prometheus Operator (docs/operate/function.md#the-dashboard).
+serviceMonitor:
+  enabled: false
+  # Those by which your Prometheus selects ServiceMonitors.
+  labels: {}
+  # A Secret with the content of .postern/status-token in its key `token`.
+  tokenSecret: postern-status
+  # The key in the Secret of `tls` with the certificate to trust: ca.crt, unless the server's is self-signed.
+  caKey: tls.crt
+  # A name that the server's certificate has. By default <release>.<namespace>.svc.
+  serverName: ""
+
 # The label app.kubernetes.io/name. Beside a local copy, it must not be `postern`. It cannot change later.
 nameOverride: ""
 

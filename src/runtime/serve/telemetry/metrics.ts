@@ -1,5 +1,6 @@
 /** Counters and a histogram, in the text format of Prometheus. */
 import type { Decision } from '#engine/policy';
+import type { Waited } from './waits.ts';
 
 const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
@@ -16,6 +17,8 @@ export interface Metrics {
   decided(cluster: string, phase: string, decisions: readonly Decision[]): void;
   /** Counts a review with bindings that could not be decided. */
   undecided(cluster: string, phase: string): void;
+  /** Adds the time that one review has waited. */
+  waited(cluster: string, waited: Waited): void;
   /** Counts a call that the API server was asked to repeat. */
   postponed(cluster: string, phase: string): void;
   /** Counts one check of the store. */
@@ -42,6 +45,7 @@ export function createMetrics(): Metrics {
   const answers = new Map<string, number>();
   const decisionCounts = new Map<string, number>();
   const undecided = new Map<string, number>();
+  const waits = new Map<string, number>();
   const postponed = new Map<string, number>();
   const checks = new Map<string, number>();
   const refusals = new Map<string, number>();
@@ -72,6 +76,10 @@ export function createMetrics(): Metrics {
       add(undecided, labelText({ cluster, phase }));
     },
 
+    waited(cluster, waited) {
+      for (const [cause, seconds] of Object.entries(waited)) add(waits, labelText({ cluster, cause }), seconds);
+    },
+
     postponed(cluster, phase) {
       add(postponed, labelText({ cluster, phase }));
     },
@@ -98,6 +106,7 @@ export function createMetrics(): Metrics {
         ...counter('postern_checks_total', 'Checks of the store for changes of a cluster.', checks),
         ...counter('postern_refreshes_total', 'The first name of postern_checks_total.', checks),
         ...counter('postern_undecided_total', 'Reviews with bindings that could not be decided.', undecided),
+        ...counter('postern_review_wait_seconds_total', 'Time that reviews have waited, by cause.', waits),
         ...counter('postern_postponed_total', 'Calls that the API server was asked to repeat.', postponed),
         ...counter('postern_refused_total', 'Requests with a wrong token or for an unknown cluster.', refusals),
         '# HELP postern_review_duration_seconds Time from a request to its response.',
@@ -122,8 +131,8 @@ export function createMetrics(): Metrics {
   };
 }
 
-function add(counts: Map<string, number>, key: string): void {
-  counts.set(key, (counts.get(key) ?? 0) + 1);
+function add(counts: Map<string, number>, key: string, amount = 1): void {
+  counts.set(key, (counts.get(key) ?? 0) + amount);
 }
 
 function counter(name: string, help: string, counts: ReadonlyMap<string, number>): string[] {

@@ -32,7 +32,9 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
     ...subject,
     seconds,
   } as const;
-  log(waits.addedTo(record));
+  const line = waits.addedTo(record);
+  if (line.waited) metrics.waited(cluster, line.waited);
+  log(line);
 
   const undecided = rejection && { undecided: rejection.message };
   violations?.add(cluster, { matched, username, revision: served?.revision, ...subject, ...undecided });

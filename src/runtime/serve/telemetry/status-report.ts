@@ -49,6 +49,11 @@ export function gaugesOf(states: NamedStates, now: number): readonly Gauge[] {
       }),
     },
     {
+      name: 'postern_facts_age_seconds',
+      help: 'Age of the snapshot of facts that this instance has of the cluster.',
+      values: each(({ facts }) => (facts?.time === undefined ? undefined : (now - facts.time) / 1000)),
+    },
+    {
       name: 'postern_bundle_ready',
       help: 'Whether the cluster has a bundle.',
       values: each((state) => (mainServing(state) ? 1 : 0)),
