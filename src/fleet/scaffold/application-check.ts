@@ -5,7 +5,7 @@ import { isMap, isSeq, parseDocument } from 'yaml';
 import { withLineEndsOf } from '#authoring/files';
 import { shellCommand } from '#authoring/output';
 import { namesOf } from '#fleet/project';
-import { readText, replaceText } from './disk.ts';
+import { readPackaged, readText, replaceText } from './disk.ts';
 import { filled, fromRoot, type ProjectValues, subfolderOf } from './values.ts';
 
 const FOLDER = 'postern/check';
@@ -18,7 +18,7 @@ export async function writeApplicationCheck(source: string, folder: string, valu
   const subfolder = subfolderOf(folder);
   const fromRepository = (name: string): string => shellCommand([posix.join(subfolder ?? '', FOLDER, name)]);
   const copy = async (name: string, fill = (text: string): string => text): Promise<void> =>
-    writeFile(join(folder, FOLDER, name), fill(await readFile(join(source, 'deploy/check', name), 'utf8')));
+    writeFile(join(folder, FOLDER, name), fill(await readPackaged(join(source, 'deploy/check', name))));
 
   await mkdir(join(folder, FOLDER), { recursive: true });
   await copy('job.sh');

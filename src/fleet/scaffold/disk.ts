@@ -16,6 +16,11 @@ export function readText(path: string): Promise<string | undefined> {
   );
 }
 
+/** A file of the package. With Unix line ends, also if the package is a clone that has those of Windows. */
+export async function readPackaged(path: string): Promise<string> {
+  return (await readFile(path, 'utf8')).replaceAll('\r\n', '\n');
+}
+
 /** Writes a file unless it is there, and returns what it then holds. Throws `InputError`. */
 export async function writeNew(folder: string, name: string, text: string): Promise<string> {
   const path = join(folder, name);

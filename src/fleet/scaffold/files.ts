@@ -1,6 +1,6 @@
 /** The files of a project that come from the package: templates, which the user then owns, and copies in `postern/`. */
 import { existsSync } from 'node:fs';
-import { cp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { parseJson, stringAt } from '#engine/values';
 import { IMAGE_FILE, namesOf, SECRETS } from '#fleet/project';
@@ -8,7 +8,7 @@ import { writeApplicationCheck } from './application-check.ts';
 import { gitLabRolesText } from './ci/gitlab-roles.ts';
 import { HOOK_TEXT, projectScript } from './ci/scripts.ts';
 import { CI_SYSTEMS, workflowPath } from './ci/systems.ts';
-import { HOOK } from './disk.ts';
+import { HOOK, readPackaged } from './disk.ts';
 import { APPLICATION_SET, type Platform } from './platforms/platform.ts';
 import { filled, type ProjectValues } from './values.ts';
 
@@ -34,7 +34,7 @@ export async function renderTemplates(
   { files, tool, deployment }: Platform,
   values: ProjectValues,
 ): Promise<Readonly<Record<string, string>>> {
-  const read = (name: string): Promise<string> => readFile(join(source, name), 'utf8');
+  const read = (name: string): Promise<string> => readPackaged(join(source, name));
   const texts: Record<string, string> = {
     // The project can be in a repository that has another .gitignore already.
     [`${SECRETS}/.gitignore`]: '*\n!.gitignore\n!tls.crt\n',
@@ -81,18 +81,20 @@ export async function copyBuilt(
 ): Promise<void> {
   const applicationSet = copyOf(folder, APPLICATION_SET);
   const filter = (_: string, to: string): boolean => !(basename(to) === 'reserve.mjs' && existsSync(to));
-  for (const path of new Set([...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)]))
+  for (const path of new Set([...COMMON_COPIES, ...copies.filter((copy) => copy !== APPLICATION_SET)])) {
     await cp(join(source, path), copyOf(folder, path), { recursive: true, force, filter });
+    if (SCRIPT_FOLDERS.includes(path)) await makeScriptsRunnable(copyOf(folder, path));
+  }
 
   await writeFile(join(folder, 'postern/.gitattributes'), GENERATED);
   await writeFile(join(folder, 'postern/ci/project.sh'), projectScript(values));
   await writeApplicationCheck(source, folder, values);
   if (values.ci === 'gitlab' && values.address.scheme === 's3') {
-    const roles = await readFile(join(source, 'deploy/aws/github.yaml'), 'utf8');
+    const roles = await readPackaged(join(source, 'deploy/aws/github.yaml'));
     await writeFile(join(folder, 'postern/aws/gitlab.yaml'), gitLabRolesText(roles, values.gitHost ?? 'gitlab.com'));
   }
   if (copies.includes(APPLICATION_SET)) {
-    const template = await readFile(join(source, APPLICATION_SET), 'utf8');
+    const template = await readPackaged(join(source, APPLICATION_SET));
     const before = existsSync(applicationSet) ? await readFile(applicationSet, 'utf8') : '';
     await writeFile(applicationSet, withOwnSource(applicationSetText(template, values), before, values));
   }
@@ -101,6 +103,14 @@ export async function copyBuilt(
   // The image of an earlier release must not stay beside a build from a clone.
   if (force) await rm(copyOf(folder, image), { force: true });
   if (existsSync(join(source, image))) await cp(join(source, image), copyOf(folder, image), { force });
+}
+
+const SCRIPT_FOLDERS: readonly string[] = ['deploy/ci', 'deploy/setup'];
+
+/** Bash does not run a script with Windows line ends, and the setup runs before Git has converted them. */
+async function makeScriptsRunnable(folder: string): Promise<void> {
+  for (const name of (await readdir(folder)).filter((file) => file.endsWith('.sh')))
+    await writeFile(join(folder, name), await readPackaged(join(folder, name)));
 }
 
 /** The user sets the repository in the ApplicationSet, and in a project without `branch` also the revision and the path. */
