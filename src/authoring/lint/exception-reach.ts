@@ -1,5 +1,6 @@
 /** Exceptions that cover less than they seem to, or for longer. */
 
+import { someOf } from '#authoring/output';
 import { couldMatch } from '#authoring/simulate';
 import type { PolicyDocument } from '#compiler/compile';
 import { listsReadBy } from '#compiler/compile/allowed-values.ts';
@@ -7,12 +8,9 @@ import { withVariables } from '#compiler/compile/with-variables.ts';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, type CompiledValidatingPolicy, checkOf, exceptsCheck } from '#engine/policy';
 import { groupBy, isList, type JsonObject, objectAt, valueAt } from '#engine/values';
+import { otherDenials } from './other-denials.ts';
 
 type Finding = Pick<Diagnostic, 'code' | 'message'> & { readonly field: string; readonly help: string };
-
-/** The fields of a Pod that policies commonly restrict, and that no list of `allow` covers. */
-const OTHER_FIELDS =
-  /[.?'"](privileged|host(?:Network|PID|IPC|Process|Users)|drop|allowPrivilegeEscalation|runAs\w+|readOnlyRootFilesystem|procMount|(?:seccomp|appArmor)Profile|seLinuxOptions|resources|\w+Probe|env|serviceAccountName)\b/g;
 
 export function exceptionReach(
   documents: readonly PolicyDocument[],
@@ -28,7 +26,7 @@ export function exceptionReach(
     const allow = objectAt(document.object, 'spec', 'allow');
     const findings = [
       ...policies.flatMap((policy) =>
-        allow ? allowFindings(allow, policy, (check) => exceptsCheck(exception, policy.name, check)) : [],
+        allow ? allowFindings(allow, compiled, policy, (check) => exceptsCheck(exception, policy.name, check)) : [],
       ),
       ...(valueAt(document.object, 'spec', 'images') ? policies.flatMap(imageFindings) : []),
     ];
@@ -45,6 +43,7 @@ export function exceptionReach(
 
 function allowFindings(
   allow: JsonObject,
+  compiled: CompiledPolicies,
   policy: CompiledValidatingPolicy,
   isExcepted: (check: string) => boolean,
 ): readonly Finding[] {
@@ -66,16 +65,26 @@ function allowFindings(
           help: 'list the values that it denies, or move it to an exception without `allow`',
         };
 
-      const fields = Array.from(text.matchAll(OTHER_FIELDS), ([, field]) => field);
-      const others = new Set([...lists.filter((list) => !hasValues(list)), ...fields]);
-      if (others.size === 0) return [];
+      const { deniesBarePod, fields } = otherDenials(compiled, policy, check, Object.keys(allow));
+      if (!deniesBarePod && fields.length === 0) return [];
+
+      const names = [...new Set(fields.map(shortName))];
+      const others = deniesBarePod ? 'denies a Pod without them' : `tests ${someOf(names, 'fields')}`;
       return {
         code: 'allow-in-wide-check',
         field: 'allow',
-        message: `excuses only its values, and ${subject} also tests ${[...others].join(', ')}`,
+        message: `excuses only its values, and ${subject} also ${others}`,
         help: '`postern check --context` shows whether its workloads need more. To end this warning, split the check',
       };
     });
+}
+
+/** `hostPath` for `spec.volumes.hostPath.path`, and `privileged` for `spec.containers.securityContext.privileged`. */
+function shortName(path: string): string {
+  const [name = path] = path
+    .split('.')
+    .filter((part) => !/^(?:spec|volumes|ports|securityContext|\w*[cC]ontainers)$/.test(part));
+  return name;
 }
 
 function imageFindings({ name, matchConstraints }: CompiledValidatingPolicy): readonly Finding[] {

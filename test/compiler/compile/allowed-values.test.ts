@@ -9,7 +9,7 @@ import { checksOf, loadPolicies, viewOf } from '#engine/policy';
 import { decide } from '../../engine/policy/policy-fixtures.ts';
 import { compilation, compile, exception } from '../../fleet/operations/manifests.ts';
 import { FOREIGN_POLICIES } from '../../policies/foreign-policies.ts';
-import { judgeOf, policy } from '../prefilter/judge.ts';
+import { judgeOf, policy, rule } from '../prefilter/judge.ts';
 import { compliantTemplate, LARGE, shippedDenying } from '../prefilter/workloads.ts';
 
 const BASELINE = shippedDenying(['pod-security-baseline']);
@@ -156,11 +156,13 @@ it.each([
 });
 
 const NET_ADMIN = { capabilities: ['NET_ADMIN'] };
+const ALL_LISTS = { ...NET_ADMIN, ...TWO_PATHS, hostPorts: [80], sysctls: ['kernel.sem'] };
 it.each([
-  [{ allow: { ...NET_ADMIN, ...TWO_PATHS, hostPorts: [80], sysctls: ['kernel.sem'] } }, []],
+  [{ allow: ALL_LISTS }, []],
   [{ checks: ['added-capabilities', 'privileged'], allow: NET_ADMIN }, ['can cover nothing in the check `privileged`']],
   [{ checks: ['host-ports'], allow: { hostPorts: [] } }, ['can cover nothing in the check `host-ports`']],
-  [{ policies: ['p'], allow: NET_ADMIN }, ['`p` also tests hostPaths, hostPorts, sysctls, hostPID, privileged']],
+  [{ policies: ['p'], allow: NET_ADMIN }, ['`p` also tests ']],
+  [{ policies: ['p'], allow: ALL_LISTS }, ['`p` also tests containerPort, privileged, hostPID']],
   [{ images: ['agent'] }, []],
   [{ policies: ['read-only-root'], images: ['agent'] }, ['does not end with `kubectl set image`']],
 ])('lint of the exception %j says %j', (spec, texts) => {
@@ -177,6 +179,45 @@ it.each([
 
   const messages = found.map(({ message }) => message).filter((message) => message.startsWith('exception `e0`'));
   expect(messages).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
+
+const NO_HOST_PATH = 'object.spec.?volumes.orValue([]).all(v, !has(v.hostPath))';
+const FROM_CLUSTER = { paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } };
+it.each([
+  ['only host paths', NO_HOST_PATH, {}, undefined],
+  ['a list of volume types', 'object.spec.?volumes.orValue([]).all(v, has(v.secret) && !has(v.hostPath))', {}, 'tests'],
+  ['a rare field', `${NO_HOST_PATH} && !object.spec.?shareProcessNamespace.orValue(false)`, {}, 'tests shareProcess'],
+  ['one value', `${NO_HOST_PATH} && object.spec.?dnsPolicy.orValue('') != 'None'`, {}, 'tests dnsPolicy'],
+  ['an annotation', `${NO_HOST_PATH} && !('debug' in object.metadata.?annotations.orValue({}))`, {}, 'tests metadata'],
+  ['a missing field', `${NO_HOST_PATH} && has(object.spec.priorityClassName)`, {}, 'denies a Pod without them'],
+  [
+    'a field under a condition',
+    `${NO_HOST_PATH} && !has(object.spec.nodeName)`,
+    { matchConditions: [{ name: 'prod', expression: "request.namespace == 'prod'" }] },
+    'tests nodeName',
+  ],
+  [
+    'a field of Deployments',
+    `${NO_HOST_PATH} && !has(object.spec.nodeName)`.replaceAll('spec', 'spec.template.spec'),
+    { matchConstraints: { resourceRules: [{ ...rule(['deployments']), apiGroups: ['apps'] }] } },
+    'tests nodeName',
+  ],
+  ['a field beside a param', `${NO_HOST_PATH} && !has(object.spec.nodeName)`, FROM_CLUSTER, 'tests nodeName'],
+])('lint tries a check that denies %s', (_, expression, spec, text) => {
+  const [checked, binding] = policy('p', expression, {
+    matchConstraints: { resourceRules: [rule(['pods'])] },
+    ...spec,
+  });
+  if (spec.paramKind) binding.spec.paramRef = { name: 'limits', namespace: 'a', parameterNotFoundAction: 'Deny' };
+  const documents = [checked, binding, excepting({ policies: ['p'], allow: TWO_PATHS })];
+
+  const { found } = lintAll(
+    documents.map((document, index) => ({ name: `${index}.json`, text: JSON.stringify(document) })),
+    undefined,
+  );
+
+  const messages = found.filter(({ code }) => code === 'allow-in-wide-check').map(({ message }) => message);
+  expect(messages).toEqual(text ? [expect.stringContaining(`also ${text}`)] : []);
 });
 
 describe('with a check that tests several things', () => {

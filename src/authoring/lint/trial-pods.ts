@@ -1,0 +1,91 @@
+/** Pods that each differ in one field from a Pod with nothing set. They come from the API's types, so no field is left out. */
+import { linkNative, type NativeType } from '#engine/kubernetes';
+import { builtinNative } from '#engine/kubernetes/types/builtin-types.ts';
+import type { StructType } from '#engine/kubernetes/types/go-types.ts';
+import { isList, isObject, type Json, type JsonObject } from '#engine/values';
+
+export interface TrialPod {
+  /** The path of the field from the Pod, without the indexes of lists: `spec.volumes.nfs`. */
+  readonly field: string;
+  /** Its `metadata` and `spec`. */
+  readonly pod: JsonObject;
+}
+
+export const BARE_POD: JsonObject = {
+  metadata: { name: 'trial' },
+  spec: { containers: [{ name: 'app', image: 'registry.example.com/app:1' }] },
+};
+
+/** Bounds the work for a check with a long list of strings. */
+const MOST_LITERALS = 12;
+
+/** By the kind of a field: a low value, a high one, and those that the CEL in `source` names. */
+function samplesFor(source: string): Readonly<Record<string, readonly Json[]>> {
+  const literals = (pattern: RegExp): readonly string[] =>
+    [...new Set(Array.from(source.matchAll(pattern), ([, text = '']) => text))].slice(0, MOST_LITERALS);
+  const numbers = [0, 65_000, ...literals(/\b([1-9]\d{0,8})\b/g).map(Number)];
+
+  return {
+    bool: [true, false],
+    string: ['other', ...literals(/['"]([^'"\s]+)['"]/g)],
+    int32: numbers,
+    int64: numbers,
+    intorstring: numbers,
+    quantity: ['0', '1P'],
+  };
+}
+
+interface Variant {
+  readonly path: readonly string[];
+  readonly value: Json;
+}
+
+/**
+ * `source` is the CEL of a check. A struct or list is entered only if the source has its name. Each of its fields is then
+ * tried, named or not, because a check can list what it permits: `has(v.configMap) || has(v.secret)` denies `nfs`.
+ */
+export function trialPods(source: string): readonly TrialPod[] {
+  const words = new Set(['metadata', 'spec', ...(source.match(/\w+/g) ?? [])]);
+  const samples = samplesFor(source);
+  const keys = samples['string']?.map(String) ?? [];
+
+  const variantsOf = (type: NativeType, path: readonly string[]): readonly Variant[] => {
+    const isNamed = path.length === 0 || words.has(path.at(-1) ?? '');
+    const wrapped = (item: NativeType, wrap: (value: Json) => Json): readonly Variant[] =>
+      variantsOf(item, path).map((variant) => ({ ...variant, value: wrap(variant.value) }));
+
+    if (type.kind === 'list') return wrapped(type.item, (value) => [value]);
+    if (type.kind === 'map')
+      return isNamed ? keys.flatMap((key) => wrapped(type.item, (value) => ({ [key]: value }))) : [];
+    if (type.kind === 'struct') return isNamed ? fieldVariantsOf(type, path) : [{ path, value: {} }];
+
+    return (samples[type.kind] ?? []).slice(0, isNamed ? undefined : 1).map((value) => ({ path, value }));
+  };
+
+  const fieldVariantsOf = ({ fields }: StructType, path: readonly string[]): readonly Variant[] =>
+    [...fields].flatMap(([field, { type }]) =>
+      variantsOf(type, [...path, field]).map((variant) => ({
+        ...variant,
+        value: { ...requiredIn(fields), [field]: variant.value },
+      })),
+    );
+
+  const template = linkNative(builtinNative()).kinds.get('v1')?.get('Pod');
+  return (template ? variantsOf(template, []) : [])
+    .filter(({ path }) => path[0] === 'metadata' || path[0] === 'spec')
+    .map(({ path, value }) => ({ field: path.join('.'), pod: overlaid(value, BARE_POD) as JsonObject }));
+}
+
+/** The strings that the API server always writes, such as a volume's name. A check may read them without `has`. */
+function requiredIn(fields: StructType['fields']): JsonObject {
+  const required = [...fields].filter(([, { type, presence }]) => presence === 'always' && type.kind === 'string');
+  return Object.fromEntries(required.map(([field]) => [field, 'app']));
+}
+
+/** `value`, with the fields of `base` that it lacks. Lists have one item. */
+function overlaid(value: Json | undefined, base: Json | undefined): Json {
+  if (isList(value) && isList(base)) return [overlaid(value[0], base[0])];
+  if (!isObject(value) || !isObject(base)) return value ?? base ?? null;
+
+  return Object.fromEntries(Object.keys({ ...base, ...value }).map((key) => [key, overlaid(value[key], base[key])]));
+}
