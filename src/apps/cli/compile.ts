@@ -122,7 +122,7 @@ async function publishTo(
   const plan = await makeMove(
     fleet,
     { kind: 'publish', channel: name, bundle, allowRemoval: true },
-    { allowStale: true },
+    { allowStale: true, warn: (text) => io.err(`warning: ${text}\n`) },
   );
   const { revision } = plan.channel;
   for (const line of clusterLines(fleet, plan)) io.err(`${line}\n`);

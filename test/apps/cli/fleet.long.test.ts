@@ -42,6 +42,25 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
+it('publish warns before it publishes what was rolled back, but not for a shadow or for another change', async () => {
+  const publish = (...flags) => run('publish', '--allow-any-loss', ...flags);
+  const WARNING = /^warning: stable has rolled back .*ValidatingAdmissionPolicy harmful/m;
+  await publish();
+  await write('harmful');
+  expect((await publish()).err).not.toContain('warning');
+  await run('rollback');
+
+  expect((await publish('--dry-run', '--shadow')).err).not.toContain('warning');
+  expect((await publish('--dry-run', '--percent=10')).err).toMatch(WARNING);
+  await rm(at('policies/harmful.yaml'));
+  await write('other');
+  expect((await publish()).err).not.toContain('warning');
+
+  await write('harmful');
+  expect(await publish()).toMatchObject({ code: 0, err: expect.stringMatching(WARNING) });
+  expect((await publish()).err).not.toContain('warning');
+});
+
 describe('init', () => {
   it('makes a project whose secrets only the user can read, and never overwrites one', async () => {
     expect((await readdir(project)).sort()).toEqual([

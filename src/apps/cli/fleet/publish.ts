@@ -24,7 +24,7 @@ export const publish: Verb = defineVerb({
     'For the others it is pending until they get new webhooks; the command names them. With --cluster,',
     '--percent or --shadow the bundle becomes the candidate of the channel, a canary or a shadow: `postern promote <channel>` accepts it, and',
     '`postern rollback <channel>` drops it.',
-    'After a rollback, revert the change in your files first: unlike `postern sync`, this command publishes it again.',
+    'After a rollback, revert the change in your files first: unlike `postern sync`, this command only warns, and publishes it again.',
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,

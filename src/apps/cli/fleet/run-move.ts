@@ -33,7 +33,7 @@ export async function runMove(
   allowStale = false,
 ): Promise<ExitCode> {
   const isDryRun = args.given('dry-run');
-  const plan = await makeMove(fleet, intent, { isDryRun, allowStale });
+  const plan = await makeMove(fleet, intent, { isDryRun, allowStale, warn: (text) => io.err(`warning: ${text}\n`) });
   printDiagnostics(plan.diagnostics, io);
   // The move has happened, so a store that fails now must not make the command fail.
   const outdated = await outdatedFilters(fleet, plan).catch((error: unknown) => {

@@ -1,5 +1,6 @@
 /** A publish, promotion or rollback as a whole command, under the lease. */
 
+import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { channelFormatOf, readChannel } from '#runtime/bundle';
 import { formatOfFunction } from '../documents/deployed.ts';
@@ -9,12 +10,15 @@ import { retry } from '../retry.ts';
 import { recordPromotion, requirePublishedCommit } from '../rollout/published-commit.ts';
 import type { Intent } from './intent.ts';
 import { applyMove, type MovePlan, planMove } from './move.ts';
+import { republishedBy } from './rolled-back.ts';
 import { refuseStaleCandidate } from './trial.ts';
 
 export interface MoveOptions {
   readonly isDryRun?: boolean;
   /** Goes on although the checkout lacks the published commit. */
   readonly allowStale?: boolean;
+  /** Gets what the user should know before the channel moves. */
+  readonly warn?: (text: string) => void;
 }
 
 type Rollback = Intent & { readonly kind: 'rollback' };
@@ -31,7 +35,8 @@ export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}
   return withLease(fleet, intent.kind, (held) => moveForward(held, intent, options));
 }
 
-async function moveForward(fleet: Fleet, intent: Forward, { isDryRun, allowStale }: MoveOptions): Promise<MovePlan> {
+async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions): Promise<MovePlan> {
+  const { isDryRun, allowStale, warn } = options;
   const { channel } = intent;
   const promotesCandidate = intent.kind === 'promote' && intent.from === channel;
   const promotesOtherChannel = intent.kind === 'promote' && intent.from !== channel;
@@ -43,6 +48,12 @@ async function moveForward(fleet: Fleet, intent: Forward, { isDryRun, allowStale
   // All that a promotion takes from the checkout is labels.
   if (promotesOtherChannel && plan.changesLabels)
     await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
+
+  const rolledBack = intent.kind === 'publish' ? await republishedBy(fleet, channel, plan) : [];
+  if (rolledBack.length > 0)
+    warn?.(
+      `${channel} has rolled back ${someOf(rolledBack, 'objects')}, and these policies bring that change back: unless you mean to, revert it in your files, and publish again`,
+    );
   if (isDryRun) return plan;
 
   const { candidate, digest } = plan.content;

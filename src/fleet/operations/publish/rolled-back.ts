@@ -5,12 +5,13 @@
 import type { BundleStore, Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { revisionIfKept } from '../documents/channels.ts';
+import { readClusters } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { rollbacksOf } from '../older-formats/history.ts';
 import { objectsOf } from '../rollout/changes.ts';
 import { labelsText, type Side, sideView } from '../rollout/views.ts';
 import type { Intent, Target } from './intent.ts';
-import type { Member } from './members.ts';
+import { type Member, membersOf } from './members.ts';
 
 const MOST_KEPT = 16;
 
@@ -56,6 +57,18 @@ export async function rolledBackIn(
     }
   }
   return [...found].sort();
+}
+
+/** What a move would bring back of that. A shadow enforces nothing, so it brings back nothing. */
+export async function republishedBy(
+  fleet: Fleet,
+  name: string,
+  { found, content }: Target,
+): Promise<readonly string[]> {
+  if (!found || content.candidate?.shadow) return [];
+
+  const members = membersOf(fleet.project, name, (await readClusters(fleet.store)).clusters);
+  return rolledBackIn(fleet, name, found.channel, content.candidate ?? content, members);
 }
 
 /** What the next revision remembers of rollbacks. */
