@@ -67,6 +67,7 @@ describe.skipIf(!tools)('from an empty folder to production with the chart', { s
     const giveAddress = `kubectl -n postern patch service postern-central --subresource status -p '{"status": {"loadBalancer": {"ingress": [{"hostname": "internal"}]}}}'`;
     await team.run(filled(ROLES));
     await Promise.all([team.run(INSTALL), soon(() => team.run(giveAddress))]);
+    await team.run(INIT.replace(/--url .*/, '') + INSTALL);
     await team.run(`${JOIN}postern join edge --context edge; rm .postern/signing-key.pem .postern/tls.key`);
 
     const branch = await team.push();

@@ -21,7 +21,20 @@ export interface Target {
   readonly service: { readonly namespace: string; readonly name: string } | undefined;
 }
 
+/** The chart that serves all clusters, as in its values.yaml. */
+export interface CentralChart {
+  readonly name: string;
+  readonly tlsSecret: string;
+  /** Empty if it needs none. */
+  readonly envSecret: string;
+  readonly port: string;
+  /** Its load balancer has the annotations with which all clusters reach it. Up to 0.6.0, `init` did not write them. */
+  readonly hasFullReach: boolean;
+}
+
 export interface ProjectValues extends Target {
+  /** Only for an upgrade. A new project derives it from the other values. */
+  readonly centralChart?: CentralChart | undefined;
   readonly ci: CiName;
   /** The host of the Git remote. */
   readonly gitHost?: string | undefined;

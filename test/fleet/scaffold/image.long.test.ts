@@ -1,4 +1,5 @@
 /** Which image a project has, from a release and from a clone. */
+import { execFileSync } from 'node:child_process';
 import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -80,6 +81,15 @@ it('a file that an editor has saved is read, and one with a merge conflict is re
 it('the steps of a build from a clone say that it has no image', async () => {
   const { steps } = await newProject('clone', '', { isGitOps: true });
   expect(steps[0]).toEqual(['bash postern/setup/aws.sh "$IMAGE"', expect.stringContaining('so it has no image')]);
+});
+
+it('for Cloud Run, those steps build for amd64, and a second build replaces `image`', async () => {
+  const { folder, steps } = await newProject('clone', '', { store: 'gs://bundles' });
+  const [build] = steps.find(([command]) => command?.startsWith('docker'));
+
+  const script = `docker() { echo "$*"; }; postern() { :; }; for IMAGE in own:1 own:2; do ${build}; done`;
+  expect(String(execFileSync('bash', ['-ec', script], { cwd: folder }))).toContain('--platform linux/amd64');
+  expect(await readFile(join(folder, 'postern.yaml'), 'utf8')).toMatch(/^(?!image:).*\nimage: own:2\n$/m);
 });
 
 it('for a server in a cluster, those steps build an image and give it to the chart', async () => {

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
+import { parse, parseDocument } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
 import { targetOf } from '#fleet/scaffold/values.ts';
@@ -70,6 +70,64 @@ describe('a project of 0.5.0', () => {
     expect(jobs.deploy.steps).toContainEqual({ run: 'postern reserve' });
     expect(read('serverless.yml')).toMatch(/memorySize: 1024.*\n +Subscription/s);
     expect(read('serverless.yml')).not.toContain('url: true');
+  });
+
+  it('with a variable in any step, or a step in any place, has no conflict', async () => {
+    const jobsOf = (text) => parse(text).jobs;
+    const workflow = parseDocument(read(WORKFLOW));
+    const added = [];
+    for (const [job, { steps }] of Object.entries(jobsOf(read(WORKFLOW)))) {
+      workflow.setIn(['jobs', job, 'env'], { [`OF_${job}`]: 'yes' });
+      for (let index = steps.length; index >= 0; index--) {
+        if (index < steps.length) workflow.setIn(['jobs', job, 'steps', index, 'env', `OF_${job}_${index}`], 'yes');
+        workflow.getIn(['jobs', job, 'steps']).items.splice(index, 0, workflow.createNode({ run: `ours ${index}` }));
+      }
+      added.push([job, steps.length]);
+    }
+    fs.writeFileSync(join(folder, WORKFLOW), workflow.toString({ indentSeq: false, lineWidth: 0 }));
+
+    const result = await upgrade();
+
+    expect(result).toEqual(ALL_MERGED);
+    expect(result.out).toContain('your `ours 10` now runs after what job.sh does for `Push the manifests`');
+    for (const [job, count] of added) {
+      const { env, steps } = jobsOf(read(WORKFLOW))[job];
+      const numbers = Array.from({ length: count + 1 }, (_, index) => index);
+      const variables = steps.flatMap((step) => Object.keys(step.env ?? {})).filter((name) => name.startsWith('OF_'));
+
+      expect(env).toEqual({ [`OF_${job}`]: 'yes' });
+      expect(variables.sort()).toEqual(
+        numbers
+          .slice(0, -1)
+          .map((index) => `OF_${job}_${index}`)
+          .sort(),
+      );
+      expect(steps.flatMap(({ run }) => run?.match(/(?<=^ours )\d+/) ?? []).map(Number)).toEqual(numbers);
+    }
+    const commands = jobsOf(read(WORKFLOW)).sync.steps.map(({ run }) => run);
+    expect(commands.join()).toContain('ours 9,bash postern/ci/job.sh sync,ours 10');
+  });
+
+  it.each([
+    [
+      'a step that needs one which is gone',
+      '  doctor:\n',
+      "    - {if: steps.manifests.outcome == 'success', run: ours}\n$&",
+    ],
+    ['a variable that the template now sets too', '        TO: ', '        POSTERN_STAGING_TO: "1"\n$&'],
+    ['a condition for a step that is gone', '      id: manifests\n', '$&      if: vars.RESTORE\n'],
+  ])('with %s has a conflict', async (_, from, to) => {
+    edit(WORKFLOW, from, to);
+
+    expect((await upgrade()).err).toContain(`${WORKFLOW}.conflict`);
+  });
+
+  it('is told each setting that changes', async () => {
+    const { out } = await upgrade();
+
+    expect(out).toContain('\n  provider.memorySize: 512 -> 1024\n');
+    expect(out).toContain('  jobs.sync.steps[Push the manifests]: present -> (not set)\n');
+    expect(out).not.toContain('steps[Push the manifests].');
   });
 
   it('with CRLF in a file keeps its line ends', async () => {
@@ -142,7 +200,9 @@ it('a project of 0.4.0 keeps its files, and gets a patch until Git has applied i
   const before = read('serverless.yml');
 
   const first = await upgrade();
-  expect(await upgrade()).toEqual(first);
+  // Only the first run changes the ApplicationSet, and says so.
+  const out = first.out.replace(/^merged .*argo-cd.yaml\n(?: .*\n)+/m, '');
+  expect(await upgrade()).toEqual({ ...first, out });
   expect(read('serverless.yml')).toBe(before);
 
   shell('git apply 2>&1', first.out);
@@ -158,6 +218,74 @@ it('a deleted file stays deleted, and a new address or key in postern.yaml does 
 
   expect(await upgrade()).toEqual(NOTHING_TO_DO);
   expect(read('wrangler.toml')).toBe(before);
+});
+
+describe('a chart', () => {
+  const IN_EACH_CLUSTER = ['--store=s3://bundles', '--url=https://postern.postern.svc'];
+  const CENTRAL = ['--store=s3://bundles', '--platform=node', '--url=https://postern.internal:8443'];
+  const moveTo = (url) => edit('postern.yaml', /^url: .*/m, `url: ${url}`);
+
+  it.each([
+    ['in each cluster gets a load balancer', IN_EACH_CLUSTER, () => moveTo('https://postern.internal')],
+    ['for all clusters is called as a Service', CENTRAL, () => moveTo('https://postern-central.postern.svc')],
+    ['for all clusters gets another port in `url`', CENTRAL, () => moveTo('https://postern.internal')],
+    ['for all clusters loses its `sealingKey`', CENTRAL, () => edit('postern.yaml', /^sealingKey: .*/m, '')],
+  ])('that is %s stays as it is, also without a record', async (_, flags, change) => {
+    await init(flags);
+    const before = read('values.yaml');
+    change();
+
+    expect(await upgrade()).toEqual(NOTHING_TO_DO);
+    shell('rm postern/templates.json');
+    expect(await upgrade()).toEqual(NOTHING_TO_DO);
+    expect(read('values.yaml')).toBe(before);
+  });
+
+  it.each(['values.yaml', 'values.yaml postern/templates.json'])(
+    'does not become a Lambda without %s',
+    async (files) => {
+      await init(IN_EACH_CLUSTER);
+      moveTo('https://postern.internal');
+      shell(`rm ${files}`);
+
+      expect((await upgrade()).out).not.toContain('osls');
+      expect(read('.github/workflows/policies.yml')).not.toContain('osls');
+    },
+  );
+
+  it('for all clusters gets the annotations for reach only if it is new, and an upgrade names them', async () => {
+    await init(CENTRAL);
+    expect(parse(read('values.yaml')).service.annotations).toMatchObject({
+      'service.beta.kubernetes.io/aws-load-balancer-target-group-attributes': 'preserve_client_ip.enabled=false',
+      'networking.gke.io/internal-load-balancer-allow-global-access': 'true',
+    });
+
+    // As 0.6.0 wrote it.
+    edit('values.yaml', / +# Without the next one.*\n.*\n/g, '');
+    edit('postern/templates.json', / +# Without the next one.*?\\n.*?\\n/g, '');
+    const before = read('values.yaml');
+    expect((await upgrade()).err).toMatch(/preserve_client_ip.*\n.*allow-global-access/);
+    expect(read('values.yaml')).toBe(before);
+
+    edit(
+      'values.yaml',
+      '    networking.gke',
+      '    networking.gke.io/internal-load-balancer-allow-global-access: "true"\n$&',
+    );
+    expect(await upgrade()).toEqual(NOTHING_TO_DO);
+  });
+});
+
+it('a changed variable of a Worker, and an edit of the ApplicationSet that is replaced, are printed', async () => {
+  await init(['--gitops', '--store=r2://abc/bundles']);
+  edit('postern/templates.json', 'LEVEL = \\"warn', 'LEVEL = \\"info');
+  edit('wrangler.toml', 'LEVEL = "warn', 'LEVEL = "info');
+  edit('postern/argo-cd.yaml', 'project: default', 'project: platform');
+
+  const { out } = await upgrade();
+
+  expect(out).toContain('wrangler.toml\n  vars.POSTERN_LOG_LEVEL: "info" -> "warn"\n');
+  expect(out).toContain('argo-cd.yaml\n  spec.template.spec.project: "platform" -> "default"\n');
 });
 
 it('lines that merge into a duplicate key are a conflict', async () => {

@@ -111,8 +111,11 @@ function upgradedText(folder: string, { merged, patch }: Upgraded): string {
     patch,
     patch &&
       'the diff leads from your files (-) to the templates of this version (+); these files were not changed, so copy each change that does not undo an edit of yours',
-    ...merged.map((path) => `merged the new template into ${join(folder, path)}`),
-    merged.includes('package.json') && 'run `npm install`, which updates package-lock.json',
+    ...merged.flatMap(({ path, changes }) => [
+      `merged the new template into ${join(folder, path)}`,
+      ...changes.map((change) => `  ${change}`),
+    ]),
+    merged.some(({ path }) => path === 'package.json') && 'run `npm install`, which updates package-lock.json',
     `${join(folder, 'postern')} is of this version now; commit it, and deploy the function again`,
   ];
   return `${lines.filter(Boolean).join('\n')}\n`;

@@ -21,6 +21,10 @@ export function yamlText(value: object): string {
   return new Document(value, { aliasDuplicateObjects: false }).toString(STYLE);
 }
 
+export function textOf(document: Document): string {
+  return document.toString(STYLE);
+}
+
 /** Puts each short collection of plain values on the line of its key. Throws for invalid YAML. */
 export function compact(text: string): string {
   const document = parseDocument(text);

@@ -6,7 +6,7 @@ import { INSTALL, imageSteps, SET_URL, setupStep } from './steps.ts';
 
 export const LAMBDA: Platform = {
   name: 'lambda',
-  suits: ({ address }) => address.scheme === 's3',
+  canUse: ({ scheme }) => scheme === 's3',
   needs: '--store s3://<bucket>',
   copies: ['dist/lambda', 'deploy/aws', 'deploy/terraform', ...FOR_GITOPS],
   tool: 'osls',
@@ -40,7 +40,7 @@ function stepsByHand(values: ProjectValues): readonly Step[] {
       : [`export AWS_REGION=${region}`, 'the region of your clusters'],
     INSTALL,
     [
-      `aws cloudformation deploy --stack-name postern-bucket-${bucket.replace(/[._]/g, '-')} --template-file postern/aws/bucket.yaml --parameter-overrides Bucket=${bucket}${prefix && ` Prefix=${prefix}/`}`,
+      `aws cloudformation deploy --stack-name postern-bucket-${bucket.replace(/[._]/g, '-')} --template-file postern/aws/bucket.yaml --no-fail-on-empty-changeset --parameter-overrides Bucket=${bucket}${prefix && ` Prefix=${prefix}/`}`,
       'a private, versioned bucket in which old violations expire; skip this if you have one',
     ],
     ...(unseals ? [storeUnsealingKey] : []),

@@ -1,6 +1,6 @@
 /** The Node server: on this machine, as a Helm chart in each cluster, or as one chart for all clusters. */
 import { namesOf } from '#fleet/project';
-import { filled, type ProjectValues, type Step } from '../values.ts';
+import { type CentralChart, filled, type ProjectValues, type Step } from '../values.ts';
 import { FOR_GITOPS, type Platform } from './platform.ts';
 import { imageSteps, setupStep, storeStep } from './steps.ts';
 
@@ -13,7 +13,7 @@ const NODE = {
 
 export const LOCAL_SERVER: Platform = {
   ...NODE,
-  suits: ({ address }) => address.scheme === '',
+  canUse: ({ scheme }) => scheme === '',
   copies: ['dist/node'],
   defaultUrl: 'https://127.0.0.1:8443',
   isCentral: false,
@@ -23,7 +23,8 @@ export const LOCAL_SERVER: Platform = {
 
 export const CHART_IN_EACH_CLUSTER: Platform = {
   ...NODE,
-  suits: ({ service, address }) => service !== undefined && address.scheme !== '',
+  canUse: ({ scheme }) => scheme !== '',
+  suitsUrl: ({ service }) => service !== undefined,
   copies: ['deploy/chart', 'deploy/Dockerfile', 'deploy/aws', 'dist/node'],
   isCentral: false,
   files: { 'values.yaml': ['deploy/chart/values.yaml', chartValuesText] },
@@ -32,7 +33,8 @@ export const CHART_IN_EACH_CLUSTER: Platform = {
 
 export const CENTRAL_CHART: Platform = {
   ...NODE,
-  suits: ({ url, address }) => url !== undefined && address.scheme !== '',
+  canUse: CHART_IN_EACH_CLUSTER.canUse,
+  suitsUrl: ({ url }) => url !== undefined,
   copies: ['deploy/chart', 'deploy/aws', ...FOR_GITOPS],
   isCentral: true,
   files: { 'values.yaml': ['deploy/chart/values.yaml', centralValuesText] },
@@ -47,11 +49,22 @@ export const CENTRAL_CHART: Platform = {
  * The central chart is in the namespace `postern`, which no webhook of a joined cluster covers, so that it can start
  * while it is down. A local copy in that namespace is called `postern`, and so are its label and its Secret.
  */
-function releaseOf({ service, name }: ProjectValues): { name: string; namespace: string; tlsSecret: string } {
-  if (service) return { ...service, tlsSecret: 'postern-tls' };
+function releaseOf(values: ProjectValues): { name: string; namespace: string; tlsSecret: string } {
+  if (values.service) return { ...values.service, tlsSecret: 'postern-tls' };
+  return { ...centralChartOf(values), namespace: 'postern' };
+}
 
-  const central = `${namesOf(name).id}-central`;
-  return { name: central, namespace: 'postern', tlsSecret: `${central}-tls` };
+function centralChartOf(values: ProjectValues): CentralChart {
+  if (values.centralChart) return values.centralChart;
+
+  const name = `${namesOf(values.name).id}-central`;
+  return {
+    name,
+    tlsSecret: `${name}-tls`,
+    envSecret: needsSecret(values) ? 'postern-server' : '',
+    port: values.url === undefined ? '' : new URL(values.url).port,
+    hasFullReach: true,
+  };
 }
 
 /** R2 has no workload identity. */
@@ -64,10 +77,13 @@ function podIdentityStep(values: ProjectValues): Step {
   const { name } = releaseOf(values);
   const parameters = `Bucket=${bucket}${prefix && ` Prefix=${prefix}/`} Release=${name} "Cluster=$EKS_CLUSTER"`;
   return [
-    `aws cloudformation deploy --stack-name ${name} --template-file postern/aws/server.yaml --capabilities CAPABILITY_IAM --parameter-overrides ${parameters}`,
+    `aws cloudformation deploy --stack-name ${name} --template-file postern/aws/server.yaml --capabilities CAPABILITY_IAM --no-fail-on-empty-changeset --parameter-overrides ${parameters}`,
     'the role of the server: set EKS_CLUSTER to the cluster that hosts it, which needs the Pod Identity Agent',
   ];
 }
+
+/** Lets a `kubectl create` be repeated. A client-side apply would copy a Secret's keys into an annotation. */
+const OR_UPDATE = '--dry-run=client -o yaml | kubectl apply --server-side -f -';
 
 function installSteps(values: ProjectValues): readonly Step[] {
   const { address, region, service, image, unseals, url } = values;
@@ -79,17 +95,17 @@ function installSteps(values: ProjectValues): readonly Step[] {
 
   steps.push(
     [
-      `kubectl create namespace ${namespace}`,
+      `kubectl create namespace ${namespace} ${OR_UPDATE}`,
       `from here to helm: in ${service ? 'each cluster' : 'the cluster that hosts the server'}`,
     ],
     [
-      `kubectl -n ${namespace} create secret tls ${tlsSecret} --cert .postern/tls.crt --key .postern/tls.key`,
+      `kubectl -n ${namespace} create secret tls ${tlsSecret} --cert .postern/tls.crt --key .postern/tls.key ${OR_UPDATE}`,
       'the certificate of the server',
     ],
   );
   if (needsSecret(values))
     steps.push([
-      `kubectl -n ${namespace} create secret generic postern-server${unseals ? ' --from-file POSTERN_UNSEALING_KEY=.postern/unsealing-key.pem' : ''}`,
+      `kubectl -n ${namespace} create secret generic postern-server${unseals ? ' --from-file POSTERN_UNSEALING_KEY=.postern/unsealing-key.pem' : ''} ${OR_UPDATE}`,
       'without a workload identity, add credentials for the bucket: docs/deploy/in-cluster.md',
     ]);
 
@@ -125,17 +141,35 @@ const INTERNAL_LOAD_BALANCER = `  type: LoadBalancer
     networking.gke.io/load-balancer-type: Internal
     service.beta.kubernetes.io/azure-load-balancer-internal: "true"`;
 
+/**
+ * By the name of an annotation of the Service: its value in YAML, and what happens without it. The sources are
+ * "Connections time out for requests from a target to its load balancer" in the troubleshooting guide of AWS for Network
+ * Load Balancers, and `ServiceAnnotationILBAllowGlobalAccess` in Google's cloud provider for Kubernetes.
+ */
+export const REACH_ANNOTATIONS = {
+  'service.beta.kubernetes.io/aws-load-balancer-target-group-attributes': {
+    value: 'preserve_client_ip.enabled=false',
+    without: 'on EKS, a call from the cluster that hosts the server can hang',
+  },
+  'networking.gke.io/internal-load-balancer-allow-global-access': {
+    value: '"true"',
+    without: 'on GKE, clusters in other regions cannot reach the server',
+  },
+} as const;
+
 function centralValuesText(template: string, values: ProjectValues): string {
-  const { name, tlsSecret } = releaseOf(values);
-  const port = values.url && new URL(values.url).port;
+  const { name, tlsSecret, envSecret, port, hasFullReach } = centralChartOf(values);
+  const reach = Object.entries(hasFullReach ? REACH_ANNOTATIONS : {}).map(
+    ([annotation, { value, without }]) => `\n    # Without the next one, ${without}.\n    ${annotation}: ${value}`,
+  );
 
   return filled(chartValuesText(template, values), [
     [/(?<=^nameOverride: ).*/m, name],
     [/(?<=^ {2}secret: ).*/m, tlsSecret],
     [/<release>\.<namespace>\.svc/, 'the host of `url` in postern.yaml'],
-    [/(?<=^envSecret: ).*/m, needsSecret(values) ? 'postern-server' : '""'],
+    [/(?<=^envSecret: ).*/m, envSecret || '""'],
     [/(?<=^ {2}port: ).*/m, port || '443'],
-    [/^ {2}type: .*\n.*/m, INTERNAL_LOAD_BALANCER],
+    [/^ {2}type: .*\n.*/m, `${INTERNAL_LOAD_BALANCER}${reach.join('')}`],
     [/^env:$/m, 'env:\n  POSTERN_VIOLATIONS: "true"'],
   ]);
 }

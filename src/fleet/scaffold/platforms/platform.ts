@@ -1,4 +1,5 @@
 /** What `init` must know of a place where the function can run. */
+import type { StoreAddress } from '#runtime/settings/schemes.ts';
 import type { ProjectValues, Step, Target } from '../values.ts';
 
 export const PLATFORM_NAMES = ['lambda', 'workers', 'node', 'cloud-run'] as const;
@@ -17,10 +18,12 @@ export interface Deployment {
 
 export interface Platform {
   readonly name: PlatformName;
-  /** Whether it can serve a target, and for the error what it would need. */
-  suits(target: Target): boolean;
+  canUse(store: StoreAddress): boolean;
+  /** Whether `init` may choose it for this URL. Absent if any will do. */
+  suitsUrl?(target: Target): boolean;
+  /** For the error if it does not suit. */
   readonly needs: string;
-  /** Paths of the package that a project has in `postern/`. */
+  /** Paths of the package that a project has in `postern/`. The first tells it from other platforms for its store. */
   readonly copies: readonly string[];
   /** The npm package that deploys it. */
   readonly tool?: 'osls' | 'wrangler';

@@ -22,7 +22,7 @@ export const PLATFORMS: readonly Platform[] = [
 /** The first row that suits the target, and has the name if one is given. Throws `InputError`. */
 export function platformOf(target: Target, name?: PlatformName): Platform {
   const candidates = PLATFORMS.filter((platform) => name === undefined || platform.name === name);
-  const suitable = candidates.find((platform) => platform.suits(target));
+  const suitable = candidates.find(({ canUse, suitsUrl }) => canUse(target.address) && (suitsUrl?.(target) ?? true));
   if (suitable) return suitable;
 
   const subject = name === undefined ? `the store ${target.store}` : `--platform ${name}`;

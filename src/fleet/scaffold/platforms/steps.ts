@@ -4,14 +4,16 @@ import type { ProjectValues, Step } from '../values.ts';
 export const INSTALL: Step = ['npm install', 'the pinned deployment tool; commit package-lock.json'];
 export const SET_URL = 'write the address that it prints into postern.yaml, as `url`';
 
-const BUILD_IMAGE = 'docker build --file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
-const LACKS_IMAGE =
+export const BUILD_FLAGS = '--file postern/Dockerfile --build-arg BUILT=postern --tag "$IMAGE" --push .';
+/** It replaces an earlier `image`, so that the step can be repeated. `sed -i` differs between Linux and macOS. */
+export const SET_IMAGE = `{ grep -v '^image:' postern.yaml; echo "image: $IMAGE"; } > .postern/edited && mv .postern/edited postern.yaml`;
+export const LACKS_IMAGE =
   'this postern is not a release, so it has no image, and this step builds one: set IMAGE to a <registry>/postern:<tag> that clusters can pull';
 
 /** None for a release. A project with a branch has senders, which need the image too. */
 export function imageSteps({ image, branch }: ProjectValues): readonly Step[] {
   if (image !== undefined) return [];
-  return [[branch ? `${BUILD_IMAGE} && echo "image: $IMAGE" >> postern.yaml` : BUILD_IMAGE, LACKS_IMAGE]];
+  return [[`docker build ${BUILD_FLAGS}${branch ? ` && ${SET_IMAGE}` : ''}`, LACKS_IMAGE]];
 }
 
 export function setupStep(script: string, { image }: ProjectValues, made = 'the bucket, the function'): Step {

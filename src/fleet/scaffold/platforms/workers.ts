@@ -8,7 +8,7 @@ const DEPLOY_WORKERS = ['npx wrangler deploy --config wrangler.store.toml', 'npx
 
 export const WORKERS: Platform = {
   name: 'workers',
-  suits: ({ address }) => address.scheme === 'r2',
+  canUse: ({ scheme }) => scheme === 'r2',
   needs: '--store r2://<account>/<bucket>',
   copies: ['dist/worker', 'dist/worker-store', ...FOR_GITOPS],
   tool: 'wrangler',

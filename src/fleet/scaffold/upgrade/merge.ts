@@ -2,7 +2,8 @@
 import { parseDocument } from 'yaml';
 import { type Merged, mergeText, type MergeVersions as Versions } from '#authoring/files';
 import type { Io } from '#authoring/output';
-import { compact, expand } from '../ci/layout.ts';
+import { compact, expand, textOf } from '../ci/layout.ts';
+import { takeOutAdditions } from './additions.ts';
 import { withoutStepMarks, withStepMarks } from './step-marks.ts';
 
 /**
@@ -14,20 +15,48 @@ export async function mergeYaml(versions: Versions, io: Io): Promise<Merged | un
   return merged && { ...merged, hasConflict: merged.hasConflict || !isYaml(merged.text) };
 }
 
-/**
- * Git sees a conflict where the user has updated an action, and the template has only changed the layout of the `with`
- * below it. So a second try gives all three versions the same layout, and merges each step by itself.
- */
-export async function mergeWorkflow(versions: Versions, io: Io): Promise<Merged | undefined> {
+export interface MergedWorkflow extends Merged {
+  /** What the user should know about the place of their own steps. */
+  readonly notes?: readonly string[];
+}
+
+/** Each try changes more of the user's layout, so the first that has no conflict counts. */
+export async function mergeWorkflow(versions: Versions, io: Io): Promise<MergedWorkflow | undefined> {
   const byLine = await mergeYaml(versions, io);
   if (!byLine?.hasConflict || !versions.every(isYaml)) return byLine;
 
-  const [yours, oldTemplate, newTemplate] = versions;
-  const byStep = await mergeYaml(withStepMarks([expand(yours), expand(oldTemplate), expand(newTemplate)]), io);
-  if (byStep === undefined) return undefined;
+  const byStep = await mergeByStep(versions, io);
+  if (!byStep?.hasConflict) return byStep;
 
-  const text = withoutStepMarks(byStep.text);
-  return { ...byStep, text: byStep.hasConflict ? text : compact(text) };
+  return (await mergeAroundAdditions(versions, io)) ?? byStep;
+}
+
+/**
+ * Git sees a conflict where the user has updated an action, and the template has only changed the layout of the `with`
+ * below it. So this gives all three versions the same layout, and merges each step by itself.
+ */
+async function mergeByStep([yours, oldTemplate, newTemplate]: Versions, io: Io): Promise<Merged | undefined> {
+  const merged = await mergeYaml(withStepMarks([expand(yours), expand(oldTemplate), expand(newTemplate)]), io);
+  if (merged === undefined) return undefined;
+
+  const text = withoutStepMarks(merged.text);
+  return { ...merged, text: merged.hasConflict ? text : compact(text) };
+}
+
+/** `undefined` if the user's other edits conflict too, or if an addition has no place in the new template. */
+async function mergeAroundAdditions(versions: Versions, io: Io): Promise<MergedWorkflow | undefined> {
+  const [yours, oldTemplate, newTemplate] = versions;
+  const rest = parseDocument(expand(yours));
+  const putBacks = takeOutAdditions(rest, parseDocument(oldTemplate));
+
+  const merged = await mergeByStep([textOf(rest), oldTemplate, newTemplate], io);
+  if (merged === undefined || merged.hasConflict) return undefined;
+
+  const workflow = parseDocument(expand(merged.text));
+  const notes: string[] = [];
+  if (!putBacks.every((putBack) => putBack(workflow, notes))) return undefined;
+
+  return { text: compact(textOf(workflow)), hasConflict: false, notes };
 }
 
 function isYaml(text: string): boolean {

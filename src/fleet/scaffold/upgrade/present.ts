@@ -7,10 +7,11 @@ import { stageFor } from '../ci/gitlab-root.ts';
 import { workflowPath } from '../ci/systems.ts';
 import { readText } from '../disk.ts';
 import type { Platform } from '../platforms/platform.ts';
-import { PLATFORMS, platformOf } from '../platforms/platforms.ts';
 import { type KeptValues, readRecord, type TemplateRecord } from '../record.ts';
-import { type CiName, type ProjectValues, subfolderOf, type Target, targetOf } from '../values.ts';
+import { type CiName, type ProjectValues, subfolderOf, targetOf } from '../values.ts';
 import { olderTemplates } from './older-templates.ts';
+import { presentPlatform } from './present-platform.ts';
+import { runningCentralChart, runningLambdaUnseals } from './running-names.ts';
 
 export interface Present extends Pick<TemplateRecord, 'templates' | 'unmerged'> {
   readonly platform: Platform;
@@ -28,12 +29,14 @@ export async function readPresent(
   const { folder, name, branch, out } = project;
   const [record, remote] = await Promise.all([readRecord(folder), remoteOf(folder, io)]);
   const target = targetOf(project.store, project.url);
-  const platform = presentPlatform(folder, target, record);
 
   const hasPipeline = existsSync(join(folder, workflowPath({ ci: 'gitlab', name, subfolder: subfolderOf(folder) })));
   const ci = newCi ?? record?.values.ci ?? (hasPipeline ? 'gitlab' : 'github');
   const subfolder = branch !== undefined || ci === 'gitlab' ? subfolderOf(folder) : undefined;
   const workflow = (await readText(join(folder, workflowPath({ ci, name, subfolder })))) ?? '';
+
+  const centralChart = await runningCentralChart(folder, record);
+  const platform = presentPlatform(target, { folder, record, workflow, isCentralChart: centralChart !== undefined });
 
   const kept =
     record?.platform === platform.name ? record.values : await valuesInFiles(project, platform, workflow, io);
@@ -47,7 +50,8 @@ export async function readPresent(
     branch,
     subfolder,
     gitHost: remote.host,
-    unseals: project.sealingKey !== undefined,
+    centralChart,
+    unseals: (await runningLambdaUnseals(folder, record)) ?? project.sealingKey !== undefined,
     out: out && portablePath(folder, out),
   };
 
@@ -59,15 +63,6 @@ export async function readPresent(
   // Only the remote can name a new default branch. A guess could be the branch on which somebody tries the upgrade.
   const defaultBranch = remote.defaultBranch ?? kept.defaultBranch;
   return { platform, values: { ...values, defaultBranch, hasPublicUrl }, templates, unmerged: record?.unmerged ?? [] };
-}
-
-/** A project changes its platform only when postern.yaml no longer suits that. */
-function presentPlatform(folder: string, target: Target, record: TemplateRecord | undefined): Platform {
-  const hasItsFiles = ({ files }: Platform): boolean =>
-    Object.keys(files).some((file) => existsSync(join(folder, file)));
-  const candidates = PLATFORMS.filter((platform) => platform.suits(target) && hasItsFiles(platform));
-
-  return candidates.find(({ name }) => name === record?.platform) ?? candidates[0] ?? platformOf(target);
 }
 
 /** Whether the files are those of 0.5.0: its workflow was the first with `merge_group`, and the last without job.sh. */

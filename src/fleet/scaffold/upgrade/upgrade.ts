@@ -8,19 +8,29 @@ import { join, posix } from 'node:path';
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { mergeText, withLineEndsOf } from '#authoring/files';
 import type { Io } from '#authoring/output';
-import { loadProject, NO_IMAGE, PROJECT_FILE, releasedImage } from '#fleet/project';
+import { loadProject, releasedImage } from '#fleet/project';
 import { CI_SYSTEMS, workflowPath } from '../ci/systems.ts';
 import { readText, replaceText } from '../disk.ts';
 import { copyBuilt, copyOf, renderTemplates } from '../files.ts';
+import { APPLICATION_SET } from '../platforms/platform.ts';
 import { PLATFORMS } from '../platforms/platforms.ts';
 import { writeRecord } from '../record.ts';
-import { type CiName, type ProjectValues, subfolderOf, targetOf } from '../values.ts';
-import { mergeWorkflow, mergeYaml } from './merge.ts';
+import { type CiName, type ProjectValues, subfolderOf } from '../values.ts';
+import { changedSettings } from './changed-settings.ts';
+import { type MergedWorkflow, mergeWorkflow, mergeYaml } from './merge.ts';
 import { type Present, readPresent } from './present.ts';
+import { imageWarning, publicUrlWarning, reachWarning } from './warnings.ts';
+
+export interface MergedFile {
+  /** From the project. */
+  readonly path: string;
+  /** A line for each setting whose value has changed, and for each step of the user that runs at another time. */
+  readonly changes: readonly string[];
+}
 
 export interface Upgraded {
-  /** The files that got the changes of their templates, by their paths from the project. */
-  readonly merged: readonly string[];
+  /** The files that got the changes of their templates. */
+  readonly merged: readonly MergedFile[];
   /**
    * A unified diff to the templates of this version, for the files whose old template is not known. Its paths are from
    * the folder that has `.github` or `.gitlab`.
@@ -33,7 +43,7 @@ export interface Upgraded {
 interface FileResult {
   readonly name: string;
   readonly template: string;
-  readonly mergedPath?: string;
+  readonly merged?: MergedFile;
   readonly patch?: string;
   readonly warning?: string;
 }
@@ -54,6 +64,7 @@ export async function upgradeProject(
 
   // A project that has changed its platform may still deploy the earlier one.
   const earlierCopies = PLATFORMS.flatMap(({ copies }) => copies).filter((path) => existsSync(copyOf(folder, path)));
+  const oldApplicationSet = await readText(copyOf(folder, APPLICATION_SET));
   await copyBuilt(source, folder, [...platform.copies, ...earlierCopies], present.values, true);
 
   const image = (await loadProject(folder)).image ?? (await releasedImage(folder));
@@ -72,10 +83,14 @@ export async function upgradeProject(
   const warnings = [
     ...results.map(({ warning }) => warning),
     await publicUrlWarning(folder, values),
+    await reachWarning(folder, values),
     await imageWarning(folder, project.image),
   ];
   return {
-    merged: results.flatMap(({ mergedPath }) => mergedPath ?? []),
+    merged: [
+      ...results.flatMap(({ merged }) => merged ?? []),
+      ...(await changedApplicationSet(folder, oldApplicationSet)),
+    ],
     patch: results.map(({ patch = '' }) => patch).join(''),
     warnings: warnings.filter((warning) => warning !== undefined),
   };
@@ -106,7 +121,8 @@ async function upgradeFile(
   if (yours === undefined || oldTemplate === undefined || isSameTemplate) return { name, template, patch };
 
   const mergeSettings = /\.ya?ml$/.test(name) ? mergeYaml : mergeText;
-  const merged = await (isWorkflow ? mergeWorkflow : mergeSettings)([yours, oldTemplate, template], io);
+  const merge = isWorkflow ? mergeWorkflow : mergeSettings;
+  const merged: MergedWorkflow | undefined = await merge([yours, oldTemplate, template], io);
   if (merged === undefined)
     return {
       name,
@@ -117,7 +133,18 @@ async function upgradeFile(
 
   const text = withLineEndsOf(await readFile(path, 'utf8'), merged.text);
   await replaceText(merged.hasConflict ? conflictPath : path, text);
-  return merged.hasConflict ? { name, template, warning } : { name, template, mergedPath: place };
+  if (merged.hasConflict) return { name, template, warning };
+
+  const changes = [...changedSettings(name, yours, merged.text), ...(merged.notes ?? [])];
+  return { name, template, merged: { path: place, changes } };
+}
+
+/** It is in `postern/`, but people edit and apply it. `before` is its text before the upgrade. */
+async function changedApplicationSet(folder: string, before: string | undefined): Promise<readonly MergedFile[]> {
+  if (before === undefined) return [];
+
+  const changes = changedSettings(APPLICATION_SET, before, (await readText(copyOf(folder, APPLICATION_SET))) ?? '');
+  return changes.length === 0 ? [] : [{ path: copyOf('.', APPLICATION_SET), changes }];
 }
 
 /** Without `branch`, `init` writes GitHub's workflow into the project, and says to move it to the repository's root. */
@@ -133,24 +160,4 @@ function diffText(path: string, before: string | undefined, after: string): stri
   const from = before === undefined ? '/dev/null' : `a/${path}`;
   const options = { headerOptions: FILE_HEADERS_ONLY };
   return createTwoFilesPatch(from, `b/${path}`, before ?? '', after, undefined, undefined, options);
-}
-
-/** An upgrade does not remove the function URL itself, because a CDN at `url` may call it. */
-async function publicUrlWarning(folder: string, { store, url }: ProjectValues): Promise<string | undefined> {
-  const settings = (await readText(join(folder, 'serverless.yml'))) ?? '';
-  if (targetOf(store, url).hasPublicUrl || !/^ +url: true/m.test(settings)) return undefined;
-
-  return `clusters call ${url}, but serverless.yml also makes a public function URL: remove \`url: true\`, unless that address leads there`;
-}
-
-/** `before` is the image that the project had before the upgrade. */
-async function imageWarning(folder: string, before: string | undefined): Promise<string | undefined> {
-  if (before === undefined) return undefined;
-  const [{ image }, released] = await Promise.all([loadProject(folder), releasedImage(folder)]);
-  if (image === undefined) return `the clusters will lose their senders: ${NO_IMAGE}`;
-  const stays = `\`image\` in ${PROJECT_FILE} is still ${image}`;
-  if (released === undefined) return `${stays}: build one of this version (docs/start/install.md#a-clone)`;
-  // A mirror has the same digest.
-  if (image.split('@')[1] === released.split('@')[1]) return undefined;
-  return `${stays}: remove it, or set it to your mirror of ${released}`;
 }

@@ -1,0 +1,76 @@
+/** Says which settings of a file an upgrade changes, so that nobody has to find them in a diff. */
+import { parseDocument } from 'yaml';
+import { isList, isObject, type Json } from '#engine/values';
+
+/** By the path of a setting, like `provider.memorySize`: its value as text. */
+type Settings = ReadonlyMap<string, string>;
+type Entry = readonly [path: string, value: string];
+
+const NOT_SET = '(not set)';
+
+/** Lines like `provider.memorySize: 512 -> 1024`. None for a file that is not YAML, JSON or TOML, such as a hook. */
+export function changedSettings(name: string, before: string, after: string): readonly string[] {
+  const [old, now] = [settingsOf(name, before), settingsOf(name, after)];
+
+  return [...new Set([...old.keys(), ...now.keys()])]
+    .filter((path) => old.get(path) !== now.get(path))
+    .filter((path) => !isInOneSidedItem(path, old, now))
+    .map((path) => `${path}: ${shown(old.get(path), now.get(path))}`);
+}
+
+/** A script of several lines would fill the screen. */
+function shown(before = NOT_SET, after = NOT_SET): string {
+  const short = (value: string): string => (value.includes('\\n') ? '(a script)' : value);
+  return short(before) === short(after) ? 'another script' : `${short(before)} -> ${short(after)}`;
+}
+
+/** An item that is new or gone, such as a step of a workflow, gets one line, and not one for each of its fields. */
+function isInOneSidedItem(path: string, old: Settings, now: Settings): boolean {
+  const items = Array.from(path.matchAll(/\](?=\.)/g), ({ index }) => path.slice(0, index + 1));
+  return items.some((item) => old.has(item) !== now.has(item));
+}
+
+function settingsOf(name: string, text: string): Settings {
+  if (name.endsWith('.toml')) return new Map(tomlEntries(text));
+  if (!/\.(?:ya?ml|json)$/.test(name)) return new Map();
+
+  const document = parseDocument(text);
+  return new Map(document.errors.length > 0 ? [] : entriesOf(document.toJSON() as Json, ''));
+}
+
+function entriesOf(value: Json, path: string): readonly Entry[] {
+  if (isObject(value))
+    return Object.entries(value).flatMap(([key, inner]) => entriesOf(inner, path === '' ? key : `${path}.${key}`));
+
+  if (!isList(value) || !value.some(isObject)) return [[path, JSON.stringify(value)]];
+
+  return value.flatMap((item, index) => {
+    const itemPath = `${path}[${labelOf(item) ?? index}]`;
+    return [[itemPath, 'present'] as const, ...entriesOf(item, itemPath)];
+  });
+}
+
+/** What tells an item of a list from the others: the name of a variable, a container or a step, or what the step does. */
+export function labelOf(item: Json): string | undefined {
+  if (!isObject(item)) return undefined;
+  const { name, id, uses, run } = item;
+
+  const action = typeof uses === 'string' ? uses.split('@')[0] : undefined;
+  const command = typeof run === 'string' ? run.split('\n')[0] : undefined;
+  return [name, id, action, command].find((label) => typeof label === 'string');
+}
+
+/** Only values of one line, which is all that the templates have. */
+function tomlEntries(text: string): readonly Entry[] {
+  const entries: Entry[] = [];
+
+  let table = '';
+  for (const line of text.split('\n')) {
+    const [, header] = /^\[+([\w.-]+)\]/.exec(line) ?? [];
+    if (header) table = `${header}.`;
+
+    const [, key, value] = /^([\w.-]+) *= *(.+)/.exec(line) ?? [];
+    if (key && value) entries.push([`${table}${key}`, value]);
+  }
+  return entries;
+}

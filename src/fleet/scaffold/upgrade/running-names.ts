@@ -1,0 +1,45 @@
+/**
+ * The names and Secrets with which a project's function was installed. `init` derives them from postern.yaml. An upgrade
+ * must not do that again, because a Deployment's selector cannot change, and a Secret of another name does not exist.
+ */
+import { join } from 'node:path';
+import { parseDocument } from 'yaml';
+import { readText } from '../disk.ts';
+import { REACH_ANNOTATIONS } from '../platforms/node.ts';
+import type { TemplateRecord } from '../record.ts';
+import type { CentralChart } from '../values.ts';
+
+/** What `init` wrote into a file. Without a record of that, the file itself. */
+async function installedText(folder: string, record: TemplateRecord | undefined, name: string): Promise<string> {
+  const recorded = record?.templates[name];
+  if (recorded !== undefined && !record?.unmerged.includes(name)) return recorded;
+
+  return (await readText(join(folder, name))) ?? recorded ?? '';
+}
+
+/** `undefined` unless the project has the chart that serves all clusters. Up to 0.5.0, no project had it. */
+export async function runningCentralChart(
+  folder: string,
+  record: TemplateRecord | undefined,
+): Promise<CentralChart | undefined> {
+  const values = parseDocument(await installedText(folder, record, 'values.yaml'));
+  const valueAt = (...path: readonly string[]): string => String(values.getIn(path) ?? '');
+  if (!valueAt('nameOverride').endsWith('postern-central')) return undefined;
+
+  return {
+    name: valueAt('nameOverride'),
+    tlsSecret: valueAt('tls', 'secret'),
+    envSecret: valueAt('envSecret'),
+    port: valueAt('service', 'port'),
+    hasFullReach: Object.keys(REACH_ANNOTATIONS).every((name) => values.hasIn(['service', 'annotations', name])),
+  };
+}
+
+/** Whether `init` gave the function on Lambda its unsealing key. `undefined` without a serverless.yml. */
+export async function runningLambdaUnseals(
+  folder: string,
+  record: TemplateRecord | undefined,
+): Promise<boolean | undefined> {
+  const settings = await installedText(folder, record, 'serverless.yml');
+  return settings === '' ? undefined : /^ +POSTERN_UNSEALING_KEY_SECRET:/m.test(settings);
+}
