@@ -106,7 +106,7 @@ take_pull_request() {
 
 sync_while_a_cluster_waits() {
   local queued tries=$TRIES status=0
-  # That action was one such try, and the next hour has another.
+  # That action was one such try, and the next scheduled run has another.
   [[ $ACTION != finish ]] || return 0
 
   while ((tries-- > 0)) && a_cluster_waits; do
@@ -129,13 +129,16 @@ job_doctor() {
   return "$status"
 }
 
-# Cloudflare has no alarms of its own. The query covers two hours, because scheduled runs start late.
+# Cloudflare has no alarms of its own. The query covers an hour more than the schedule's interval, because runs start late.
 job_alarm() {
-  local failures
+  local failures hours
+  hours=$(input alarm-hours)
+  [[ ${hours:=2} =~ ^[1-9][0-9]*$ ]] || fail 2 "${PREFIX}ALARM_HOURS must be a number of hours, like 13."
+
   failures=$(curl --silent --show-error --fail --header "Authorization: Bearer $CLOUDFLARE_API_TOKEN" \
     "https://api.cloudflare.com/client/v4/accounts/$ACCOUNT/analytics_engine/sql" --data-binary "
     SELECT blob1 AS metric, blob2 AS cluster_name, SUM(_sample_interval * double1) AS total FROM $DATASET
-    WHERE timestamp > NOW() - INTERVAL '2' HOUR AND (blob1 = 'Undecided' OR blob1 = 'Errors' OR blob1 = 'StoreFailures')
+    WHERE timestamp > NOW() - INTERVAL '$hours' HOUR AND (blob1 = 'Undecided' OR blob1 = 'Errors' OR blob1 = 'StoreFailures')
     GROUP BY metric, cluster_name FORMAT JSONEachRow")
   echo "$failures"
   [[ -z $failures ]] || fail 1 'The Worker has counted failures.'

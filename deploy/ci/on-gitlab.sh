@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What job.sh does differently in GitLab CI/CD.
 
+# shellcheck source=programs.sh source-path=SCRIPTDIR
+source postern/ci/programs.sh
+
 MANUAL='See docs/deploy/gitlab.md of postern.'
 [[ $CI_PIPELINE_SOURCE != schedule ]] || ACTION=finish
 # Where the plan must pass, an intended loss could otherwise never be merged.
@@ -10,6 +13,7 @@ prepare_job() {
   if [[ ${CI_COMMIT_REF_PROTECTED:-} != true && ${POSTERN_SIGNING_KEY:-}${POSTERN_GITLAB_TOKEN:-} ]]; then
     fail 1 "Every branch can read POSTERN_SIGNING_KEY or POSTERN_GITLAB_TOKEN. Protect and replace them. $MANUAL"
   fi
+  install_missing_programs "$1"
   [[ $1 == sync ]] || return 0
 
   # This job must run after a failed deployment, and GitLab then runs it after failed tests too.

@@ -310,6 +310,18 @@ describe('Cloudflare', () => {
   });
 
   it.each([
+    [undefined, 0, "INTERVAL '2' HOUR"],
+    ['13', 0, "INTERVAL '13' HOUR"],
+    ['13h', 2, 'POSTERN_ALARM_HOURS must be a number'],
+  ])('with POSTERN_ALARM_HOURS=%s, the alarm job exits with %i, and has "%s"', (hours, code, text) => {
+    const env = { CLOUDFLARE_API_TOKEN: 'a', POSTERN_ALARM_HOURS: hours };
+
+    const { status, stderr } = runJob('alarm', { programs: 'curl() { echo "$@" >&2; }', env });
+
+    expect([status, stderr]).toEqual([code, expect.stringContaining(text)]);
+  });
+
+  it.each([
     ['wrangler.toml', 'postern-store'],
     ['wrangler.store.toml', 'bundles (eu)'],
   ])('%s binds %s', { timeout: 120_000 }, async (config, bound) => {
