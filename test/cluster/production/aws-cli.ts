@@ -3,7 +3,7 @@ import { byCommand } from './stand-ins.ts';
 
 const roleArn = (name) => `arn:aws:iam::123456789012:role/${name}`;
 
-/** `stacks` has the parameters of each stack, `functions` the variables of each function, and `roles` names of Terraform's roles. */
+/** `stacks` has the parameters of each stack, or the `StackStatus` of a failed one, `functions` the variables of each function, and `roles` names of Terraform's roles. */
 export const emptyAccount = (url) => ({ url, stacks: {}, functions: {}, roles: [], hasProvider: false });
 
 /** `onStack` gets the call and the parameters of each deployment. */
@@ -13,15 +13,18 @@ export function awsCli(account, onStack = () => undefined) {
   return byCommand({
     'cloudformation deploy': (call) => {
       const parameters = Object.fromEntries(call.args.filter((one) => one.includes('=')).map((one) => one.split('=')));
+      if (account.stacks[call.flag('--stack-name')]?.StackStatus) throw new Error('it can not be updated');
       account.stacks[call.flag('--stack-name')] = parameters;
       return onStack(call, parameters);
     },
     'cloudformation describe-stacks': (call) => {
       const [name, output] = [asked(call, 'StackName'), asked(call, 'OutputKey')];
       const stack = account.stacks[name];
+      if (call.flag('--query').endsWith('.StackStatus')) return stack && (stack.StackStatus ?? 'CREATE_COMPLETE');
       return stack && (output ? roleArn(`${name}-${output}`) : stack[asked(call, 'ParameterKey')]);
     },
     'cloudformation delete-stack': ({ flag }) => void delete account.stacks[flag('--stack-name')],
+    'cloudformation wait stack-delete-complete': () => '',
     's3api head-bucket': ({ flag }) => {
       if (!Object.values(account.stacks).some(({ Bucket }) => Bucket === flag('--bucket'))) throw new Error('404');
     },

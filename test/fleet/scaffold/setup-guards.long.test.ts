@@ -59,6 +59,14 @@ async function start() {
 
 const ends = (code, text = '') => ({ code, out: expect.stringContaining(text) });
 
+it('a stack whose creation has failed is replaced', async () => {
+  const { account, setUp } = await start();
+  account.stacks['postern-bucket-one'] = { StackStatus: 'ROLLBACK_COMPLETE' };
+
+  expect(await setUp()).toMatchObject({ code: 0 });
+  expect(account.stacks['postern-bucket-one']).toEqual({ Bucket: 'one', Prefix: '' });
+});
+
 it('by itself, github.sh sets up the repository and nothing in a cloud', async () => {
   const world = await start();
   const { account } = world.state();
