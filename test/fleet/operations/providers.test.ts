@@ -91,6 +91,45 @@ describe('AKS', () => {
   });
 });
 
+describe('AKS Automatic', () => {
+  const forGroup = (group, resource) =>
+    mutation('mark', "'x'", {
+      spec: {
+        matchConstraints: {
+          resourceRules: [{ apiGroups: [group], apiVersions: ['v1'], operations: ['CREATE'], resources: [resource] }],
+        },
+      },
+    });
+  const warningsIn = ({ diagnostics }) =>
+    diagnostics.filter(({ code }) => code === 'aks-automatic').map(({ message, help }) => `${message}: ${help}`);
+
+  it.each([
+    ['aks', '1.35', mutation('mark'), 'every MutatingWebhookConfiguration'],
+    ['aks', '1.35', policy('maps'), undefined],
+    ['aks', '1.36', mutation('mark'), undefined],
+    ['aks', '1.36', forGroup('', 'nodes/status'), 'for nodes:'],
+    ['aks', '1.36', forGroup('*', '*'), 'nodes, persistentvolumes, certificatesigningrequests, tokenreviews'],
+    ['aks', '1.36', forGroup('example.com', 'nodes'), undefined],
+    ['aks', '1.36', policy('nodes', NOT_BAD, { resources: ['nodes'] }), undefined],
+    ['eks', '1.35', mutation('mark'), undefined],
+  ])('the plan for %s %s, row %#', async (provider, kubernetes, policies, text) => {
+    world.project.clusters.prod = { provider, kubernetes };
+
+    const { clusters } = await world.sync([policies], { isDryRun: true, out: 'out' });
+
+    expect(warningsIn(clusters[0])).toEqual(text ? [expect.stringContaining(text)] : []);
+  });
+
+  it('`connect` names its configuration without webhooks', async () => {
+    await world.publish([policy('maps')]);
+    world.cluster('edge').kubernetes = '1.35';
+
+    expect(warningsIn((await world.connect('edge', { provider: 'aks' })).plan)).toEqual([
+      expect.stringContaining('delete it from the file'),
+    ]);
+  });
+});
+
 describe('GKE Autopilot', () => {
   const NAME = 'kubernetes.io/metadata.name';
   const adding =

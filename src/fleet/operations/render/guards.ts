@@ -15,6 +15,7 @@ import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
+import { aksAutomaticWarnings } from './aks-automatic.ts';
 import type { RenderInput } from './input.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
@@ -94,6 +95,9 @@ export function warningsOf(
     ...(facts.source === 'snapshot' ? podLookupWarning(providedScope(document.routings ?? []), view) : []),
     ...(facts.source === 'snapshot' ? usageWarning(input.observed) : []),
     ...(facts.source === 'snapshot' && request.settings.failClosed && isNewRouting ? noNodeWarning(view) : []),
+    ...(connection.provider === 'aks'
+      ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, request.delivery.kind === 'by-hand')
+      : []),
     ...systemWarning(connection),
     ...keptForRollback(made, view),
     ...(request.delivery.kind === 'by-hand'
