@@ -1,35 +1,12 @@
 /** Store format 6: exceptions by value, help, a restored copy of `prod`, and `edge` on its way to a local copy. */
 
 import fs from 'node:fs';
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { expectNames, expectTerraform, textOf } from './kept-names.ts';
 import { testRelease } from './recorded-release.ts';
 
 const FIXTURE = 'test/compat/fixtures/cac01ea';
 const DAY_SECONDS = 86_400;
-
-/** The text of a file, or of all files in a folder. */
-function textOf(path) {
-  if (fs.statSync(path).isFile()) return fs.readFileSync(path, 'utf8');
-  return fs
-    .readdirSync(path)
-    .map((name) => textOf(join(path, name)))
-    .join('\n');
-}
-
-function expectNames(path, names) {
-  const text = textOf(path);
-  expect(
-    names.filter((name) => !new RegExp(`(?<![\\w-])${name}(?![\\w-])`).test(text)),
-    path,
-  ).toEqual([]);
-}
-
-/** The bodies of the Terraform module's blocks of one kind, by their names, like `aws_s3_bucket.store`. */
-function terraformBlocks(kind) {
-  const blocks = textOf('deploy/terraform').matchAll(new RegExp(`^${kind} "(.+)" \\{$([^]*?)^\\}`, 'gm'));
-  return new Map([...blocks].map(([, name, body]) => [name.replace('" "', '.'), body]));
-}
 
 function more({ postern, json, read, at, serve, send, verdict, expectRecorded, recorded }) {
   const restoreStore = () => {
@@ -61,16 +38,7 @@ function more({ postern, json, read, at, serve, send, verdict, expectRecorded, r
   });
 
   it('the Terraform module keeps its variables, outputs and resources, and requires no further variable', () => {
-    const variables = {};
-    for (const [name, body] of terraformBlocks('variable')) {
-      const fields = [...body.matchAll(/^ {2}(type|default) *= *(\S+)/gm)];
-      variables[name] = Object.fromEntries(fields.map((match) => match.slice(1)));
-      if (!(name in recorded.json.terraform)) expect(variables[name], name).toHaveProperty('default');
-    }
-
-    expectRecorded('terraform', variables);
-    expect([...terraformBlocks('output').keys()]).toEqual(expect.arrayContaining(recorded.outputs));
-    expect([...terraformBlocks('resource').keys()]).toEqual(expect.arrayContaining(recorded.resources));
+    expectTerraform(recorded, expectRecorded);
   });
 
   it('the requests of its senders and of its local copy get their answers', async () => {

@@ -17,7 +17,7 @@ import { NODE } from '../support/short-lived-node.ts';
  * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;
  * `{"<has>": […]}` is a string with these parts.
  */
-function kept(was) {
+export function kept(was) {
   if (was === '<any>') return expect.toSatisfy((now) => now !== undefined);
   if (was === null || typeof was !== 'object') return was;
   if (Array.isArray(was)) return was.map(kept);
@@ -34,6 +34,13 @@ function metricsIn(exposition) {
     for (const [, label] of rest.matchAll(/(\w+)="/g)) labels[name][label] = true;
   }
   return labels;
+}
+
+/** Later recordings list all webhooks that the API server called for a request: first their routes, then whole calls. */
+function callsOf(sent) {
+  if (sent.calls)
+    return sent.calls.map(({ route, body }) => ({ name: sent.name, route, review: JSON.parse(body), status: 200 }));
+  return sent.routes?.map((route) => ({ ...sent, route, status: 200 })) ?? sent;
 }
 
 /**
@@ -54,8 +61,7 @@ export async function testRelease(
   const moved = await prepare(folder);
   const recorded = JSON.parse(moved(read('recorded.json')));
   const { written, reviews: requests } = JSON.parse(moved(read('reviews.json')));
-  // Later recordings list all webhooks that the API server called for a request.
-  const reviews = requests.flatMap((sent) => sent.routes?.map((route) => ({ ...sent, route, status: 200 })) ?? sent);
+  const reviews = requests.flatMap(callsOf);
   const recordedUrl = /^url: (.*)/m.exec(read('postern.yaml'))[1];
   const running = { port: 0, server: undefined, log: '' };
 
@@ -223,6 +229,8 @@ export async function testRelease(
 
     more?.({
       postern,
+      node,
+      environment,
       read,
       at,
       serve,
@@ -234,7 +242,10 @@ export async function testRelease(
     });
 
     it('a changed document is refused', async () => {
-      fs.writeFileSync(at('store/clusters/prod.json'), read('store/clusters/prod.json').replace('self-managed', 'eks'));
+      fs.writeFileSync(
+        at('store/clusters/prod.json'),
+        read('store/clusters/prod.json').replace(/self-managed|eks/, 'gke'),
+      );
       await command('verify', 1);
     });
   });

@@ -114,7 +114,7 @@ describe.each(['b642035', 'format-2', 'format-3'])('%s', (release) => {
   });
 });
 
-describe.each(['b642035', 'format-2', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8'])('%s', (release) => {
+describe.each(['b642035', 'format-2', 'ff4c1a5', 'ada7d13', 'a296064', '5ff5bd8', '1cfc54b'])('%s', (release) => {
   it('its commands and flags are all there', async () => {
     const recorded = JSON.parse(await (await copyOf(release)).read('verbs.json'));
     for (const [name, flags] of Object.entries(recorded)) {
