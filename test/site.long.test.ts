@@ -106,18 +106,24 @@ describe.skipIf(!browserPath)('the site', () => {
     expect(links).toEqual(expect.arrayContaining(manual.map((name) => `${address}docs/${name.slice(0, -3)}.html`)));
   });
 
-  it.each([
-    ['toleration', 'Add a toleration'],
-    ['signing key lost', 'The signing key is lost'],
-    ['ingress-snippets', 'ingress-snippets'],
-  ])('finds "%s" among its first three hits', async (words, heading) => {
+  it('finds a heading among its first three hits, and goes there', async () => {
     const page = await open('');
     await page.getByRole('button', { name: 'Search' }).click();
-    await page.getByRole('searchbox').fill(words);
-    await page.locator('.results li:nth-child(-n+3) a', { hasText: heading }).first().click();
+    const hit = (heading) => page.locator('.results li:nth-child(-n+3) a', { hasText: heading }).first();
 
-    await page.locator('main').getByRole('heading', { name: heading }).waitFor();
-    expect(page.url()).toContain('#');
+    for (const [words, heading] of [
+      ['toleration', 'Add a toleration'],
+      ['ingress-snippets', 'ingress-snippets'],
+      ['roll back', 'Roll back'],
+      ['signing key lost', 'The signing key is lost'],
+    ]) {
+      await page.getByRole('searchbox').fill(words);
+      await hit(heading).waitFor();
+    }
+
+    await hit('The signing key is lost').click();
+    await page.locator('main').getByRole('heading', { name: 'The signing key is lost' }).waitFor();
+    expect(page.url()).toBe(`${address}docs/operate/troubleshooting.html#the-signing-key-is-lost`);
   });
 
   it('has a page for each shipped policy, with its settings, gaps and source', () => {

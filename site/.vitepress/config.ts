@@ -28,6 +28,8 @@ export default defineConfig({
   head: [['link', { rel: 'icon', href: `${base}playground/icon.svg` }]],
   // One shared file for the sidebars, instead of a copy in each page.
   metaChunk: true,
+  // Otherwise each visit downloads all the pages that the sidebar shows.
+  router: { prefetchLinks: false },
   // The largest file is the index of the search, which loads only when somebody searches.
   vite: { build: { chunkSizeWarningLimit: 2000 } },
   markdown: {
