@@ -34,16 +34,21 @@ function titleOf({ resource, namespace, name = '' }: ObjectViolation): string {
   return WORKLOADS.includes(parent) && name !== '' ? place : `${parent || 'unreadable requests'} ${place}`.trim();
 }
 
+/** A record's `time` is that of its first request on a day. */
+export function lastSeen({ time, last = time }: ObjectViolation): string {
+  return last;
+}
+
 /** Across clusters; the most requests first. */
 export function byWorkload(violations: readonly ObjectViolation[]): readonly Workload[] {
   const workloads = new Map<string, Map<string, Finding>>();
-  for (const latest of violations.toSorted((a, b) => Date.parse(a.time) - Date.parse(b.time))) {
+  for (const latest of violations.toSorted((a, b) => Date.parse(lastSeen(a)) - Date.parse(lastSeen(b)))) {
     const [title, key] = [titleOf(latest), JSON.stringify([latest.policy, latest.action, latest.message])];
     const findings = workloads.get(title) ?? new Map<string, Finding>();
     const { firstSeen = latest.time, clusters = [], count = 0 } = findings.get(key) ?? {};
     findings.set(key, {
       latest,
-      firstSeen,
+      firstSeen: Date.parse(latest.time) < Date.parse(firstSeen) ? latest.time : firstSeen,
       clusters: clusters.includes(latest.cluster) ? clusters : [...clusters, latest.cluster],
       count: count + latest.count,
     });

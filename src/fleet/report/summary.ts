@@ -203,11 +203,11 @@ function sum(numbers: readonly number[]): number {
 export function withoutDays(objects: readonly ObjectViolation[]): readonly ObjectViolation[] {
   const found = new Map<string, ObjectViolation>();
   for (const violation of objects) {
-    const { time, count, ...what } = violation;
+    const { time, last: _, count, ...what } = violation;
     const key = JSON.stringify(what);
     const known = found.get(key);
     const last = known && known.time > time ? known.time : time;
-    found.set(key, { ...violation, time: last, count: count + (known?.count ?? 0) });
+    found.set(key, { ...what, time: last, count: count + (known?.count ?? 0) });
   }
   return [...found.values()].sort((a, b) => b.count - a.count);
 }

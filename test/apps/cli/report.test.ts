@@ -183,3 +183,25 @@ test('when an instance reached its limit of writes, the report says so, also fro
   expect(await report()).toContain('violations can be missing: the function reached its limit of writes 1 time');
   expect(await report('-o', 'json')).toMatch(/"throttled": ?1/);
 });
+
+test('a violation has the time of its last request of a day, and the text still counts it once', async () => {
+  const denial = (time: string) =>
+    batch(violation({ action: 'Deny', name: 'twice', time: `2026-11-29T${time}:00.000Z` }));
+  const store = fileStore(join(folder, 'store'));
+  for (const time of ['10:05', '10:40'])
+    await store.putIfAbsent(
+      violationsKey('prod', Date.parse('2026-11-29T10:00:00Z'), time.replace(':', '')),
+      await encodeViolations(denial(time)),
+    );
+  const earlier = batch(violation({ action: 'Deny', name: 'twice', time: '2026-11-28T10:00:00.000Z' }));
+  await store.putIfAbsent(
+    violationsKey('prod', Date.parse('2026-11-28T10:00:00Z'), 'earlier'),
+    await encodeViolations(earlier),
+  );
+
+  expect(JSON.parse(await report('-o', 'json')).objects.find(({ name }) => name === 'twice')).toMatchObject({
+    time: '2026-11-29T10:05:00.000Z',
+    last: '2026-11-29T10:40:00.000Z',
+  });
+  expect((await report()).match(/shop\/twice/g)).toHaveLength(1);
+});

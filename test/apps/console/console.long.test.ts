@@ -166,6 +166,32 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
     expect(await page.locator('.good').count()).toBe(0);
   });
 
+  it('fits a width of 390 pixels', async () => {
+    const phone = await browser.newPage({ viewport: { width: 390, height: 844 } });
+    await phone.goto(address);
+    // The matrix of policies scrolls by design.
+    const tooWide = () =>
+      [document.documentElement, ...document.querySelectorAll('.card:not(.matrix), .top')]
+        .filter((one) => one.scrollWidth > one.clientWidth)
+        .map((one) => one.className);
+
+    for (const [name, text] of [
+      ['Fleet', 'What to do next'],
+      ['Policies', 'ingress-tls'],
+      ['Channels', '+ ValidatingAdmissionPolicy ingress-tls'],
+      ['Workloads', 'No audited workload'],
+      ['Violations', 'shop/web'],
+    ]) {
+      await phone.getByRole('button', { name, exact: true }).click();
+      await phone.getByText(text).first().waitFor();
+      expect(await phone.evaluate(tooWide), name).toEqual([]);
+    }
+    expect(await phone.locator('[data-label="Last seen (UTC)"]').first().textContent()).toMatch(
+      /^[\d-]{10} \d\d:\d\d$/,
+    );
+    await phone.close();
+  });
+
   it('shows the history of channels, and rolls back after a confirmation', async () => {
     await click('Channels');
     await page.getByText('+ ValidatingAdmissionPolicy ingress-tls').waitFor();

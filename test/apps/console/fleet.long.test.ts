@@ -77,6 +77,14 @@ it.each([
   expect(byWorkload([{ ...seen, resource, name }])).toMatchObject([{ title }]);
 });
 
+it('takes the first and the last request of records that overlap', () => {
+  const [short, long] = [
+    { ...seen, time: '2027-01-03T10:00:00Z' },
+    { ...seen, time: '2027-01-03T08:00:00Z', last: '2027-01-03T17:30:00Z' },
+  ];
+  expect(byWorkload([long, short])[0].findings).toMatchObject([{ latest: long, firstSeen: long.time }]);
+});
+
 it('sums up over days and clusters', () => {
   const earlier = { ...seen, cluster: 'prod', time: '2027-01-01T09:00:00Z' };
   expect(byWorkload([seen, earlier])[0].findings).toEqual([

@@ -14,3 +14,8 @@ export function ageText(time: string | undefined): string {
   const [, size, unit] = UNITS.find(([limit]) => seconds < limit) ?? [];
   return size === undefined || unit === undefined ? '–' : FORMAT.format(-Math.max(0, Math.floor(seconds / size)), unit);
 }
+
+/** `2026-12-17 14:05`, for a time in UTC. */
+export function minuteText(time: string): string {
+  return time.slice(0, 16).replace('T', ' ');
+}

@@ -111,7 +111,7 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
             if ('problem' in found)
               return (
                 <tr key={found.revision}>
-                  <td>{found.revision}</td>
+                  <td data-label="Revision">{found.revision}</td>
                   <td>–</td>
                   <td>–</td>
                   <td>{found.problem}</td>
@@ -121,10 +121,12 @@ function ChannelView({ name, status, onCommand }: ViewProps & { readonly name: s
             const { revision, createdAt, reason = '', changes = [], digest, commit } = found;
             return (
               <tr key={revision}>
-                <td>{revision}</td>
+                <td data-label="Revision">{revision}</td>
                 <td title={createdAt}>{ageText(createdAt)}</td>
-                <td title={commit}>{commit === undefined ? '–' : <code>{shortCommit(commit)}</code>}</td>
-                <td>
+                <td data-label="Commit" title={commit}>
+                  {commit === undefined ? '–' : <code>{shortCommit(commit)}</code>}
+                </td>
+                <td class="whole">
                   <span title={digest}>{reason}</span>
                   {changes.length > 0 && (
                     <ul class="changes">

@@ -57,11 +57,15 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
                 <tr key={row.name}>
                   <GroupName rows={rows} onExpand={() => setExpanded([...expanded, key])} />
                   <StateCell rows={rows} />
-                  <td>{row.channel}</td>
-                  <td>{row.revision ?? '-'}</td>
-                  <td title={row.commit}>{row.commit === undefined ? '-' : <code>{shortCommit(row.commit)}</code>}</td>
-                  <td>{row.kubernetes ?? '-'}</td>
-                  <td title={row.outage?.summary}>{outageText(row)}</td>
+                  <td data-label="Channel">{row.channel}</td>
+                  <td data-label="Revision">{row.revision ?? '-'}</td>
+                  <td data-label="Commit" title={row.commit}>
+                    {row.commit === undefined ? '-' : <code>{shortCommit(row.commit)}</code>}
+                  </td>
+                  <td data-label="Kubernetes">{row.kubernetes ?? '-'}</td>
+                  <td data-label="In an outage" title={row.outage?.summary}>
+                    {outageText(row)}
+                  </td>
                   {audits ? (
                     <AuditCell
                       audit={auditOf(row)}

@@ -1,5 +1,6 @@
 /** What mutating policies changed, by workload and policy. */
 import type { WorkloadPatches } from '#fleet/report';
+import { minuteText } from './ages.ts';
 import { TableHead } from './table-head.tsx';
 import { Words } from './words.tsx';
 
@@ -28,23 +29,23 @@ function Row({ row }: { readonly row: WorkloadPatches }) {
   const { cluster, namespace, workload, policy, exception, paths, last, count } = row;
   return (
     <tr>
-      <td>{count}</td>
+      <td data-label="Requests">{count}</td>
       <td>
         <span class="badge info">{exception === undefined ? 'patched' : 'excepted'}</span>
       </td>
       <td>
         <Words text={policy} />
       </td>
-      <td>
+      <td data-label="Cluster">
         <Words text={cluster} />
       </td>
       <td>
         <Words text={namespace === undefined ? workload : `${workload} in ${namespace}`} />
       </td>
-      <td>
-        <time dateTime={last}>{last.slice(0, 16).replace('T', ' ')}</time>
+      <td data-label="Last seen (UTC)">
+        <time dateTime={last}>{minuteText(last)}</time>
       </td>
-      <td>
+      <td class="whole">
         <Words text={exception === undefined ? paths.join(', ') : `none, by the exception ${exception}`} />
       </td>
       <td />

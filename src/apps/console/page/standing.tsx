@@ -87,14 +87,14 @@ export function StandingView({ audits, filter, onFilter }: Props) {
               const title = `${kind} ${[namespace, name].filter(Boolean).join('/')}`;
               return (
                 <tr key={title}>
-                  <td>
+                  <td class="whole">
                     <Words text={title} />
                   </td>
-                  <td>{owner || '–'}</td>
-                  <td title={clusters.join(', ')}>
+                  <td data-label="Owner">{owner || '–'}</td>
+                  <td data-label="Clusters" title={clusters.join(', ')}>
                     <span class="word">{clustersText(clusters)}</span>
                   </td>
-                  <td>
+                  <td class="whole">
                     {findings.map(({ result, policy, check, message, owner }) => (
                       <p key={[result, policy, check, message, owner].join()}>
                         <span class={`badge ${TONES[result]}`}>{result}</span> <Words text={`${policy}: ${message}`} />

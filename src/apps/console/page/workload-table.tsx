@@ -1,6 +1,7 @@
 /** Violations, grouped by workload. */
 import type { Actions, ObjectViolation } from '#fleet/report';
-import type { Finding, Workload } from '../workloads.ts';
+import { type Finding, lastSeen, type Workload } from '../workloads.ts';
+import { minuteText } from './ages.ts';
 import { TableHead } from './table-head.tsx';
 import { Words } from './words.tsx';
 
@@ -12,7 +13,7 @@ const ACTIONS: Readonly<Record<keyof Actions, readonly [word: string, tone: stri
   Audit: ['audited', 'info'],
 };
 
-const COLUMNS = ['Requests', 'Action', 'Policy', 'Clusters', 'First seen (UTC)', 'Last seen', 'Message'];
+const COLUMNS = ['Requests', 'Action', 'Policy', 'Clusters', 'First seen (UTC)', 'Last seen (UTC)', 'Message'];
 
 /** More are too many to look at. */
 const MOST_WORKLOADS = 100;
@@ -56,27 +57,27 @@ function Row({ finding: { latest, firstSeen, clusters, count }, onTry }: Props &
   const [word, tone] = ACTIONS[latest.action];
   return (
     <tr>
-      <td>{count}</td>
+      <td data-label="Requests">{count}</td>
       <td>
         <span class={`badge ${tone}`}>{word}</span>
       </td>
       <td>
         <Words text={latest.policy} />
       </td>
-      <td title={clusters.join(', ')}>
+      <td data-label="Clusters" title={clusters.join(', ')}>
         {clusters.length > 2 ? (
           <span class="word">{clusters.length} clusters</span>
         ) : (
           <Words text={clusters.join(', ')} />
         )}
       </td>
-      <td>
-        <time dateTime={firstSeen}>{firstSeen.slice(0, 16).replace('T', ' ')}</time>
+      <td data-label="First seen (UTC)">
+        <time dateTime={firstSeen}>{minuteText(firstSeen)}</time>
       </td>
-      <td>
-        <time>{latest.time.slice(0, 10)}</time>
+      <td data-label="Last seen (UTC)">
+        <time dateTime={lastSeen(latest)}>{minuteText(lastSeen(latest))}</time>
       </td>
-      <td>
+      <td class="whole">
         <Words text={latest.message} />
       </td>
       <td>
