@@ -21,6 +21,7 @@ const LATE = [
   [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
+  [/\/diff-lines\.ts$/, ['diffLines']],
   [/^\.\/explain\.ts$/, ['explain', 'explainAll'], /src\/compiler\/compile\//],
 ];
 
