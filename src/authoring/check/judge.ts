@@ -259,13 +259,19 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   };
 }
 
-/** Those of an object and its dependents. */
+/** Those of an object and its dependents. An owner's answer comes first, and a mutation of the owner reaches its dependents too. */
 function findingsIn(answers: readonly Answer[], { missingFacts, compiled }: Context): readonly Finding[] {
-  const all = strongest(answers.flatMap((answer) => answer.findings));
-  if (!missingFacts) return all;
+  if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
 
-  const skippedMutations = answers.flatMap((answer) => answer.skippedMutations ?? []);
-  return withoutGuesses(all, skippedMutations, compiled).map((one) =>
+  const certain = answers.flatMap(({ findings }, index) => {
+    const skippedMutations = answers.slice(0, index + 1).flatMap((answer) => answer.skippedMutations ?? []);
+    return withoutGuesses(strongest(findings), skippedMutations, compiled);
+  });
+  const isDenied = ({ policy, check }: Finding): boolean =>
+    certain.some((one) => one.action === 'Deny' && one.policy === policy && one.check === check);
+  const needed = certain.filter((one) => one.action !== 'NotChecked' || !one.dependent || !isDenied(one));
+
+  return strongest(needed).map((one) =>
     missingFacts === 'fail' && one.action === 'NotChecked' ? { ...one, action: 'Undecided' } : one,
   );
 }

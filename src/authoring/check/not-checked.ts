@@ -86,14 +86,14 @@ function withoutNamespaceLabels(compiled: CompiledPolicies): CompiledPolicies {
   return { ...compiled, validating };
 }
 
-/** Turns each objection that a missing fact could remove into `NotChecked`. `findings` are those of an object and its dependents. */
+/** Turns each objection that a missing fact could remove into `NotChecked`. `findings` are those of one request. */
 export function withoutGuesses(
   findings: readonly Finding[],
   skippedMutations: readonly string[],
   compiled: CompiledPolicies,
 ): readonly Finding[] {
   return findings.map((finding) => {
-    const { policy, action, message } = finding;
+    const { action, message } = finding;
     const notChecked = (reason: string): Finding => ({
       ...finding,
       action: 'NotChecked',
@@ -101,7 +101,7 @@ export function withoutGuesses(
     });
     if (action === 'DependsOnWriter') return notChecked(`give --as the user who applies the object. It ${message}`);
 
-    const mutation = action === 'Deny' && skippedMutations.find((name) => couldSatisfy(compiled, name, policy));
+    const mutation = action === 'Deny' && skippedMutations.find((name) => couldSatisfy(compiled, name, finding));
     return mutation
       ? notChecked(`the mutation ${mutation} has not run, and could change the result. Without it: ${message}`)
       : finding;

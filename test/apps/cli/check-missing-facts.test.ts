@@ -196,6 +196,33 @@ describe('after a mutation that lacks its param', () => {
     expect(result).toMatchObject(says(code, 'm: not checked: no file has the ConfigMap platform/owners'));
     expect(result.text.includes('the mutation m has not run')).toBe(code === 0);
   });
+
+  const lacking = mutating({ name: 'm', rule, spec: `${PARAM_KIND}\n${neverReinvoked(LABEL)}`, binding: paramRef() });
+
+  it.each([
+    ['is not checked if a second mutation could then fix it', 'hostNetwork: false', 0],
+    ['still denies if a second mutation writes another field', 'hostPID: false', 1],
+  ])('a validation %s', async (_, change, code) => {
+    const spec = `matchConditions: [{name: a, expression: "${HAS_LABELS}"}]\n${neverReinvoked(apply(`Object{spec: Object.spec{${change}}}`))}`;
+    const second = mutating({ name: 'next', rule, spec }).replace('{name: b}', '{name: next}');
+    const policies = `${both(lacking, denying(NO_HOST))}---${second}`;
+    expect(await check(policies, [HOST_POD], { flags: SKIP })).toMatchObject(says(code, 'm: not checked'));
+  });
+
+  it('a check that denies the workload is not repeated for its Pods', async () => {
+    const rules = `${rule}, {apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs]}`;
+    const job = { ...object('Job', 'a'), apiVersion: 'batch/v1', spec: { template: { spec: pod().spec } } };
+    const policies = both(lacking, denying("'team' in object.metadata.?labels.orValue({})", { rule: rules }));
+    const { code, text } = await check(policies, [job], { flags: SKIP });
+    expect([code, text.includes('p: not checked')]).toEqual([1, false]);
+  });
+
+  it('a validation of the workload still denies, because only its Pods would change', async () => {
+    const jobs = '{apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs]}';
+    const job = { ...object('Job', 'a'), apiVersion: 'batch/v1', spec: { template: { spec: pod().spec } } };
+    const policies = both(lacking, denying(`${HAS_LABELS} && 'team' in object.metadata.labels`, { rule: jobs }));
+    expect(await check(policies, [job], { flags: SKIP })).toMatchObject(says(1, 'its Pods: m: not checked'));
+  });
 });
 
 it.each([
