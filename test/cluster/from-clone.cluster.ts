@@ -60,8 +60,8 @@ it.skipIf(!python)('serverless.yml leads to a denial in six commands', async () 
   const variables = { ...account.as('admin'), POSTERN_BUCKET: 'trial', URL: `${lambda.url}/` };
   const { root, run, lines } = await openClone('docs/deploy/aws.md', variables);
   const [sync, violate] = lines.slice(4);
-  // All but the slow deployment are pasted twice.
-  await run([...lines.slice(0, 4), ...lines.slice(0, 2), lines[3], TRUST].join('\n'));
+  // The two commands that change the project are pasted twice. moto, unlike AWS, refuses a change set without changes.
+  await run([...lines.slice(0, 4), lines[0], lines[3], TRUST].join('\n'));
 
   // moto runs functions only in Docker. So the archive runs here, with the deployed settings and the rights of its
   // role.

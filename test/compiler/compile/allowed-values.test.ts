@@ -182,10 +182,11 @@ it.each([
 });
 
 const NO_HOST_PATH = 'object.spec.?volumes.orValue([]).all(v, !has(v.hostPath))';
+const ONLY_SECRETS = `${NO_HOST_PATH} && object.spec.?volumes.orValue([]).all(v, size(v) == 1 || has(v.secret))`;
 const FROM_CLUSTER = { paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } };
 it.each([
   ['only host paths', NO_HOST_PATH, {}, undefined],
-  ['a list of volume types', 'object.spec.?volumes.orValue([]).all(v, has(v.secret) && !has(v.hostPath))', {}, 'tests'],
+  ['a list of volume types', ONLY_SECRETS, {}, 'tests awsElasticBlockStore'],
   ['a rare field', `${NO_HOST_PATH} && !object.spec.?shareProcessNamespace.orValue(false)`, {}, 'tests shareProcess'],
   ['one value', `${NO_HOST_PATH} && object.spec.?dnsPolicy.orValue('') != 'None'`, {}, 'tests dnsPolicy'],
   ['an annotation', `${NO_HOST_PATH} && !('debug' in object.metadata.?annotations.orValue({}))`, {}, 'tests metadata'],
