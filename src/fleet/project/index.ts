@@ -11,7 +11,6 @@ export {
   type ClusterMode,
   type CredentialsMode,
   credentialsModeOf,
-  type DeliveryMode,
   deliveryTo,
   type FactsMode,
   factsModeOf,
