@@ -6,8 +6,17 @@ import { shellCommand } from '#authoring/output';
 import { kubectlClient, referenceOf, referenceText } from '#cluster-client';
 import type { Joined } from '#fleet/operations';
 import { declaredIn, joinCluster, manifestText } from '#fleet/operations';
-import type { Project } from '#fleet/project';
-import { declareFields, manifestSourceOf, NO_IMAGE, namesOf, releasedImage, tokenVariable } from '#fleet/project';
+import {
+  declareFields,
+  deliveryTo,
+  manifestSourceOf,
+  NO_IMAGE,
+  namesOf,
+  type Project,
+  releasedImage,
+  type SyncDelivery,
+  tokenVariable,
+} from '#fleet/project';
 import { PROJECT_CERTIFICATE_DAYS, selfSigned } from '#fleet/project/self-signed.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -59,6 +68,7 @@ export const joinFleet: Verb = defineVerb({
     if (isPrinted) io.out(manifestText(objects.map((object) => ({ object, comments: [] }))));
     const { path, isChanged } = await declareFields(project, name, joined.fields);
     const file = relative('.', path);
+    const delivery = deliveryTo(project.out);
     const lines = [
       `${context}: ${observed.server}, Kubernetes ${observed.version}, ${observed.provider}`,
       ...objects.map((one) => `${isPrinted ? 'printed' : 'applied'} ${referenceText(referenceOf(one))}`),
@@ -67,8 +77,8 @@ export const joinFleet: Verb = defineVerb({
         ? [`after the merge, this cluster takes the place of the one with the uid ${joined.replaces}`]
         : []),
       ...(joined.isReusing ? [REUSE_HINT] : []),
-      isChanged ? `wrote ${file}, which has no secret: ${nextStep(project)}` : `${file} is up to date`,
-      ...(project.out === undefined ? [] : controllerLines(project, name, context, joined)),
+      isChanged ? `wrote ${file}, which has no secret: ${NEXT_STEP[delivery.kind]}` : `${file} is up to date`,
+      ...(delivery.kind === 'export' ? controllerLines(project, name, context, joined) : []),
       ...(observed.provider === 'aks' && !joined.fields.localCopy ? [AKS_HINT] : []),
       ...(image === undefined ? [NO_IMAGE_HINT] : []),
     ];
@@ -83,9 +93,10 @@ const AKS_HINT =
   'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
 const NO_IMAGE_HINT = `warning: the cluster gets no sender, so nothing reports what it enforces: ${NO_IMAGE}`;
 
-function nextStep({ out }: Project): string {
-  return out === undefined ? 'commit it, and run `postern sync`' : 'commit it, and merge it';
-}
+const NEXT_STEP: Readonly<Record<SyncDelivery['kind'], string>> = {
+  apply: 'commit it, and run `postern sync`',
+  export: 'commit it, and merge it',
+};
 
 function controllerLines(
   project: Project,

@@ -8,7 +8,7 @@ import { referenceOf, referenceText } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
 import { objectAt } from '#engine/values';
-import type { DeclaredCluster, ManifestSource, Project } from '#fleet/project';
+import { type DeclaredCluster, deliveryTo, hasAccess, type ManifestSource, type Project } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
@@ -109,7 +109,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const objects = [...namespaces, ...changed, ...ofFlux];
   if (!request.isPrinted) await client.apply(objects);
   const fields = {
-    ...(project.out === undefined && context !== name && { context }),
+    ...(hasAccess(deliveryTo(project.out)) && context !== name && { context }),
     ...(kubernetes && { kubernetes }),
     provider: declared.provider ?? provider,
     ...(uid && { uid }),

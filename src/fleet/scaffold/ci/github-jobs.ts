@@ -1,5 +1,5 @@
 /** The jobs of GitHub's workflow. */
-import { namesOf } from '#fleet/project';
+import { deliveryTo, namesOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
 import { fromRoot, type ProjectValues } from '../values.ts';
 import type { Cloud } from './clouds.ts';
@@ -81,13 +81,36 @@ function jobIn({ login }: Cloud, permissions: object, steps: Steps): object {
   };
 }
 
-function readingSteps({ values: { out }, cloud }: JobContext, guard: object): Steps {
-  return [
-    ...setUp(out ? KEEP_CREDENTIALS : NO_CREDENTIALS),
-    guard,
-    cloud.login?.('READ'),
-    out ? undefined : KUBECONFIG,
-  ];
+/** What the jobs need in order to deliver: a kubeconfig, or access to the repository that has the manifests. */
+interface DeliveryAccess {
+  readonly readingCheckout: object;
+  readonly syncCheckout: object;
+  readonly beforeSyncCheckout?: object;
+  readonly kubeconfig?: object;
+  /** Further fields of the sync's step that signs in to the cloud. */
+  readonly loginCondition?: object;
+  readonly syncPermissions?: object;
+}
+
+function deliveryAccess({ out, branch }: ProjectValues): DeliveryAccess {
+  switch (deliveryTo(out).kind) {
+    case 'apply':
+      return { readingCheckout: NO_CREDENTIALS, syncCheckout: KEEP_CREDENTIALS, kubeconfig: KUBECONFIG };
+    case 'export':
+      return {
+        readingCheckout: KEEP_CREDENTIALS,
+        syncCheckout: { ...KEEP_CREDENTIALS, ...PUSH_ACCESS },
+        beforeSyncCheckout: APP_TOKEN,
+        // A suspension through Git needs no cloud.
+        loginCondition: { if: "inputs.action != 'suspend'" },
+        syncPermissions: { contents: branch ? 'read' : 'write', actions: 'read' },
+      };
+  }
+}
+
+function readingSteps({ values, cloud }: JobContext, guard: object): Steps {
+  const { readingCheckout, kubeconfig } = deliveryAccess(values);
+  return [...setUp(readingCheckout), guard, cloud.login?.('READ'), kubeconfig];
 }
 
 function isOnBranch({ defaultBranch }: ProjectValues): string {
@@ -125,7 +148,8 @@ function deployJob({ values, cloud, environment }: JobContext, { install, comman
 }
 
 function syncJob({ values, cloud, deployment, environment }: JobContext): object {
-  const { out, branch, name } = values;
+  const { branch, name } = values;
+  const access = deliveryAccess(values);
   const env = {
     POSTERN_SIGNING_KEY: secret('POSTERN_SIGNING_KEY'),
     ...cloud.storeEnv,
@@ -135,15 +159,14 @@ function syncJob({ values, cloud, deployment, environment }: JobContext): object
     ...inputVariables(namesOf(name).prefix),
   };
   const steps = [
-    out ? APP_TOKEN : undefined,
-    ...setUp({ ...KEEP_CREDENTIALS, ...(out && PUSH_ACCESS) }),
+    access.beforeSyncCheckout,
+    ...setUp(access.syncCheckout),
     REFUSE_OLD_RUN,
-    // A suspension through Git needs no cloud.
-    cloud.login && { ...(out && { if: "inputs.action != 'suspend'" }), ...cloud.login('WRITE') },
-    out ? undefined : KUBECONFIG,
+    cloud.login && { ...access.loginCondition, ...cloud.login('WRITE') },
+    access.kubeconfig,
     { name: 'Run postern', env, run: jobCommand('sync') },
   ];
-  const permissions = { 'pull-requests': 'read', ...(out && { contents: branch ? 'read' : 'write', actions: 'read' }) };
+  const permissions = { 'pull-requests': 'read', ...access.syncPermissions };
 
   // Also after a failed deployment: an exception must reach the clusters while the platform is down.
   const isTested = "(needs.test.result == 'success' || needs.test.result == 'skipped')";
