@@ -67,7 +67,7 @@ it.each([
   shell(`git remote add origin ${remote}`);
   await init('--gitops --store=s3://bundles');
 
-  expect(fs.readdirSync(root)).toEqual(['.git', ...files, 'admission']);
+  expect(fs.readdirSync(root)).toEqual(['.git', ...files, '.pre-commit-hooks.yaml', 'admission']);
 });
 
 it('a second project on GitLab needs its own store, and gets its own jobs and variables', async () => {
