@@ -121,7 +121,7 @@ export function createAuditor(
     try {
       return await auditIfDue(cluster);
     } finally {
-      await reports.turn(fleet.cluster(contextIn(cluster)), reportAccessOf(isOn, record.rights));
+      await reports.turn(fleet.cluster(contextIn(cluster)), reportAccessOf(isOn, record));
     }
   };
 }

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { policyClasses } from '#authoring/check';
 import { ClusterError } from '#cluster-client';
 import { withClasses } from '#compiler/compile';
+import { senderChecks } from '#fleet/operations/health/sender-checks.ts';
 import { bundleFormatOf, decodeBundle } from '#runtime/bundle';
 import { createReportKeeper } from '#sender/keep-reports.ts';
 import { MAX_RESULT_BYTES } from '#sender/namespace-reports.ts';
@@ -120,4 +121,12 @@ it('a bundle has format 8 only with the classes of its policies, and a frozen on
     undefined,
   );
   expect(policyClasses(frozen).get('latest-tag')).toMatchObject({ severity: 'medium', category: expect.any(String) });
+});
+
+it('doctor names a failure of reports also if the store is a folder, and the sender runs outside the cluster', async () => {
+  const sender = { time: new Date(0).toISOString(), failures: { reports: 'no definitions' } };
+  const cluster = { connection: { sender: true, reports: true } };
+  const [[, check]] = senderChecks({ name: 'a', cluster, project: { store: 'store' }, observed: { sender }, now: 0 });
+
+  await expect(check()).rejects.toThrow('it cannot keep its reports: no definitions');
 });

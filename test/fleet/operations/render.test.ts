@@ -197,3 +197,10 @@ it('gives a sender rights for reports only with `reports`, and afterwards only t
     ['list', 'delete'],
   ]);
 });
+
+it('remembers that a cluster has had reports also if its sender runs elsewhere, and so has no role', () => {
+  const next = (reports, before) => rendered({ settings: { reports }, project: { store: 'store' }, before }).document;
+
+  expect(next(false).connection.record.hadReports).toBeUndefined();
+  expect(next(false, next(true)).connection.record.hadReports).toBe(true);
+});

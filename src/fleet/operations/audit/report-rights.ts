@@ -1,6 +1,6 @@
 /** What a sender may do with the reports of OpenReports. Its reports all have one name, so RBAC keeps it from those of other tools. */
-import type { ObjectReference } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
+import type { ClusterRecord } from '../documents/connection.ts';
 import { boundRole, rule } from '../facts/rights.ts';
 
 export const REPORTS_ROLE = 'postern-reports';
@@ -11,17 +11,14 @@ export const REPORT_NAME = 'postern-audit';
 
 /**
  * The sync that turns `reports` off would also take the rights away, before the sender could remove its reports. So a cluster that has had
- * the role keeps it, only to find and remove them.
+ * reports keeps the role, only to find and remove them.
  */
 export type ReportAccess = 'write' | 'remove';
 
-/** `made` is what postern has made in the cluster so far. `undefined` for a cluster that has never had reports. */
-export function reportAccessOf(
-  isOn: boolean | undefined,
-  made: readonly ObjectReference[] = [],
-): ReportAccess | undefined {
+/** `undefined` for a cluster that has never had reports. */
+export function reportAccessOf(isOn: boolean | undefined, { hadReports }: ClusterRecord): ReportAccess | undefined {
   if (isOn) return 'write';
-  return made.some(({ name }) => name === REPORTS_ROLE) ? 'remove' : undefined;
+  return hadReports ? 'remove' : undefined;
 }
 
 /** A ClusterRole and its binding. k8s: a server-side apply names its object, so `resourceNames` also limits what it creates. */

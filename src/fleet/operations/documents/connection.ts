@@ -53,6 +53,8 @@ const RECORD = v.object({
   recipe: v.exactOptional(v.object({ routing: v.string(), inputs: v.string() })),
   /** It has had the late mutating configuration. Files then keep that, without entries if need be: applying them empties the old one. */
   hasLate: v.exactOptional(v.boolean()),
+  /** It has had `reports`, so its sender removes those that it finds once that is off. Store format 8. */
+  hadReports: v.exactOptional(v.boolean()),
   /** A probe through the API server has passed, or the user asked for fail-closed by hand. */
   mayFailClosed: v.exactOptional(v.boolean()),
   /** The digest of a previous bundle that routings need not cover. */

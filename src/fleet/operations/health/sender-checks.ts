@@ -15,12 +15,16 @@ const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
-/** For a cluster that `client` reaches. None for a cluster without snapshots or `sender`, and for a store that no Pod can reach. */
+/** For a cluster that `client` reaches. None for a cluster without snapshots or `sender`. */
 export function senderChecks(state: ClusterState, client: ClusterClient): readonly Check[] {
   const { name, cluster, fix } = state;
   const { store, image } = state.project;
   const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;
-  if (!hasSender || !(cluster.keys || isAddress(store))) return [];
+  if (!hasSender) return [];
+  // Only the sender knows that it cannot write reports, also one that runs outside the cluster.
+  if (!(cluster.keys || isAddress(store)))
+    return connectionOf(name, cluster).reports ? reportedSenderChecks(state) : [];
+
   const access = cluster.keys
     ? `the key that \`postern join ${name}\` makes, and a way to the function`
     : 'access to the store from the Secret postern-store';

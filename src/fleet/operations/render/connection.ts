@@ -93,6 +93,7 @@ function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
     salt: secrets.salt,
     ...(callerDigest && { callerDigest }),
     ...(isAudited(settings) && project.ownerLabel !== undefined && { ownerLabel: project.ownerLabel }),
+    ...(settings.reports && { hadReports: true }),
     ...(uid && { uid }),
     ...(delivery.kind === 'export' && { out: portablePath(project.folder, delivery.folder) }),
     ...(applied !== undefined && second === undefined && { applied }),

@@ -11,7 +11,7 @@ import { isAddress } from '#fleet/project';
 import type { Cluster, ClusterRouting } from '#runtime/bundle';
 import type { FactsScope } from '#runtime/facts';
 import { isEmptyScope } from '#runtime/facts';
-import { reportAccessOf } from '../audit/report-rights.ts';
+import type { ReportAccess } from '../audit/report-rights.ts';
 import type { Connection } from '../documents/connection.ts';
 import { canDeploySender } from '../documents/connection.ts';
 import { priorityObjects } from '../facts/priority.ts';
@@ -40,6 +40,7 @@ export interface Installation {
   readonly made: readonly ObjectReference[] | undefined;
   /** The views that the sender must be able to audit, if it audits. */
   readonly audited: readonly CompiledPolicies[] | undefined;
+  readonly reports: ReportAccess | undefined;
   /** Whether the account that reads facts gets its own level in API Priority and Fairness. */
   readonly hasPriority: boolean;
   /** The cluster's minor version. */
@@ -126,7 +127,7 @@ function unmarkedObjects(installation: Installation, scope: FactsScope): readonl
       probes,
       audited: probes ? audited : undefined,
       hasInventory: settings.inventory,
-      reports: probes ? reportAccessOf(settings.reports, made) : undefined,
+      reports: probes ? installation.reports : undefined,
     }),
     ...(source === 'snapshot' ? priority(account) : []),
   ];

@@ -8,6 +8,7 @@ import { viewOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
+import { reportAccessOf } from '../audit/report-rights.ts';
 import type { ClusterRecord, Connection } from '../documents/connection.ts';
 import { canDeploySender, connectionOf, isAudited, storedConnection } from '../documents/connection.ts';
 import { servesPriority } from '../facts/priority.ts';
@@ -115,6 +116,7 @@ function designOf(
     credentials,
     certificate,
     made: connection.record.rights,
+    reports: reportAccessOf(settings.reports, connection.record),
     audited: isAudited(settings) ? audited.flatMap((view) => (view ? viewOf(view.compiled, view) : [])) : undefined,
     hasPriority: servesPriority(kubernetes) && !given.lacksFlowControl,
     kubernetes,

@@ -11,6 +11,7 @@ import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { credentialsModeOf, type DeclaredCluster, type FactsMode, factsModeOf, type Project } from '#fleet/project';
 import { type Cluster, readChannel } from '#runtime/bundle';
 import { type FactsScope, isEmptyScope, scopeOf } from '#runtime/facts';
+import { reportAccessOf } from '../audit/report-rights.ts';
 import { auditRights } from '../audit/rights.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import { rollbackTarget } from '../documents/channels.ts';
@@ -111,7 +112,8 @@ function installationGrants(
     'none',
     ...(isEmptyScope(scope) ? [] : POSSIBLE_SOURCES[factsModeOf(project, settings).kind]),
   ];
-  const { rights: made = [] } = connectionOf(name, cluster).record;
+  const { record } = connectionOf(name, cluster);
+  const { rights: made = [] } = record;
   const isJoined = credentialsModeOf(settings).kind === 'joined';
   const stores = project.image === undefined || project.url === undefined ? [undefined] : [undefined, ['']];
   const audited = isAudited(settings) ? views : undefined;
@@ -126,6 +128,7 @@ function installationGrants(
         credentials,
         made,
         audited,
+        reports: reportAccessOf(settings.reports, record),
         hasPriority: true,
         hasCopy: settings.localCopy === true,
         kubernetes: DEFAULT_VERSION,
