@@ -28,6 +28,7 @@ interface Gap {
   readonly what: string;
   /** The arguments of `kubectl get` that print it. */
   readonly query: readonly string[];
+  readonly isList?: boolean;
 }
 
 const ACCESS_GAP: Gap = {
@@ -55,6 +56,7 @@ function objectGap(need: ParamNeed | ObjectNeed): Gap {
       ...(selector ? ['-l', selector] : []),
       ...(namespace ? ['-n', namespace] : everywhere),
     ],
+    isList: !name,
   };
 }
 
@@ -63,9 +65,11 @@ function commandOf({ query }: Gap): string {
 }
 
 function unknown(gap: Gap): Fact<never> {
+  // An empty List does not say of which kind it is.
+  const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
   return {
     kind: 'unknown',
-    message: `no file has ${gap.what}; give --cluster-objects the output of ${commandOf(gap)}`,
+    message: `no file has ${gap.what}; give --cluster-objects the output of ${commandOf(gap)}${ifEmpty}`,
   };
 }
 

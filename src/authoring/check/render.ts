@@ -5,8 +5,12 @@ import { MAX_INPUT_BYTES, type Package, renderArguments, renderCommand, textChun
 import type { Io } from '#authoring/output';
 import { toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 
 const TIMEOUT_MS = 120_000;
+
+/** In a cluster, `.Capabilities.APIVersions` has each kind, like `apps/v1/Deployment`. `helm template` lists only `apps/v1`. */
+const BUILTIN_KINDS: readonly string[] = BUILTIN_RESOURCES.map((one) => `${apiVersionOf(one)}/${one.kind}`);
 
 /** The packages to render, which no other one includes, and the files that their output covers. */
 export function renderPlan(packages: readonly Package[]): {
@@ -30,12 +34,14 @@ export interface ChartOptions {
   readonly release?: string | undefined;
   /** Files with values, of which the last wins. */
   readonly values?: readonly string[] | undefined;
+  /** The cluster's minor version, like `1.34`. By default Helm assumes the newest that it knows. */
+  readonly kubernetes?: string | undefined;
 }
 
 /** The output of a package. Rejects with `InputError`. */
 export function render(
   one: Package,
-  { namespace, release, values = [] }: ChartOptions,
+  { namespace, release, values = [], kubernetes }: ChartOptions,
   io: Io,
 ): Promise<Iterable<string>> {
   const [program, ...args] = renderArguments(one);
@@ -45,6 +51,8 @@ export function render(
           `--namespace=${namespace || 'default'}`,
           ...(release ? [`--name-template=${release}`] : []),
           ...values.map(valuesFlag),
+          ...(kubernetes ? [`--kube-version=${kubernetes}.0`] : []),
+          `--api-versions=${BUILTIN_KINDS.join(',')}`,
         ]
       : [];
   const options = {

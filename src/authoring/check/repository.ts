@@ -2,6 +2,7 @@
 
 import { basename, resolve } from 'node:path';
 import {
+  excluding,
   type FoundFile,
   findManifests,
   findPackages,
@@ -32,11 +33,13 @@ export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge |
 type Input = (TextInput & { readonly deliveries?: readonly Located[] }) | Skipped;
 
 const PART = { chart: 'part of a Helm chart', kustomization: 'a patch or other input of a kustomization' };
+const ONLY_AS_PART = 'judged only as a part of the kustomization that includes it; check it alone to judge it as it is';
 
 /** Throws `InputError` for a path that is missing, or named and too large. */
 export async function openRepository(options: RepositoryOptions, io: Io): Promise<Repository> {
   const inputs = await inputsOf(options, io);
   const { namespace } = options;
+  const isExcluded = excluding(options.exclude);
   return function* (kinds) {
     // A document can also spell its kind with an escape or a tag.
     const names = kinds?.map((kind) => basename(kind).replace(/\W/g, '.'));
@@ -48,6 +51,12 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
       }
       const target = namespace ? { target: { namespace, isRequired: input.origin !== 'rendered' } } : {};
       for (const one of documentsIn(input, wanted)) {
+        // Helm renders all templates of a chart.
+        if (one.place && one.place.file !== input.file && isExcluded(one.place.file) && !isExcluded(input.file)) {
+          yield skipped('harmless', 'its template is excluded', one.place);
+          continue;
+        }
+
         const placed = isSkipped(one) ? [one] : delivered(one, input.deliveries ?? []);
         yield* placed.length > 0 ? placed : [{ ...one, ...target }];
       }
@@ -67,6 +76,7 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   const packages = await findPackages(files.map(({ path }) => path));
   const present = files.flatMap(({ path }) => (packages.ownerOf(path) ? [] : (packages.definedBy(path) ?? [])));
   const { roots, included } = renderPlan(options.render ? present : []);
+  const named = new Set(options.paths.map((path) => resolve(path)));
   const paths = found.map(({ path }) => resolve(path));
   const atHand = new Set([
     ...paths,
@@ -96,13 +106,15 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
             defined,
             {
               values: options.values,
+              kubernetes: options.kubernetes,
               namespace: delivery?.namespace ?? options.namespace,
               release: delivery?.release ?? options.release,
             },
             io,
           ),
         };
-      if (included.has(resolve(file)) && (defined || !delivery)) return undefined;
+      if (included.has(resolve(file)) && (defined || !delivery))
+        return defined && named.has(defined.folder) ? skipped('harmless', ONLY_AS_PART, place) : undefined;
       if (!defined)
         return { file, deliveries, origin: isDiscovered ? 'discovered' : 'named', chunks: await openText(file, io) };
       if (defined.isPlain && defined.resources.every((resource) => atHand.has(resource)))

@@ -7,7 +7,7 @@ import type { FileLine } from './results.ts';
 const SOURCE = /^# Source: [^/\n]+\/(.+?)\r?$/m;
 
 /**
- * The template of a document that `helm template` printed, at the first line that names the object's kind. `undefined` if no such file
+ * The template of a document that `helm template` printed, at the line that names the object's kind. `undefined` if no such file
  * exists, as for a dependency that is an archive. `chart` is the path of Chart.yaml.
  */
 export function templatePlace(chart: string, document: string, kind: string): FileLine | undefined {
@@ -16,10 +16,28 @@ export function templatePlace(chart: string, document: string, kind: string): Fi
 
   const file = join(dirname(chart), path);
   try {
-    const lines = readFileSync(file, 'utf8').split('\n');
-    const index = lines.findIndex((line) => /^kind: *["']?(\w+)/.exec(line)?.[1] === kind);
-    return { file, line: Math.max(index, 0) + 1 };
+    return { file, line: lineOfKind(readFileSync(file, 'utf8').split('\n'), document, kind) };
   } catch {
     return undefined;
   }
+}
+
+/** A template can have several objects of one kind. The right one has the fewest plain lines that the document lacks. */
+function lineOfKind(template: readonly string[], document: string, kind: string): number {
+  const rendered = new Set(document.split('\n').map((line) => line.trim()));
+  const isMissing = (line: string): boolean => !line.includes('{{') && !rendered.has(line.trim());
+
+  const candidates: { line: number; missing: number }[] = [];
+  let part = { line: 0, missing: 0 };
+  for (const [index, line] of template.entries()) {
+    if (line.startsWith('---')) part = { line: 0, missing: 0 };
+    else if (isMissing(line)) part.missing += 1;
+
+    if (part.line === 0 && /^kind: *["']?(\w+)/.exec(line)?.[1] === kind) {
+      part.line = index + 1;
+      candidates.push(part);
+    }
+  }
+
+  return candidates.sort((a, b) => a.missing - b.missing)[0]?.line ?? 1;
 }

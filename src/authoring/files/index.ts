@@ -2,7 +2,7 @@ export { compileSources } from './compile-sources.ts';
 export { applyChanges, type Change, fixed } from './edits.ts';
 export { readFactsFile, sourceOf } from './facts-file.ts';
 export { reasonOf } from './file-fault.ts';
-export { type FoundFile, findManifests } from './find-files.ts';
+export { excluding, type FoundFile, findManifests } from './find-files.ts';
 export { partMatcher } from './glob.ts';
 export { findTests, isHidden, type ManifestFile, mentionsObject, readManifests, TESTS_FILE } from './input.ts';
 export { hasPackage, packageFolder } from './installation.ts';

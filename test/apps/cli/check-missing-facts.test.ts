@@ -160,6 +160,7 @@ it('still denies by the policies that lack nothing', async () => {
 
 it("does not take a chart's own objects for all that the cluster has", async () => {
   expect(await check(BY_LIST, [pod(), QUOTA], { flags: SKIP })).toMatchObject(says(0, 'p: not checked'));
+  expect(await check(BY_LIST, [pod()], { flags: SKIP })).toMatchObject(says(0, 'If that lists nothing'));
   const other = { ...ADMIN, metadata: { name: 'a', namespace: 'shop' } };
   const flags = [...SKIP, '--as', 'ada'];
   expect(await check(BY_RIGHT, [pod(), other], { flags })).toMatchObject(says(0, 'the roles of the cluster'));

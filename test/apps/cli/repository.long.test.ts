@@ -241,6 +241,44 @@ describe.skipIf(tools.includes(undefined))('--render', { timeout: 60_000 }, () =
     ]);
   });
 
+  const chartOf = (templates) => ({
+    'web/Chart.yaml': CHART['chart/Chart.yaml'],
+    ...Object.fromEntries(Object.entries(templates).map(([name, text]) => [`web/templates/${name}`, text])),
+  });
+
+  it.each([
+    ['semverCompare "<1.31-0" .Capabilities.KubeVersion.Version', ['--kubernetes', '1.30'], 1],
+    ['semverCompare "<1.31-0" .Capabilities.KubeVersion.Version', ['--kubernetes', '1.33'], 0],
+    ['.Capabilities.APIVersions.Has "policy/v1/PodDisruptionBudget"', [], 1],
+  ])('renders a chart as the cluster would: %s, %j', async (condition, flags, code) => {
+    const chart = chartOf({ 'a.yaml': DEPLOYMENT, 'pod.yaml': `{{- if ${condition} }}\n${HOST_POD}{{- end }}` });
+    expect(await check(chart, NO_HOST, '--render', ...flags)).toMatchObject({ code });
+  });
+
+  it('tells two objects of one kind in a template apart', async () => {
+    const chart = chartOf({ 'pods.yaml': `${POD}---\n${HOST_POD.replace('name: a}', 'name: "{{ .Chart.Name }}"}')}` });
+    const { out } = await check(chart, NO_HOST, '--render', '-o', 'json');
+
+    const judged = JSON.parse(out).filter(({ result }) => result !== 'skipped');
+    expect(judged.map(({ result, line }) => `${result} ${line}`).sort()).toEqual(['allowed 2', 'denied 7']);
+  });
+
+  it('leaves out what an excluded template renders', async () => {
+    const chart = chartOf({ 'a.yaml': DEPLOYMENT, 'smoke/pod.yaml': HOST_POD });
+    expect(await check(chart, NO_HOST, '--render')).toMatchObject({ code: 1 });
+    expect(await check(chart, NO_HOST, '--render', '--exclude', 'smoke')).toMatchObject({ code: 0 });
+  });
+
+  it('says that a named base is judged only through its overlay', async () => {
+    const root = await repository({
+      'base/kustomization.yaml': 'resources: [pod.yaml]',
+      'base/pod.yaml': POD,
+      'dev/kustomization.yaml': 'resources: [../base]\nnamespace: dev',
+    });
+    const result = await run(['check', join(root, 'base'), join(root, 'dev'), '-f', '-', '--render'], NO_HOST);
+    expect(result).toMatchObject(says(0, 'judged only as a part of the kustomization'));
+  });
+
   it('says what it could not render', async () => {
     expect(await check({ 'kustomization.yaml': 'resources: [gone.yaml]' }, NO_HOST, '--render')).toMatchObject(
       says(2, 'gone.yaml'),

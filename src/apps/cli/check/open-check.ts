@@ -36,14 +36,14 @@ export interface OpenedCheck {
 export async function openCheck(
   args: Arguments<CheckFlag>,
   all: PolicySet,
-  { view, webhooks, enforced }: JudgingCluster,
+  { view, webhooks, enforced, kubernetes }: JudgingCluster,
   cluster: LiveCluster | undefined,
   io: Io,
   ofFiles: FileOptions = {},
 ): Promise<OpenedCheck> {
   const policies = { ...all, compiled: enforced(all.compiled), withoutDetails: isPublished(args, cluster) };
   const targets = await openTargets(
-    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster },
+    { ...targetOptions(args, args.paths, io), ...ofFiles, cluster, kubernetes },
     [policies.compiled],
     io,
   );
