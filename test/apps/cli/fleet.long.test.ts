@@ -69,6 +69,7 @@ describe('init', () => {
       '.github',
       '.gitignore',
       '.postern',
+      '.pre-commit-hooks.yaml',
       'policies',
       'postern',
       'postern.yaml',
