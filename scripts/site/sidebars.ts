@@ -1,4 +1,4 @@
-/** The site's sidebars. The README's table of pages gives their order and their names, so there is no second list. */
+/** The site's sidebars. The README's table of pages gives their order and their names, so that one list serves both. */
 import { byCategory, type ShippedPolicy } from '#authoring/catalog/shipped.ts';
 import { capitalized } from './markdown.ts';
 
