@@ -343,7 +343,8 @@ describe.skipIf(programs.missing)(TITLE, { shuffle: false }, () => {
     const [ofNamespace, ofTls, ofSecret, install] = printed.match(/^ {2}(kubectl|helm) .*/gm);
     await edit('gate/postern.yaml', { timeoutSeconds: 30, help: { contact: '#platform' } });
     await writePolicies('gate', [policy('no-bad', NOT_BAD, { resources: ['pods'] })]);
-    await run(`${ofNamespace}; ${ofTls}; ${ofSecret} ${store.map((pair) => `--from-literal=${pair}`).join(' ')}`);
+    const literals = store.map((pair) => `--from-literal=${pair}`).join(' ');
+    await run(`${ofNamespace}; ${ofTls}; ${ofSecret.replace(' --dry-run', ` ${literals} --dry-run`)}`);
     await node.api('PATCH', '/api/v1/namespaces/infra', { metadata: { labels: RESTRICTED } });
     await run('helm lint --strict postern/chart -f values.yaml --set image="$IMAGE"');
 
