@@ -209,6 +209,24 @@ it('a project of 0.4.0 keeps its files, and gets a patch until Git has applied i
   expect(await upgrade()).toEqual(NOTHING_TO_DO);
 });
 
+it.each([
+  ['postern/ours/unsealing-key', true],
+  ['"postern/ours/unsealing-key"', true],
+  ['""', false],
+  ["'' # we have none", false],
+  ['', false],
+])(
+  'where a project of 0.4.0 has %j as the secret of its unsealing key, the patch sets one: %s',
+  async (name, isSet) => {
+    fs.cpSync('test/compat/fixtures/5ff5bd8/gitops', folder, { recursive: true });
+    edit('serverless.yml', /# (POSTERN_UNSEALING_KEY_SECRET): .*/, `$1: ${name}`);
+
+    shell('git apply 2>&1', (await upgrade()).out);
+
+    expect('POSTERN_UNSEALING_KEY_SECRET' in parse(read('serverless.yml')).provider.environment).toBe(isSet);
+  },
+);
+
 it('a deleted file stays deleted, and a new address or key in postern.yaml does not reach the function', async () => {
   await init(['--store=r2://abc/bundles']);
   const before = read('wrangler.toml');

@@ -35,11 +35,14 @@ export async function runningCentralChart(
   };
 }
 
+/** The variable with a value, for the provider or for the function. The function reads an empty one as "no secret". */
+const NAMES_UNSEALING_SECRET = /^ +POSTERN_UNSEALING_KEY_SECRET: +["']?[^"'\s#]/m;
+
 /** Whether `init` gave the function on Lambda its unsealing key. `undefined` without a serverless.yml. */
 export async function runningLambdaUnseals(
   folder: string,
   record: TemplateRecord | undefined,
 ): Promise<boolean | undefined> {
   const settings = await installedText(folder, record, 'serverless.yml');
-  return settings === '' ? undefined : /^ +POSTERN_UNSEALING_KEY_SECRET:/m.test(settings);
+  return settings === '' ? undefined : NAMES_UNSEALING_SECRET.test(settings);
 }
