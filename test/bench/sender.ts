@@ -1,6 +1,8 @@
 /**
  * `npm run bench -- sender [pods...]`, after a build, on Linux: the memory of the sender as its Pod runs it. It keeps all Pods for a look-up,
- * audits them by the shipped policies, and stores that and an inventory through the function, while a Pod is added twice a second.
+  * audits them by the shipped policies, and stores that and an inventory through the function, while a Pod is added twice a second.
+ * The longest pause between two snapshots shows how much the audit delays facts.
+
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -70,10 +72,13 @@ async function measure(pods: number, folder: string): Promise<void> {
   };
   const command = [resolve('dist/postern.mjs'), 'facts', 'watch', 'prod', '--context=', `--project=${folder}`];
   const [started, child] = [performance.now(), spawn(process.execPath, command, { env })];
-  let log = '';
+    let log = '';
+  const sentAt: number[] = [];
   child.stderr.on('data', (chunk: Buffer) => {
     log += chunk;
+    if (chunk.includes('sent facts of prod')) sentAt.push(performance.now());
   });
+
   const snapshotsIn = (text = ''): number => text.split('sent facts of prod').length - 1;
   while (snapshotsIn(log.split('audited prod')[1]) < LATER_SNAPSHOTS) {
     if (child.exitCode !== null || log.includes('postern: ')) break;
@@ -89,7 +94,17 @@ async function measure(pods: number, folder: string): Promise<void> {
   if ((await store.list(inventoryKey('prod'))).length === 0) throw new Error('the sender stored no inventory');
   const seconds = Math.round((performance.now() - started) / 1000);
   const [audit] = /audited prod.*/.exec(log) ?? [];
-  console.log({ pods, 'peak MiB': peak, seconds, snapshots: snapshotsIn(log), listings: api.podListings(), audit });
+    const pauses = sentAt.slice(1).map((time, index) => time - sentAt[index]);
+  console.log({
+    pods,
+    'peak MiB': peak,
+    seconds,
+    snapshots: snapshotsIn(log),
+    'longest pause, s': (Math.max(0, ...pauses) / 1000).toFixed(1),
+    listings: api.podListings(),
+    audit,
+  });
+
   if (!(peak < LIMIT_MIB)) process.exitCode = 1;
 }
 
