@@ -1,4 +1,5 @@
 /** Keeps the cluster's OpenReports objects as its last audit says, and removes them once `reports` is off. */
+import { setImmediate } from 'node:timers/promises';
 import type { PolicyClasses } from '#authoring/check';
 import { type ClusterClient, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -81,7 +82,10 @@ async function reconcile(
 
   let failure: string | undefined;
   for (const namespace of new Set([...wanted.namespaces, ...stored.keys()])) {
+    // The sender must go on sending snapshots meanwhile.
+    await setImmediate();
     if (signal?.aborted) break;
+
     const [report, before] = [wanted.reportOf(namespace), stored.get(namespace)];
     try {
       if (report && contentDigest(report) !== before?.digest) await client.apply([report]);

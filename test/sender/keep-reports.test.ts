@@ -10,6 +10,8 @@ import { createReportKeeper } from '#sender/keep-reports.ts';
 import { MAX_RESULT_BYTES } from '#sender/namespace-reports.ts';
 import { compile, policy } from '../fleet/operations/manifests.ts';
 
+import { loopTurnsDuring } from '../support/loop-turns.ts';
+
 const finding = (namespace, name = 'web', result = 'denied') => ({
   ...{ apiVersion: 'apps/v1', kind: 'Deployment', namespace, name },
   ...{ policy: 'p', check: 'c', result, message: 'x'.repeat(400) },
@@ -42,6 +44,13 @@ function setUp() {
   };
   return { stored, writes, failures, refusals, turn, audit };
 }
+
+it('lets the sender go on with its snapshots while it compares reports', async () => {
+  const { audit } = setUp();
+  const findings = Array.from({ length: 50 }, (_, at) => finding(`team-${at}`));
+  await audit(findings);
+  expect(await loopTurnsDuring(() => audit(findings))).toBeGreaterThanOrEqual(50);
+});
 
 it('writes nothing for the same findings in another order, and repairs an edited report', async () => {
   const { stored, writes, audit } = setUp();

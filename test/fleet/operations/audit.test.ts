@@ -12,6 +12,7 @@ import { createAuditor, watchAudits } from '#sender';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
 import { shippedDenying } from '../../compiler/prefilter/workloads.ts';
 import { putDocument } from '../../runtime/serve/fixtures.ts';
+import { loopTurnsDuring } from '../../support/loop-turns.ts';
 import { withoutJitter } from '../../support/without-jitter.ts';
 import { compile, exception, namespace, object, policy, withParam } from './manifests.ts';
 import { createWorld } from './world.ts';
@@ -123,6 +124,12 @@ describe('an audit', () => {
     expect(limits).toEqual([25, 500, 500, 500]);
     // The check of the cluster's identity comes before the first of them.
     expect(world.now() - started).toBe((requests.length - 2) * 200);
+  });
+
+  it('lets the sender go on with its snapshots between any two objects that it judges', async () => {
+    prod.put(...maps(2_000));
+    await world.sync([policy('maps')]);
+    expect(await loopTurnsDuring(audit)).toBeGreaterThanOrEqual(2_000);
   });
 
   it('asks for fewer large objects at a time', async () => {

@@ -36,9 +36,6 @@ export interface Scan {
   readonly gaps: readonly Gap[];
 }
 
-/** Objects between two turns of the event loop: the sender must go on sending snapshots meanwhile. */
-const BATCH = 25;
-
 interface Found extends Verdicts {
   /** Violations of the stored objects that a patch would cure. They deny no request, so an impact omits them. */
   readonly unpatched: readonly Objection[];
@@ -60,7 +57,7 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
         gaps.push({ ...gapOf(listed.name, listed.error), ...(isOfShadow && { isOfShadow }) });
       continue;
     }
-    if (objects % BATCH === 0) await setImmediate();
+
     const stop = kept >= mostFindings ? `it has ${kept} findings, the most that it keeps` : request.onProgress(objects);
     if (stop !== undefined) {
       gaps.push({ code: 'limit', what: 'the scan', reason: `it stopped after ${objects} objects: ${stop}` });
@@ -71,7 +68,11 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
     if (!toJudge) continue;
     const workload = workloadOf(toJudge.object);
     if (keeps && !keeps.findings(workload) && !(next && keeps.changes(workload))) continue;
+
+    // The sender's snapshots share this thread, and one upload takes dozens of turns of the event loop. So turns must be short.
+    await setImmediate();
     judged++;
+
     const found = await judge(toJudge);
     if (sizeOf(found) === 0) continue;
     const key = JSON.stringify(workload);
