@@ -1,5 +1,6 @@
 /** The sender's loops. Each watches some objects of its cluster, and sends after a change: the snapshot, the result of a probe, or an audit. */
 
+import { setMaxListeners } from 'node:events';
 import type { Query } from '#cluster-client';
 import { timeSince } from '#engine/values';
 import type { Audit } from '#fleet/operations/audit/document.ts';
@@ -124,6 +125,8 @@ async function keepSending<Result>(
     if (watched && JSON.stringify(watched.queries) !== watching.key) {
       watching.stop.abort();
       watching = { key: JSON.stringify(watched.queries), stop: new AbortController() };
+      // Each watch listens. Node would log more than ten listeners as a leak.
+      setMaxListeners(0, watching.stop.signal);
       failureOfEach = watched.queries.map((query) =>
         keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal),
       );

@@ -80,6 +80,24 @@ describe('a snapshot', () => {
     expect(await world.verdict('prod', 'ConfigMap', 'x', 'new')).toBe('denied');
   });
 
+  it('watches many lists without a warning of Node in the log', async () => {
+    const names = Array.from({ length: 12 }, (_, at) => `limits-${at}`);
+    await world.publish(names.map((name) => policy(name, 'params != null', withParam({ name, namespace: 'policy' }))));
+    await world.connect('prod', SNAPSHOT);
+    const [stop, watch, warn] = [
+      new AbortController(),
+      vi.spyOn(prod.client, 'watch'),
+      vi.spyOn(process, 'emitWarning'),
+    ];
+    onTestFinished(() => warn.mockRestore());
+
+    const sleep = async () => stop.abort();
+    await watchFacts(world.fleet({ sleep }), 'prod', { everyMs: 60_000, signal: stop.signal, onResult() {} });
+
+    expect(watch.mock.calls.length).toBeGreaterThan(10);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
   it('stops its old watches when a revision needs others', async () => {
     await world.publish([FROZEN]);
     await world.connect('prod', SNAPSHOT);
