@@ -17,9 +17,11 @@ const RELEASES = [
   ...(process.env.POSTERN_TEST_ALL ? [['0.6.0', '0.5.0', LAST, await oldRelease('cac01ea')]] : []),
 ];
 
-/** The commands of each numbered step. */
+/** The commands of each numbered step. `facts watch` is the sender, which `restartSender` runs. */
 const [SECTION] = readFileSync('docs/operate/upgrade.md', 'utf8').split('\n## Go back\n')[1].split('\n## ');
-const STEPS = SECTION.match(/^\d\. .*(?:\n {3}.*)*/gm).map((step) => step.match(/(?<=`postern )[^`]+/g) ?? []);
+const STEPS = SECTION.match(/^\d\. .*(?:\n {3}.*)*/gm).map(
+  (step) => step.match(/(?<=`postern )(?!facts watch)[^`]+/g) ?? [],
+);
 const withCommand = (command, step) => step.map((line) => `${command} ${line}`).join('\n');
 
 const isNot = (name) => `object.metadata.name != '${name}'`;
