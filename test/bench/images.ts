@@ -12,6 +12,8 @@ import { newKey, push, sign } from '../runtime/images/signing.ts';
 import { sized } from './size.ts';
 
 const TOKEN = 'a-token-of-at-least-128-bits-0123';
+/** Each opens a connection. On a busy machine, 200 handshakes outlast the server's limit of ten seconds. */
+const PODS = sized(200, 10);
 const [key, cosign] = [newKey(), await openCosign()];
 const registry = await startRegistry({ delayMs: 40, token: true, referrers: true });
 const { store, listening, stop } = await startNode({ POSTERN_LOG_LEVEL: 'warn' });
@@ -69,7 +71,7 @@ try {
   await compare(sized(9, 1), [
     ['one new image', () => fresh(1), verify],
     ['five new images', () => fresh(5), verify],
-    ['200 Pods of one new image', () => fresh(1), (images) => Promise.all(Array(200).fill(images).map(verify))],
+    [`${PODS} Pods of one new image`, () => fresh(1), (images) => Promise.all(Array(PODS).fill(images).map(verify))],
     ...(cosign ? [['cosign verify', () => fresh(1), ([image]) => cosign.verify(image)]] : []),
   ]);
 } finally {
