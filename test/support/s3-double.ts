@@ -97,6 +97,7 @@ export async function startS3Double(): Promise<S3Double> {
         .map((name) => `<Contents><Key>${name}</Key><ETag>${objects.get(name)?.etag}</ETag></Contents>`)
         .join('');
       response.writeHead(200, { 'content-type': 'application/xml' });
+      if (fault === 'slow-body') return void response.write('<ListBucketResult>');
       return void response.end(`<ListBucketResult><IsTruncated>false</IsTruncated>${xml}</ListBucketResult>`);
     }
 

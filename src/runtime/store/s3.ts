@@ -37,6 +37,12 @@ export interface S3Options {
 /** A transfer that is slower counts as failed. */
 const SLOWEST_BYTES_PER_MS = 20;
 
+/**
+ * A page of a listing announces no size. It gets so many times `timeoutMs`: by default 30 s, in which the slowest transfer
+ * brings 600 kB. A page has at most 1,000 keys, each with about 300 bytes of XML.
+ */
+const PAGE_TIMEOUTS = 10;
+
 /** As in the SDK's own agents. */
 const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
 
@@ -125,7 +131,8 @@ export function s3Store(options: S3Options): BundleStore {
         Prefix: `${root}${prefix}`,
         ...(token ? { ContinuationToken: token } : {}),
       };
-      const page = await client.send(new ListObjectsV2Command(input));
+      const abortSignal = AbortSignal.timeout(PAGE_TIMEOUTS * timeoutMs);
+      const page = await client.send(new ListObjectsV2Command(input), { abortSignal });
       for (const { Key: key, ETag: etag } of page.Contents ?? []) if (key) etags.set(key.slice(root.length), etag);
       token = page.NextContinuationToken;
     } while (token);

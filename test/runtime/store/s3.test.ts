@@ -78,6 +78,12 @@ describe('S3 with faults', () => {
     await expect(store.get('a')).rejects.toMatchObject({ name: 'StoreError', code: 'unavailable' });
   });
 
+  it('a listing whose body never ends is repeated', async () => {
+    const store = await withObject(200);
+    double.faults.push('slow-body');
+    expect(await store.list('')).toEqual(['a']);
+  });
+
   it('the caller’s signal ends a read', async () => {
     const store = await withObject(10_000);
     double.faults.push('hang', 'hang', 'hang');
