@@ -72,7 +72,7 @@ async function measure(pods: number, folder: string): Promise<void> {
   };
   const command = [resolve('dist/postern.mjs'), 'facts', 'watch', 'prod', '--context=', `--project=${folder}`];
   const [started, child] = [performance.now(), spawn(process.execPath, command, { env })];
-    let log = '';
+  let log = '';
   const sentAt: number[] = [];
   child.stderr.on('data', (chunk: Buffer) => {
     log += chunk;
@@ -94,7 +94,7 @@ async function measure(pods: number, folder: string): Promise<void> {
   if ((await store.list(inventoryKey('prod'))).length === 0) throw new Error('the sender stored no inventory');
   const seconds = Math.round((performance.now() - started) / 1000);
   const [audit] = /audited prod.*/.exec(log) ?? [];
-    const pauses = sentAt.slice(1).map((time, index) => time - sentAt[index]);
+  const pauses = sentAt.slice(1).map((time, index) => time - sentAt[index]);
   console.log({
     pods,
     'peak MiB': peak,
