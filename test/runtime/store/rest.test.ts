@@ -140,6 +140,22 @@ describe('limits', () => {
     },
   );
 
+  it('a read whose signal has ended already sends nothing', async () => {
+    const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    onTestFinished(() => server.close().closeAllConnections());
+
+    const request = { method: 'GET', url: `http://127.0.0.1:${server.address().port}` };
+    const limits = { timeoutMs: 3_600_000, checkSize() {}, signal: AbortSignal.abort(new Error('too late')) };
+    await expect(transfer(request, limits)).rejects.toThrow('too late');
+  });
+
+  it('a body that is announced as too large is refused before it comes', async () => {
+    const store = await open(GCS, (_, response) => response.writeHead(200, { 'content-length': 11 }).flushHeaders());
+
+    await expect(store.get('a', { maxBytes: 10 })).rejects.toMatchObject({ code: 'too-large' });
+  });
+
   it.each([
     [200, 'too-large'],
     [400, 'unavailable'],
