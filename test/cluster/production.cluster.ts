@@ -29,7 +29,12 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
 
   it('the steps that `init` prints lead to a denial', async () => {
     const [steps] = await manual('Set up');
-    const printed = await mustBash(steps.replace('my-postern-bundles', world.aws.bucket), world.clone, world.laptop);
+    const paste = (lines) => mustBash(lines.replace('my-postern-bundles', world.aws.bucket), world.clone, world.laptop);
+
+    // A first try ends before the commit. The page says to paste all commands again.
+    const printed = await paste(steps.slice(0, steps.indexOf('git commit')));
+    await paste(steps);
+
     const [violator, denial, ask, answer] = await manual('See a denial');
     expect(
       printed
