@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- sender [pods...]`, after a build, on Linux: the memory of the sender as its Pod runs it. It keeps all Pods for a look-up,
-  * audits them by the shipped policies, and stores that and an inventory through the function, while a Pod is added twice a second.
+ * audits them by the shipped policies, and stores that and an inventory through the function, while a Pod is added twice a second.
  * The longest pause between two snapshots shows how much the audit delays facts.
-
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -216,8 +216,8 @@ it.skipIf(!helm || !runner)(
   "GitLab's job fetches a project in a folder with its job token",
   { timeout: 120_000 },
   async () => {
-    await createFleet('gitlab/work', 'admission', 'gitlab');
-    await succeed('git clone -q --bare . ../acme/policies.git', 'gitlab/work');
+    await createFleet('gitlab/fleet', 'admission', 'gitlab');
+    await succeed('git clone -q --bare . ../acme/policies.git', 'gitlab/fleet');
     // gitlab-ci-local reads an included file without credentials.
     const [open, guarded] = [await startGitLab(at('gitlab'), {}), await startGitLab(at('gitlab'), {}, 'of-the-job')];
     onTestFinished(() => [open, guarded].forEach((server) => void server.stop()));
@@ -236,7 +236,7 @@ it.skipIf(!helm || !runner)(
       { check_name: 'no-host', severity: 'major', location: { path: TEMPLATE, lines: { begin: 2 } } },
       { check_name: 'known-owner', severity: 'minor' },
     ]);
-    expect(parse(await readFile(at('gitlab/work/.pre-commit-hooks.yaml'), 'utf8'))).toMatchObject([
+    expect(parse(await readFile(at('gitlab/fleet/.pre-commit-hooks.yaml'), 'utf8'))).toMatchObject([
       { id: 'postern-check', entry: 'admission/postern/check/check.sh' },
     ]);
   },
