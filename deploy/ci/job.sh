@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What the jobs of a project do, in every CI system: bash postern/ci/job.sh test|plan|sync|doctor|alarm
+# What the jobs of a project do, in every CI system: bash postern/ci/job.sh test|plan|sync|doctor|alarm|rollup
 # The caller signs in to the store first. docs/guides/ci.md#another-ci-system of postern says when to run each job.
 # shellcheck source-path=SCRIPTDIR
 set -euo pipefail
@@ -17,8 +17,9 @@ prepare_job() { :; }
 # Gets the number of a pull request, and prints its last commit if somebody has approved that one.
 approved_commit() { fail 2 'Only the jobs on GitHub and GitLab can take a pull request.'; }
 count_queued_runs() { echo 0; }
-# Elsewhere than on GitHub, the schedule itself runs the action `finish`.
+# Elsewhere than on GitHub, the schedule itself runs the action `finish` and the job `rollup`.
 start_finish_if_due() { :; }
+start_rollup_if_due() { :; }
 
 # shellcheck source=project.sh
 source postern/ci/project.sh
@@ -129,9 +130,12 @@ job_doctor() {
   local status=0
   manifests restore
   POSTERN_NOTIFY_URL=$(input notify-url) postern doctor --notify || status=$?
+  start_rollup_if_due || report warning 'No roll-up could be started, so postern why and postern report can be slow.'
   start_finish_if_due
   return "$status"
 }
+
+job_rollup() { postern report --roll-up; }
 
 # Cloudflare has no alarms of its own. The query covers an hour more than the schedule's interval, because runs start late.
 job_alarm() {
@@ -148,6 +152,6 @@ job_alarm() {
   [[ -z $failures ]] || fail 1 'The Worker has counted failures.'
 }
 
-declare -F "job_${1:-}" > /dev/null || fail 2 "usage: $0 test|plan|sync|doctor|alarm"
+declare -F "job_${1:-}" > /dev/null || fail 2 "usage: $0 test|plan|sync|doctor|alarm|rollup"
 prepare_job "$1"
 "job_$1"

@@ -37,3 +37,11 @@ start_finish_if_due() {
   if [[ $plan ]]; then gh workflow run "$WORKFLOW" --ref "$GITHUB_REF_NAME" -f action=finish; fi
   return "$status"
 }
+
+start_rollup_if_due() {
+  local due
+  [[ ${HAS_ROLL_UP_ACTION:-} ]] || return 0
+  due=$(postern report --roll-up --dry-run) || return
+
+  [[ -z $due ]] || gh workflow run "$WORKFLOW" --ref "$GITHUB_REF_NAME" -f action=roll-up
+}

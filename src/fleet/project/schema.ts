@@ -237,6 +237,9 @@ export const PROJECT_SCHEMA = v.strictObject({
   keepRecords: v.exactOptional(
     described('`postern serve` records violations and patches in the store, for `why` and `report`.', v.boolean()),
   ),
+  rollUps: v.exactOptional(
+    described('The workflow adds the records up. After a change, run `postern init --upgrade .`.', v.boolean()),
+  ),
   timeoutSeconds: v.exactOptional(
     described('How long API servers wait for each call of the function. By default 5.', TIMEOUT_SECONDS),
   ),

@@ -1,4 +1,4 @@
-export { type AskedObject, askedObject } from './asked-object.ts';
+export { type AskedObject, askedObject, relationOf } from './asked-object.ts';
 export { EFFECT_WORDS, gapTexts, type ImpactRow, impactRows, impactSentences } from './impact.ts';
 export { eventsOf, type ObjectEvent } from './object-events.ts';
 export { reportPage } from './page.ts';

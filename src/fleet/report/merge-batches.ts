@@ -15,8 +15,11 @@ export interface BatchMerger {
   result(): ViolationBatch;
 }
 
-/** Without `isDetailed`, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and message. */
-export function createMerger(isDetailed = false): BatchMerger {
+/**
+ * Without `isDetailed`, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and message.
+ * And equal patches of all days and revisions are one.
+ */
+export function createMerger(isDetailed = false, isKept: (record: RequestRecord) => boolean = () => true): BatchMerger {
   const violations = new Map<string, Violation>();
   const patches = new Map<string, PatchRecord>();
   const matched = new Map<string, number>();
@@ -46,7 +49,8 @@ export function createMerger(isDetailed = false): BatchMerger {
   };
 
   const addPatch = (patch: PatchRecord): void => {
-    const key = keyOf(patch, patch.paths, patch.morePaths, patch.exception, patch.expires);
+    const counted = isDetailed ? patch : { ...patch, time: '', revision: 0 };
+    const key = keyOf(counted, patch.paths, patch.morePaths, patch.exception, patch.expires);
     const known = patches.get(key);
     patches.set(key, known ? joinRecords(known, patch) : patch);
   };
@@ -58,8 +62,8 @@ export function createMerger(isDetailed = false): BatchMerger {
       throttled += batch.throttled ?? 0;
       droppedPatches += batch.droppedPatches ?? 0;
       for (const [policy, count] of batch.matched) matched.set(policy, count + (matched.get(policy) ?? 0));
-      batch.violations.forEach(addViolation);
-      batch.patches?.forEach(addPatch);
+      batch.violations.filter(isKept).forEach(addViolation);
+      batch.patches?.filter(isKept).forEach(addPatch);
     },
     result: () => ({
       reviews,

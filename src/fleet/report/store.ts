@@ -1,3 +1,4 @@
 /** The part of the layer that needs a store and Node. Pages in the browser import `index.ts`. */
 export { deleteOldViolations } from './delete-old.ts';
-export { readViolations } from './read-violations.ts';
+export { chosenClusters, type ReadOptions, readViolations } from './read-violations.ts';
+export { firstDueCluster, updateRollups } from './update-rollups.ts';

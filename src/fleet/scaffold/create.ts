@@ -83,7 +83,7 @@ export async function createProject(folder: string, options: CreateOptions): Pro
   // The files from the package.
   const settings = { ...target, ...detected, ...place, ...keys, unseals, wranglerVersion: WRANGLER_VERSION };
   await copyBuilt(source, folder, platform.copies, settings, false);
-  const values = { ...settings, image: await releasedImage(folder) };
+  const values = { ...settings, image: await releasedImage(folder), rollUps: store !== undefined };
   const kept = await writeTemplates(source, folder, platform, values);
   const includeSteps = ci === 'gitlab' ? await includePipeline(folder, values) : [];
   const clusterFolder = clustersJoin ? clusterFolderBeside(out) : undefined;

@@ -5,7 +5,8 @@ import { InputError } from '#engine/diagnostics';
 import { STORE_FORMS } from '#runtime/settings/schemes.ts';
 import type { ProjectValues } from './values.ts';
 
-interface Fields extends Pick<ProjectValues, 'name' | 'store' | 'service' | 'publicKeys' | 'out' | 'branch'> {
+interface Fields
+  extends Pick<ProjectValues, 'name' | 'store' | 'service' | 'publicKeys' | 'out' | 'branch' | 'rollUps'> {
   readonly url: string | undefined;
   readonly hasCertificate: boolean;
   readonly sealingKey: string | undefined;
@@ -48,6 +49,9 @@ prefilter: true`,
 mutateFirst: true`,
     `# \`postern serve\` records violations and patches in the store, for \`postern why\` and \`postern report\`.
 keepRecords: true`,
+    fields.rollUps &&
+      `# The workflow adds the records up, so that those commands read few files. That takes up to one job an hour.
+rollUps: true`,
     fields.out &&
       `# \`postern sync\` writes each cluster's manifests into this folder, for Flux or Argo CD.
 out: ${inline(fields.out)}`,

@@ -48,6 +48,8 @@ export interface ProjectValues extends Target {
   readonly wranglerVersion?: string | undefined;
   /** As in postern.yaml. */
   readonly name?: string | undefined;
+  /** As in postern.yaml. */
+  readonly rollUps?: boolean | undefined;
   /** The branch whose merges the workflow syncs. */
   readonly defaultBranch: string;
   /** The folder for the manifests of `sync`, from that of the project. Absent when `sync` applies them itself. */

@@ -11,7 +11,7 @@ import { testIo } from '../../support/fake-io.ts';
 import { build, requestOf } from '../../support/fixtures/manifests.ts';
 import { putCluster, review, TOKEN } from '../../support/fixtures/served.ts';
 
-const START = Date.parse('2027-01-08T09:00:00Z');
+export const START = Date.parse('2027-01-08T09:00:00Z');
 
 /** A Pod as its controller creates it, with the defaults that a patch would otherwise add. */
 export const podOf = (kind, owner, metadata = { generateName: `${owner}-` }) => ({

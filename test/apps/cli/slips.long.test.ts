@@ -236,6 +236,7 @@ const DOCUMENTS = {
       prefilter: true,
       mutateFirst: true,
       keepRecords: true,
+      rollUps: true,
       timeoutSeconds: 5,
       out: 'clusters',
       name: 'staging',

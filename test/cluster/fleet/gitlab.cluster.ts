@@ -159,7 +159,7 @@ describe.skipIf(!PATH)('a project on GitLab', { shuffle: false }, () => {
     expect(suspended).not.toBe(enforcing);
     expect(gitlab.signIns).toEqual([]);
 
-    await pipeline({ CI_PIPELINE_SOURCE: 'schedule' }, { sync: 'PASS', doctor: 'FAIL' });
+    await pipeline({ CI_PIPELINE_SOURCE: 'schedule' }, { sync: 'PASS', doctor: 'FAIL', rollup: 'PASS' });
     expect(await webhooks()).toBe(suspended);
   });
 

@@ -49,6 +49,11 @@ describe.skipIf(!tools)('from an empty folder to production', { shuffle: false }
     expect(await team.run(ask)).toMatch(patternOf(answer.trim()));
   });
 
+  it('a roll-up needs only the role that the workflow has', async () => {
+    const [start] = await manual('Roll-ups', 'docs/guides/ci.md');
+    expect(await team.dispatch(start, { rollup: 'success' })).toContain('to the roll-ups of 1 cluster');
+  });
+
   it('nobody else can write the default branch, or the branch that clusters apply', async () => {
     for (const branch of ['master', 'postern-manifests']) {
       const push = `git push --force origin HEAD~:refs/heads/${branch}`;

@@ -92,7 +92,7 @@ export function createTeam(world) {
     /** Runs a script that ends with `gh workflow run`, and then that run. */
     async dispatch(script, jobs = { sync: 'success' }) {
       await run(script);
-      return workflow('workflow_dispatch', 'master', jobs, { inputs: github.dispatched.shift() });
+      return workflow('workflow_dispatch', 'master', jobs, { inputs: github.dispatched.pop() });
     },
     /** `admitted`, or the error. The first policy denies only with this label. */
     pod: (cluster, privileged, name = 'web') =>
@@ -129,7 +129,8 @@ export function createTeam(world) {
       for (const { pods } of Object.values(clusters)) await promptly(pods.check);
       await team.expectStatus();
       await workflow('schedule', 'master', { doctor: 'success' });
-      expect(github.dispatched).toEqual([]);
+      // Whether a roll-up is due depends on how long the story has taken.
+      expect(github.dispatched.splice(0).filter(({ action }) => action !== 'roll-up')).toEqual([]);
       expect(Object.values(clusters).flatMap(({ pods }) => pods.crashes)).toEqual([]);
       expect(world.aws.refused).toEqual([]);
     },

@@ -9,17 +9,23 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { workflowText } from '#fleet/scaffold/ci/github.ts';
+import { pipelineText } from '#fleet/scaffold/ci/gitlab.ts';
 import { projectScript } from '#fleet/scaffold/ci/scripts.ts';
 import { interpolate } from '../../cluster/production/expressions.ts';
 
 const VALUES = { address: { scheme: 's3', account: '' }, out: 'out', branch: 'own', defaultBranch: 'main' };
-export const { jobs, concurrency } = parse(workflowText(VALUES, { commands: [], needsAlarmJob: true }));
+const DEPLOYMENT = { commands: [], needsAlarmJob: true };
+export const { jobs, concurrency } = parse(workflowText(VALUES, DEPLOYMENT));
+export const WITH_ROLL_UPS = {
+  github: parse(workflowText({ ...VALUES, rollUps: true }, DEPLOYMENT)),
+  gitlab: parse(pipelineText({ ...VALUES, rollUps: true }, DEPLOYMENT)),
+};
 
 /** postern prints its arguments, and manifests.sh `restore` or `push`. */
 const PROGRAMS = `node() { shift; (IFS='|'; echo "$*"); }; bash() { echo "$2"; }; sleep() { :; }; gh() { echo 0; }`;
 
 /** The cluster `prod` waits. `context` replaces parts of what GitHub's expressions read, such as `inputs`. */
-export function runJob(job, { programs = '', env = {}, ...context } = {}) {
+export function runJob(job, { programs = '', env = {}, step = jobs[job].steps.at(-1), ...context } = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'postern-job-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   cpSync('deploy/ci', join(cwd, 'postern/ci'), { recursive: true });
@@ -27,7 +33,6 @@ export function runJob(job, { programs = '', env = {}, ...context } = {}) {
   mkdirSync(join(cwd, 'out/prod'), { recursive: true });
   writeFileSync(join(cwd, 'out/prod/WAITING'), '');
 
-  const step = jobs[job].steps.at(-1);
   const variables = {
     PATH: process.env.PATH,
     GITHUB_ACTIONS: 'true',

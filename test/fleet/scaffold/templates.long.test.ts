@@ -337,7 +337,7 @@ describe('Cloudflare', () => {
   ])('the alarm job, when the query gives %s', async (_, script, expected) => {
     await mkdir(at('bin'), { recursive: true });
     await writeFile(at('bin/curl'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const [{ run }] = parse(await read(`cloudflare/${WORKFLOW}`)).jobs.alarm.steps.slice(-1);
+    const [{ run }] = parse(await read(`cloudflare/${WORKFLOW}`)).jobs.doctor.steps.slice(-1);
     const ran = runIn(at('cloudflare'), ['/bin/bash', '--norc', '-ec', run], {
       PATH: `${at('bin')}:${process.env.PATH}`,
       CLOUDFLARE_API_TOKEN: 'a',

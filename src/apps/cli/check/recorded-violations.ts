@@ -7,6 +7,7 @@ import { readViolations } from '#fleet/report/store.ts';
 import { BundleError, StoreError, type Violation } from '#runtime/bundle';
 import type { Arguments } from '../arguments.ts';
 import { readProject } from '../project-flag.ts';
+import { rollupAdvice } from '../report/roll-up.ts';
 
 /** The buckets that `postern init` describes keep violations this long. */
 const DAYS = 30;
@@ -33,7 +34,7 @@ export async function recordedViolations(
       since: io.now() - DAYS * DAY_MS,
       now: io.now(),
       onProgress: io.progress,
-      onUncached: () => {},
+      onUncached: rollupAdvice(io),
     });
     if (!found)
       return none(

@@ -6,12 +6,14 @@ import { iso, nativePolicies, readAudits } from '#fleet/operations';
 import { isAddress, openProjectStore, type Project } from '#fleet/project';
 import { lacksAudits, selected, standingNotes, standingOf, summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
+import type { Arguments } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { nativeNote, REPORT_FORMATS, reportFormat } from './formats.ts';
 import { requireOwners, unknownNamespaces } from './mistyped-filters.ts';
 import { policyInfos } from './policy-infos.ts';
+import { rollUp, rollupAdvice } from './roll-up.ts';
 
 const WEEK_MS = 7 * 86_400_000;
 
@@ -43,6 +45,8 @@ export const report: Verb = defineVerb({
       help: 'format of the report',
     },
     prune: { value: 'time', help: 'make no report; delete what is older than this: 90d. For stores that are a folder' },
+    'roll-up': { help: 'make no report; add new records up in the store, so that `why` and `report` read few files' },
+    'dry-run': { help: 'with --roll-up: write nothing, and print a line only if a roll-up is due' },
   },
   examples: [
     ['postern report', 'who breaks the rules?'],
@@ -51,27 +55,36 @@ export const report: Verb = defineVerb({
     ['postern report --cluster prod -o openreports | kubectl apply -f -', 'for the dashboards of a cluster'],
   ],
   async run(args, io): Promise<ExitCode> {
+    refuseMixedFlags(args);
     const project = await readProject(args);
     for (const message of project.broken?.values() ?? []) io.err(`warning: ${oneLine(message)}\n`);
     const now = io.now();
     const age = durationOf(args, 'prune');
     if (age !== undefined) return prune(project, now - age, io);
-    const since = now - (durationOf(args, 'since') ?? WEEK_MS);
+
+    const period = durationOf(args, 'since');
+    const since = now - (period ?? WEEK_MS);
+    const names = args.texts('cluster');
     const store = await openProjectStore(project, io);
-    const reasons: string[] = [];
+    if (args.given('roll-up'))
+      return rollUp(
+        store,
+        { names, since: period === undefined ? undefined : since, isDryRun: args.given('dry-run') },
+        io,
+      );
+
     const found = await readViolations(store, {
-      names: args.texts('cluster'),
+      names,
       since,
       now,
       onProgress: io.progress,
-      onUncached: (reason) => reasons.push(reason),
+      onUncached: rollupAdvice(io),
     });
-    if (reasons.length > 0) io.err(`the next report will read these files again: ${reasons[0]}\n`);
-    const native = await nativePolicies(store, args.texts('cluster'));
+    const native = await nativePolicies(store, names);
     const format = reportFormat(args.text('output'));
     if (native.length > 0) (format.includesNotes ? io.out : io.err)(`${wrap(nativeNote(native)).join('\n')}\n\n`);
     const filter = { namespaces: args.texts('namespace'), owners: args.texts('owner') };
-    const audits = (await readAudits(store, args.texts('cluster'), now, io.progress, project.clusters)).map((one) =>
+    const audits = (await readAudits(store, names, now, io.progress, project.clusters)).map((one) =>
       selected(one, filter),
     );
     const isAudited = audits.some(({ state }) => state !== 'off');
@@ -102,6 +115,16 @@ export const report: Verb = defineVerb({
     return format.neverFails ? 0 : 3;
   },
 });
+
+const NOT_FOR_ROLLUPS = ['prune', 'namespace', 'owner', 'output'] as const;
+
+/** Above all, `--prune 30d --dry-run` must not delete. */
+function refuseMixedFlags(args: Arguments<'roll-up' | 'dry-run' | (typeof NOT_FOR_ROLLUPS)[number]>): void {
+  if (args.given('dry-run') && !args.given('roll-up')) throw new InputError('--dry-run is only for --roll-up');
+
+  const other = NOT_FOR_ROLLUPS.find((flag) => args.given(flag));
+  if (args.given('roll-up') && other) throw new InputError(`give only one of --roll-up and --${other}`);
+}
 
 async function prune({ store }: Project, before: number, io: Io): Promise<ExitCode> {
   if (isAddress(store))

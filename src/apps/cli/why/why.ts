@@ -2,12 +2,13 @@
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { dns1123Label } from '#engine/kubernetes';
-import { clusterNames, iso, nativePolicies, readClusters } from '#fleet/operations';
+import { iso, nativePolicies, readClusters } from '#fleet/operations';
 import { openProjectStore } from '#fleet/project';
-import { type AskedObject, askedObject, eventsOf } from '#fleet/report';
-import { readViolations } from '#fleet/report/store.ts';
+import { type AskedObject, askedObject, eventsOf, relationOf } from '#fleet/report';
+import { chosenClusters, readViolations } from '#fleet/report/store.ts';
 import { durationOf } from '../duration.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
+import { rollupAdvice } from '../report/roll-up.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { notesOnEndedExceptions } from './ended-exceptions.ts';
 import { notesOnGaps, notesOnSuspensions, reasonsForNothing } from './notes.ts';
@@ -45,14 +46,21 @@ export const why: Verb = defineVerb({
     const project = await readProject(args);
     const store = await openProjectStore(project, io);
     const names = args.texts('cluster');
-    const reading = { names, since, now, isDetailed: true, onProgress: io.progress, onUncached: () => undefined };
-    const found = await readViolations(store, reading);
-    const clusters = names.length > 0 ? [...new Set(names)] : await clusterNames(store);
+    const clusters = await chosenClusters(store, names);
+    const found = await readViolations(store, {
+      names,
+      since,
+      now,
+      isDetailed: true,
+      isKept: (record) => relationOf(asked, record) !== 'none',
+      onProgress: io.progress,
+      onUncached: rollupAdvice(io),
+    });
 
     const anywhere = eventsOf(found, asked).filter(({ time }) => time >= iso(since));
     const events = anywhere.filter(({ namespace }) => namespaces.includes(namespace));
     const search = { asked, clusters, found, elsewhere: anywhere, keepsRecords: project.keepRecords === true };
-    const documents = [...(await readClusters(store)).clusters].filter(([name]) => clusters.includes(name));
+    const documents = [...(await readClusters(store, clusters.toSorted())).clusters];
     const suspensions = notesOnSuspensions(documents, since, now);
     const notes = [
       ...(await notesOnEndedExceptions(project, store, new Map(documents), events)),

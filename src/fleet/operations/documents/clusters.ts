@@ -35,8 +35,8 @@ export interface StoredClusters {
   readonly unreadable: ReadonlyMap<string, string>;
 }
 
-/** All clusters, in the order of their names. Rejects with `StoreError` when the store does not answer. */
-export async function readClusters(store: BundleStore): Promise<StoredClusters> {
+/** The clusters of `names`, or else all in the order of their names. Rejects with `StoreError` when the store does not answer. */
+export async function readClusters(store: BundleStore, names: readonly string[] = []): Promise<StoredClusters> {
   const unreadable = new Map<string, string>();
   const read = async (name: string): Promise<readonly (readonly [string, Cluster])[]> => {
     const cluster = await readCluster(store, name).catch((error: Error) => {
@@ -45,7 +45,8 @@ export async function readClusters(store: BundleStore): Promise<StoredClusters> 
     });
     return cluster ? [[name, cluster]] : [];
   };
-  return { clusters: new Map((await pMap(await clusterNames(store), read, IN_PARALLEL)).flat()), unreadable };
+  const chosen = names.length > 0 ? names : await clusterNames(store);
+  return { clusters: new Map((await pMap(chosen, read, IN_PARALLEL)).flat()), unreadable };
 }
 
 /** The names of all channels, without the holding channels that their clusters have left. */

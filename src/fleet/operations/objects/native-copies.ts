@@ -77,10 +77,10 @@ export async function refuseLargeNativeCopies(
 export async function nativePolicies(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
   const archive = createArchive(store);
   const found = new Set<string>();
-  for (const [name, cluster] of (await readClusters(store)).clusters) {
+  for (const [name, cluster] of (await readClusters(store, names)).clusters) {
     // The last sync wrote this pin and the native copies.
     const pin = cluster.routings?.at(-1);
-    if (!pin || !connectionOf(name, cluster).record.backstop || (names.length > 0 && !names.includes(name))) continue;
+    if (!pin || !connectionOf(name, cluster).record.backstop) continue;
     const compiled = await unlessLost(archive.policies(pin.digest));
     for (const policy of compiled ? nativeCopiesOf(viewOf(compiled, pin), cluster.kubernetes, []).policies : [])
       found.add(policy);

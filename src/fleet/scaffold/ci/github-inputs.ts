@@ -1,6 +1,6 @@
 /** The form with which people start GitHub's workflow. deploy/ci/actions.sh has what each action does. */
 import { expression } from './github-steps.ts';
-import { POLICY_ACTIONS } from './scripts.ts';
+import { POLICY_ACTIONS, ROLL_UP_ACTION } from './scripts.ts';
 
 const ACTIONS = [
   'sync',
@@ -27,8 +27,10 @@ const REMEDIES = {
   deployed: 'The new function is deployed, although the job cannot reach it',
 } as const;
 
+const ACTION = { type: 'choice', options: ACTIONS, default: 'sync' };
+
 export const INPUTS: object = {
-  action: { type: 'choice', options: ACTIONS, default: 'sync' },
+  action: ACTION,
   target: {
     description:
       'canary, rotate: labels, like env=dev. suspend, *-policy: clusters, or *. disconnect: a cluster. promote, rollback: a channel',
@@ -45,6 +47,8 @@ export const INPUTS: object = {
     Object.entries(REMEDIES).map(([flag, description]) => [flag, { description, type: 'boolean' }]),
   ),
 };
+
+export const INPUTS_WITH_ROLL_UP: object = { ...INPUTS, action: { ...ACTION, options: [...ACTIONS, ROLL_UP_ACTION] } };
 
 /** Inputs reach the scripts only as variables, whose names begin with `prefix`. */
 export function inputVariables(prefix: string): object {

@@ -17,7 +17,7 @@ import {
   requireDefaultBranch,
   secret,
 } from './github-steps.ts';
-import { CHECKS, jobCommand } from './scripts.ts';
+import { CHECKS, jobCommand, ROLL_UP_ACTION } from './scripts.ts';
 
 interface JobContext {
   readonly values: ProjectValues;
@@ -31,6 +31,7 @@ interface JobContext {
 type Steps = readonly (object | undefined)[];
 
 export const SCHEDULED = "github.event_name == 'schedule'";
+export const ROLLS_UP: string = `inputs.action == '${ROLL_UP_ACTION}'`;
 /** Pull requests from forks get no credentials. */
 const PROPOSED = 'github.event.pull_request.head.repo.full_name == github.repository';
 const RUNNER = { 'runs-on': 'ubuntu-latest', 'timeout-minutes': 30 };
@@ -69,7 +70,8 @@ export function fleetJobs(context: JobContext): object {
     deploy: deployment && deployJob(context, deployment),
     sync: syncJob(context),
     doctor: doctorJob(context),
-    alarm: deployment?.needsAlarmJob ? alarmJob(context) : undefined,
+    alarm: deployment?.needsAlarmJob && !values.rollUps ? alarmJob(context) : undefined,
+    rollup: values.rollUps ? rollupJob(context) : undefined,
   };
 }
 
@@ -170,8 +172,9 @@ function syncJob({ values, cloud, deployment, environment }: JobContext): object
 
   // Also after a failed deployment: an exception must reach the clusters while the platform is down.
   const isTested = "(needs.test.result == 'success' || needs.test.result == 'skipped')";
+  const conditions = ['!cancelled()', isMerged(values), isTested, ...(values.rollUps ? [`!(${ROLLS_UP})`] : [])];
   return {
-    if: expression(`!cancelled() && ${isMerged(values)} && ${isTested}`),
+    if: expression(conditions.join(' && ')),
     needs: deployment ? ['test', 'deploy'] : 'test',
     environment,
     ...jobIn(cloud, permissions, steps),
@@ -179,17 +182,32 @@ function syncJob({ values, cloud, deployment, environment }: JobContext): object
 }
 
 function doctorJob(context: JobContext): object {
-  const { values, cloud } = context;
+  const { values, cloud, deployment } = context;
   const notifyUrl = `${namesOf(values.name).prefix}NOTIFY_URL`;
-  const env = { ...cloud.storeEnv, ...GH_TOKEN, [notifyUrl]: secret(notifyUrl) };
+  const env = {
+    ...cloud.storeEnv,
+    ...GH_TOKEN,
+    [notifyUrl]: secret(notifyUrl),
+    ...(values.rollUps && { HAS_ROLL_UP_ACTION: 'true' }),
+  };
+
+  // Each job is billed for at least a minute. Three jobs an hour would exceed the 2,000 minutes of GitHub's free plan.
+  const alarm = { if: expression('!cancelled()'), run: jobCommand('alarm'), env: cloud.deployEnv };
 
   return {
     if: SCHEDULED,
     ...jobIn(cloud, { actions: 'write' }, [
       ...readingSteps(context, requireDefaultBranch(isOnBranch(values))),
       { run: jobCommand('doctor'), env },
+      values.rollUps && deployment?.needsAlarmJob ? alarm : undefined,
     ]),
   };
+}
+
+/** In a run of its own: where the environment needs an approval, it would otherwise hold up the next hour's `doctor`. */
+function rollupJob({ values, cloud, environment }: JobContext): object {
+  const steps = [...setUp(NO_CREDENTIALS), cloud.login?.('WRITE'), { run: jobCommand('rollup'), env: cloud.storeEnv }];
+  return { if: `${isOnBranch(values)} && ${ROLLS_UP}`, environment, ...jobIn(cloud, {}, steps) };
 }
 
 function alarmJob({ cloud }: JobContext): object {

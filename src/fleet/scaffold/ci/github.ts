@@ -3,8 +3,8 @@ import { namesOf } from '#fleet/project';
 import type { Deployment } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
 import { cloudOf } from './clouds.ts';
-import { INPUTS } from './github-inputs.ts';
-import { fleetJobs, SCHEDULED, testJob } from './github-jobs.ts';
+import { INPUTS, INPUTS_WITH_ROLL_UP } from './github-inputs.ts';
+import { fleetJobs, ROLLS_UP, SCHEDULED, testJob } from './github-jobs.ts';
 import { ACTIONS, expression } from './github-steps.ts';
 import { compact, yamlText } from './layout.ts';
 
@@ -38,6 +38,7 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
   const cloud = cloudOf(address.scheme, names, prefix);
   const jobs = cloud ? fleetJobs({ values, cloud, deployment, environment }) : { test: testJob(values) };
 
+  const queue = values.rollUps ? `${ROLLS_UP} && 'roll-up' || ${QUEUE}` : QUEUE;
   const workflow = {
     name: names.workflow,
     on: triggersOf(values, cloud !== undefined),
@@ -45,7 +46,7 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
     // For whole runs, so that an older commit never syncs after a newer one. Without `queue`, a third run would cancel
     // the second.
     concurrency: {
-      group: `${names.workflow}-${expression(cloud ? QUEUE : SCHEDULED)}-${expression('github.ref')}`,
+      group: `${names.workflow}-${expression(cloud ? queue : SCHEDULED)}-${expression('github.ref')}`,
       queue: 'max',
     },
     // Only a shell that is named gets pipefail.
@@ -67,7 +68,8 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
   return `# ${head}\n${compact(text)}`;
 }
 
-function triggersOf({ defaultBranch, subfolder, out, branch }: ProjectValues, hasBucket: boolean): object {
+function triggersOf({ defaultBranch, subfolder, out, branch, rollUps }: ProjectValues, hasBucket: boolean): object {
+  const inputs = rollUps ? INPUTS_WITH_ROLL_UP : INPUTS;
   return {
     pull_request: hasBucket ? { types: ['opened', 'synchronize', 'reopened', 'labeled'] } : {},
     // A merge queue waits for the required checks too.
@@ -78,6 +80,6 @@ function triggersOf({ defaultBranch, subfolder, out, branch }: ProjectValues, ha
       // A commit of `postern suspend` changes only the manifests, and a sync would undo it.
       ...(out && !branch && { 'paths-ignore': [`${out}/**`] }),
     },
-    ...(hasBucket && { schedule: [{ cron: '17 * * * *' }], workflow_dispatch: { inputs: INPUTS } }),
+    ...(hasBucket && { schedule: [{ cron: '17 * * * *' }], workflow_dispatch: { inputs } }),
   };
 }

@@ -7,7 +7,7 @@ import type { Deployment } from '../platforms/platform.ts';
 import type { ProjectValues } from '../values.ts';
 import { type Cloud, cloudOf, type Role } from './clouds.ts';
 import { compact, yamlText } from './layout.ts';
-import { jobCommand, POLICY_ACTIONS } from './scripts.ts';
+import { jobCommand, POLICY_ACTIONS, ROLL_UP_ACTION } from './scripts.ts';
 
 const ON_DEFAULT_BRANCH = '$CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH';
 const PROPOSED = '$CI_PIPELINE_SOURCE == "merge_request_event"';
@@ -50,9 +50,10 @@ export function pipelineText(values: ProjectValues, deployment: Deployment | und
   return `${head}\n${compact(yamlText({ [`.${names.id}`]: shared, ...Object.fromEntries(named) }))}`;
 }
 
-function rulesOf({ name, subfolder }: ProjectValues) {
+function rulesOf({ name, subfolder, rollUps }: ProjectValues) {
   const action = `$${namesOf(name).prefix}ACTION`;
   const policyActions = `/^(${POLICY_ACTIONS.join('|')})$/`;
+  const notForSync = `/^(${[...POLICY_ACTIONS, ...(rollUps ? [ROLL_UP_ACTION] : [])].join('|')})$/`;
   const changes = subfolder && [`${subfolder}/**/*`, pipelinePath(name)];
   return {
     proposed: { if: PROPOSED, changes },
@@ -60,14 +61,15 @@ function rulesOf({ name, subfolder }: ProjectValues) {
     proposedHere: { if: `${PROPOSED} && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID`, changes },
     merged: { if: `${ON_DEFAULT_BRANCH} && $CI_PIPELINE_SOURCE == "push"`, changes },
     syncByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} == "sync"` },
-    byHand: { if: `${ON_DEFAULT_BRANCH} && ${action} && ${action} !~ ${policyActions}` },
+    byHand: { if: `${ON_DEFAULT_BRANCH} && ${action} && ${action} !~ ${notForSync}` },
     policyByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} =~ ${policyActions}` },
+    rollUpByHand: { if: `${ON_DEFAULT_BRANCH} && ${action} == "${ROLL_UP_ACTION}"` },
   };
 }
 
 function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deployment | undefined): object {
   const { id } = namesOf(values.name);
-  const { proposedHere, merged, syncByHand, byHand, policyByHand } = rulesOf(values);
+  const { proposedHere, merged, syncByHand, byHand, policyByHand, rollUpByHand } = rulesOf(values);
 
   const signedIn = (role: Role, ...commands: readonly string[]): object => ({
     ...(audience && { id_tokens: { POSTERN_ID_TOKEN: { aud: audience } } }),
@@ -75,6 +77,13 @@ function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deplo
   });
   // With `access`, the job gets the environment's variables, and GitLab never drops it as an outdated deployment.
   const environment = { name: id, action: 'access' };
+
+  // The alarm gives its minutes to the roll-up, and runs in the job `doctor`. Either check runs if the other fails.
+  const hasAlarm = deployment?.needsAlarmJob === true;
+  const checks =
+    hasAlarm && values.rollUps
+      ? [`${jobCommand('alarm')} || has_failed=true`, jobCommand('doctor'), 'test -z "$has_failed"']
+      : [jobCommand('doctor')];
 
   return {
     plan: { rules: [proposedHere], needs: [`${id}-test`], ...signedIn('READ', jobCommand('plan')) },
@@ -99,7 +108,15 @@ function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deplo
     },
     // Outside the resource group of the sync, which can be busy for many minutes.
     policy: { rules: [policyByHand], environment, ...signedIn('WRITE', jobCommand('sync')) },
-    doctor: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('doctor')) },
-    ...(deployment?.needsAlarmJob && { alarm: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('alarm')) } }),
+    doctor: { rules: [SCHEDULED], ...signedIn('READ', ...checks) },
+    ...(hasAlarm && !values.rollUps && { alarm: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('alarm')) } }),
+    ...(values.rollUps && {
+      rollup: {
+        rules: [SCHEDULED, rollUpByHand],
+        // So it gets no signing key.
+        environment: { ...environment, name: `${id}-rollup` },
+        ...signedIn('WRITE', jobCommand('rollup')),
+      },
+    }),
   };
 }

@@ -17,7 +17,10 @@ ${CHECKS.join('\n')}
 /** The actions that change no file and take no lease, so they need not queue behind a sync. */
 export const POLICY_ACTIONS: readonly string[] = ['suspend-policy', 'resume-policy'];
 
-export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm'): string {
+/** It has a job of its own, which gets no signing key, and for which no sync waits. */
+export const ROLL_UP_ACTION = 'roll-up';
+
+export function jobCommand(job: 'test' | 'plan' | 'sync' | 'doctor' | 'alarm' | 'rollup'): string {
   return `bash postern/ci/job.sh ${job}`;
 }
 

@@ -49,6 +49,7 @@ export async function readPresent(
     name,
     branch,
     subfolder,
+    rollUps: project.rollUps,
     gitHost: remote.host,
     centralChart,
     unseals: (await runningLambdaUnseals(folder, record)) ?? project.sealingKey !== undefined,
