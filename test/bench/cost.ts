@@ -1,5 +1,6 @@
 /** The monthly bill in US dollars, from counted reads and log bytes. docs/maintainers/architecture.md has the dates of the prices, and the assumptions. */
 import { idleHour } from './idle-sender.ts';
+import { recordsHour } from './records-hour.ts';
 import { sampled, sized } from './size.ts';
 import { type Usage, usageOf } from './usage.ts';
 
@@ -26,15 +27,25 @@ type Bill = Record<'requests' | 'compute' | 'store' | 'logs', number>;
 /** Of a month of 30 days, in millions. */
 const HOURS = 720 / 1e6;
 
-/** Adds the calls of the senders to the reviews. Each counts with the CPU time of a review, and waits for each use of the store. */
-function withSenders(reviews: number, usage: Billed, hours: number, hour): readonly [millions: number, usage: Billed] {
+/** Adds what each cluster costs by the hour to the reviews. A call of a sender counts with the CPU time of a review. */
+function withHours(reviews: number, usage: Billed, hours: number, hour): readonly [millions: number, usage: Billed] {
   const millions = reviews + hours * hour.calls;
-  const ofSenders = { ...hour, waits: hour.reads + hour.writes };
   const averages = Object.entries(usage).map(([what, each]) => [
     what,
-    (reviews * each + hours * (ofSenders[what] ?? 0)) / millions,
+    (reviews * each + hours * (hour[what] ?? 0)) / millions,
   ]);
   return [millions, Object.fromEntries(averages)];
+}
+
+/** The function waits for each of its own requests to the store, but not for those of the workflow. */
+function hourOf(sender, { writes, rollup }) {
+  return {
+    ...sender,
+    waits: sender.reads + sender.writes + writes,
+    reads: sender.reads + rollup.reads,
+    // A listing has the price of a write.
+    writes: sender.writes + writes + rollup.writes + rollup.lists,
+  };
 }
 
 const totalOf = (bill: Bill): number => Object.values(bill).reduce((sum, part) => sum + part);
@@ -101,12 +112,21 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         logLevel,
         ...(hasSnapshots && { snapshots: 'heartbeat' }),
       });
-      // New projects record violations. At most, each denial is a new record with a write of its own.
-      const writes = isTuned ? DENIED / sent : 0;
-      const usage = { ...counted, writes, waits: counted.waits + writes, moreCpuMs: 0 };
+      const usage = { ...counted, writes: 0, moreCpuMs: 0 };
+
+      // New projects keep records. A request that neither complies nor is denied gets a patch.
+      const hosts = { instances: Math.ceil((clusters * sent) / RATE), isFrozen: platform === 'lambda' };
+      const traffic = {
+        denied: DENIED,
+        patched: 1 - Number(compliant) - DENIED,
+        compliant: Number(compliant) - filtered,
+      };
+      const noRecords = await recordsHour({ ...hosts, denied: 0, patched: 0, compliant: 0 });
+      const records = isTuned ? await recordsHour({ ...hosts, ...traffic }) : noRecords;
+
       const hour = senders[Number(hasSnapshots)];
-      const billWith = (reviews: number, senderHour): Bill =>
-        billOf(...withSenders(reviews, usage, clusters * HOURS, senderHour), isTuned);
+      const billWith = (reviews: number, senderHour, recorded = records): Bill =>
+        billOf(...withHours(reviews, usage, clusters * HOURS, hourOf(senderHour, recorded)), isTuned);
       const reviews = clusters * MILLIONS * sent;
       const bill = billWith(reviews, hour);
       rows.push({
@@ -117,7 +137,8 @@ export async function cost(compliant = '0.9'): Promise<readonly object[]> {
         filtered,
         ...bill,
         total: totalOf(bill),
-        idle: totalOf(billWith(0, hour)),
+        records: totalOf(bill) - totalOf(billWith(reviews, hour, noRecords)),
+        idle: totalOf(billWith(0, hour, noRecords)),
         ...(hasSnapshots && {
           allPods: totalOf(billWith(reviews, changingPods)),
           large: totalOf(billWith(reviews, changingLarge)),

@@ -1,74 +1,69 @@
-/** A weekly report of 30 clusters, twice. Each has a file for every 20 seconds, with one of 60 violations that repeat all day. */
-import { gzipSync } from 'node:zlib';
-import { summaryOf } from '#fleet/report';
-import { readViolations } from '#fleet/report/store.ts';
-import { FOLDERS, violationsKey, violationsText } from '#runtime/bundle';
+/**
+ * `npm run bench -- runtime report [<postern.mjs of 0.7.0>]`: the built `report -o json` and `why` over rolled-up records of busy clusters.
+ * Each patches a Pod of 30 workloads every four seconds, and denies one of 10 each minute. The other command gets a row for each denied Pod, as its function writes.
+ */
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { updateRollups } from '#fleet/report/store.ts';
+import { fileStore } from '#runtime/store/fs.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { putCluster, TOKEN } from '../support/fixtures/served.ts';
-import { sized } from './size.ts';
+import { deniedPod, patchedPod, recordedTraffic } from '../support/recorded-traffic.ts';
+import { measured } from './joined-project.ts';
+import { sampled, sized } from './size.ts';
 
 const HOUR_MS = 3_600_000;
-const FILES_AN_HOUR = 180;
 
-export async function report(): Promise<readonly object[]> {
-  const store = memoryStore();
-  const now = Date.parse('2026-12-08T12:00:00Z');
-  const since = now - sized(168, 1) * HOUR_MS;
-  const clusters = Array.from({ length: 30 }, (_, index) => `c${index}`);
-  for (const cluster of clusters) await putCluster(store, cluster, [TOKEN]);
-  const what = {
-    policy: 'latest-tag',
-    action: 'Warn',
-    message: 'choose a version of the image',
-    operation: 'CREATE',
-    resource: 'pods',
-    count: 1,
-  } as const;
-  // All clusters share their files, so that the memory is that of the report and not of the store.
-  const files = new Map<string, Uint8Array<ArrayBuffer>>();
-  const withinCluster = (key: string): string => key.split('/').slice(2).join('/');
-  for (let time = since; time < now; time += HOUR_MS / FILES_AN_HOUR) {
-    const violations = [{ ...what, time: new Date(time).toISOString(), name: `web-${files.size % 60}` }];
-    const text = violationsText({ violations, reviews: 1, matched: new Map(), dropped: 0 });
-    files.set(
-      withinCluster(violationsKey('-', time, crypto.randomUUID())),
-      new Uint8Array(gzipSync(text, { chunkSize: 512 })),
-    );
-  }
+export async function report(other?: string): Promise<readonly object[]> {
+  const [own, week] = ['dist/postern.mjs', { clusters: sized(30, 2), hours: sized(168, 1) }];
+  const runs = [
+    { command: own, ...week },
+    ...(other ? [{ command: other, ...week }] : []),
+    { command: own, clusters: 300, hours: 720 },
+  ];
+
   const rows: object[] = [];
-  for (const run of ['first', 'repeated']) {
-    let [reads, lists] = [0, 0];
-    const counted: typeof store = {
-      ...store,
-      async get(key, options) {
-        reads++;
-        const bytes = files.get(withinCluster(key));
-        return bytes ? { kind: 'object', bytes, etag: '1' } : store.get(key, options);
-      },
-      async list(prefix) {
-        const day = withinCluster(prefix);
-        const keys = prefix.startsWith(FOLDERS.violations)
-          ? [...files.keys()].filter((key) => key.startsWith(day)).map((key) => prefix + key.slice(day.length))
-          : await store.list(prefix);
-        // A page of S3 has 1,000 keys.
-        lists += Math.ceil(keys.length / 1_000) || 1;
-        return keys;
-      },
-    };
-    const started = process.cpuUsage();
-    const { reviews, objects } = summaryOf(
-      await readViolations(counted, { names: [], since, now, onProgress() {}, onUncached: console.error }),
-    );
-    const { user, system } = process.cpuUsage(started);
-    rows.push({
-      run,
-      violations: reviews,
-      rows: objects.length,
-      reads,
-      lists,
-      'CPU s': (user + system) / 1e6,
-      'peak MB': (process.resourceUsage().maxRSS * 1024) / 1e6,
-    });
+  for (const run of sampled(runs)) {
+    const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+    await writeFleet(folder, await rollupsOf(run.hours, run.command === own), run.clusters);
+    for (const line of ['report -o json', ...(run.hours === week.hours ? ['why deploy/app-1 -n shop'] : [])])
+      rows.push({
+        ...run,
+        line,
+        ...(await measured(resolve(run.command), folder, ...line.split(' '), `--since=${run.hours}h`)),
+      });
+    rmSync(folder, { recursive: true });
   }
   return rows;
+}
+
+/** A store with the records of the cluster `c0`. */
+async function rollupsOf(hours: number, isByWorkload: boolean) {
+  const [store, start] = [memoryStore(), Date.now() - hours * HOUR_MS];
+  const reviewsAt = (second, source) => [
+    ...(second % 4 === 0 ? [patchedPod(source.int(30))] : []),
+    ...(second % 60 === 0
+      ? [{ ...deniedPod(source.int(10), source), ...(!isByWorkload && { workload: undefined }) }]
+      : []),
+  ];
+
+  const traffic = recordedTraffic({ store, cluster: 'c0', start, reviewsAt });
+  for (let hour = 0; hour < hours; hour++) await traffic.runHour();
+  await updateRollups(store, ['c0'], { since: start, now: Date.now(), onProgress() {} });
+  return store;
+}
+
+/** Each cluster gets a copy of the roll-ups. */
+async function writeFleet(folder: string, records, clusters: number): Promise<void> {
+  writeFileSync(join(folder, 'postern.yaml'), 'store: store\n');
+  const store = fileStore(join(folder, 'store'));
+  for (const key of await records.list('violations/c0/rollups/'))
+    await store.putIfAbsent(key, (await records.get(key)).bytes);
+
+  for (let index = 0; index < clusters; index++) {
+    await putCluster(store, `c${index}`, [TOKEN]);
+    if (index > 0)
+      cpSync(join(folder, 'store/violations/c0'), join(folder, `store/violations/c${index}`), { recursive: true });
+  }
 }

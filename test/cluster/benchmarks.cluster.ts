@@ -23,7 +23,7 @@ const RUNS = [
   ['runtime fleet Worker', /'ten in turns' +│ \d/],
   ['runtime plateau', /│ 800 /],
   ['runtime reads', /reads a minute/],
-  ['runtime report', /'repeated' +│ 5400 /],
+  ['runtime report', /'report -o json' +│ \d/],
   ['runtime worker', /'small reviews' +│ 2 +│ 2 /],
   ['sender 18', /audited prod/],
   ['start', /--version/],
