@@ -1,10 +1,12 @@
 /**
  * `npm run bench -- runtime fleet [Worker|Lambda]`: the CPU time of a review in fleets of 30 and 300 clusters.
  *
- * Each cluster calls an instance every three seconds, so in both fleets a review asks the store equally often.
+ * Clusters call in rounds of more than a second, so in both fleets each review asks the store. After every twenty reviews, a
+ * cluster's sender renews its snapshot: that is a review every three seconds, and a heartbeat each minute.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { memoryStore } from '#runtime/store/memory.ts';
 import { startLambdaHost } from '../hosts/lambda.ts';
 import { send } from '../hosts/send.ts';
 import { largeFleet } from './large-fleet.ts';
@@ -15,19 +17,22 @@ import { sampled, sized } from './size.ts';
 const INSTANCES = sized(2, 1);
 /** For each instance: so many reviews are measured, after as many that are not. */
 const REVIEWS = sized(900, 2);
-const ROUND_MS = sized(3_000, 0);
+const ROUND_MS = sized(1_050, 0);
+const ROUNDS_PER_HEARTBEAT = 20;
 const headers = { 'content-type': 'application/json' };
 
 /** Each starts one instance of the built function. */
 const PLATFORMS = {
   async Worker({ bucket, publicKey }) {
+    const store = await copied(bucket, memoryStore());
     const { url, pid, stop } = await startLimitedWorker(
       readFileSync('dist/worker/index.mjs', 'utf8'),
-      bucket,
+      store,
       publicKey,
     );
     return {
       pid,
+      store,
       stop,
       post: async ({ path, body }) => (await fetch(url + path, { method: 'POST', headers, body })).text(),
     };
@@ -35,15 +40,20 @@ const PLATFORMS = {
 
   async Lambda({ bucket, publicKey }) {
     const host = await startLambdaHost({ quota: 1, provisioned: 1 });
-    for (const key of await bucket.list('')) await host.store.putIfAbsent(key, (await bucket.get(key)).bytes);
+    const store = await copied(bucket, host.store);
     await host.deploy({ POSTERN_PUBLIC_KEYS: publicKey, POSTERN_VIOLATIONS: 'false' });
     const post = async (request) => String((await send(host, { ...request, method: 'POST', headers })).body);
-    return { pid: host.pids()[0], post, stop: async () => void (await host.stop()) };
+    return { pid: host.pids()[0], store, post, stop: async () => void (await host.stop()) };
   },
 };
 
+async function copied(source, target) {
+  for (const key of await source.list('')) await target.putIfAbsent(key, (await source.get(key)).bytes);
+  return target;
+}
+
 export async function fleet(only?: string): Promise<readonly object[]> {
-  const [small, large] = [await largeFleet(sized(30, 1)), await largeFleet(sized(300, 2))];
+  const [small, large] = [await largeFleet(sized(30, 1), 3), await largeFleet(sized(300, 2), 1)];
   const largest = large.clusters.filter(({ isLarge }) => isLarge);
   const canaries = large.clusters.filter((_, index) => index % 3 === 0).map(({ name }) => name);
 
@@ -71,23 +81,31 @@ export async function fleet(only?: string): Promise<readonly object[]> {
 
 async function measure(startInstance, { of: fleet, clusters = fleet.clusters, candidate, roundMs = ROUND_MS }) {
   await fleet.setCandidate(candidate);
+  for (const cluster of clusters) await fleet.putSnapshot(fleet.bucket, cluster, 0);
 
-  const playRounds = async ({ post, pid }): Promise<number> => {
+  const rounds = Math.ceil(REVIEWS / clusters.length);
+  const playRounds = async ({ post, pid, store }, firstRound: number): Promise<number> => {
     const before = cpuTime(pid);
-    for (let sent = 0; sent < REVIEWS; sent += clusters.length) {
-      const round = sleep(roundMs);
-      for (const cluster of clusters) {
+    for (let round = firstRound; round < firstRound + rounds; round++) {
+      const pause = sleep(roundMs);
+      for (const [index, cluster] of clusters.entries()) {
+        const heartbeats = (round + (index % ROUNDS_PER_HEARTBEAT)) / ROUNDS_PER_HEARTBEAT;
+        if (Number.isInteger(heartbeats) && heartbeats > 0) await fleet.putSnapshot(store, cluster, heartbeats);
+
         const answer = await post(fleet.requestFor(cluster));
         if (!answer.includes('"allowed":true}')) throw new Error(`${cluster.name}: ${answer}`);
       }
-      await round;
+      await pause;
     }
     return (cpuTime(pid) - before) / REVIEWS;
   };
 
   const runs = Array.from({ length: INSTANCES }, async () => {
     const instance = await startInstance(fleet);
-    const playing = playRounds(instance).then(async (first) => ({ first, later: await playRounds(instance) }));
+    const playing = playRounds(instance, 0).then(async (first) => ({
+      first,
+      later: await playRounds(instance, rounds),
+    }));
     const peaks = await playing.then(instance.stop, instance.stop);
     return { ...(await playing), peaks };
   });

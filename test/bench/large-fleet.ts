@@ -41,7 +41,8 @@ const POLICIES = [
 
 const times = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 
-export async function largeFleet(size: number) {
+/** `heartbeats` is the most that a cluster will send. */
+export async function largeFleet(size: number, heartbeats: number) {
   const { int } = random(1);
   const signer = await readSigningKey(await createSigningKey());
   const bucket = memoryStore();
@@ -62,19 +63,31 @@ export async function largeFleet(size: number) {
   const next = await encodeBundle({ compiled, source: 'next' });
   for (const published of [next, bundle]) await publish(store, 'stable', published, new Date().toISOString());
 
-  for (const { name, namespaces, kubernetes } of clusters) {
+  const versions = new Map();
+  for (const { name, namespaces, kubernetes, isLarge } of clusters) {
     const routings = [{ routing: ROUTING, revision: 2, digest: bundle.digest, labels: { site: name } }];
     await putCluster(store, name, [TOKEN], { cluster: 2, kubernetes, routings, facts: { source: 'snapshot' } });
-    await store.putIfAbsent(
-      factsKey(name),
-      new Uint8Array(gzipSync(JSON.stringify(snapshotOf(namespaces, scopeOf(compiled), int)))),
-    );
+
+    // The heartbeat of a large cluster keeps its base.
+    const snapshot = snapshotOf(namespaces, scopeOf(compiled), int);
+    versions.set(name, []);
+    for (let version = 0; version < (isLarge ? 1 : heartbeats + 1); version++) {
+      const text = JSON.stringify({ ...snapshot, time: new Date(Date.now() + version).toISOString() });
+      await putDocument(store, factsKey(name), new Uint8Array(gzipSync(text, { level: 1 })));
+      versions.get(name).push((await bucket.get(factsKey(name))).bytes);
+    }
   }
 
   return {
     bucket,
     clusters,
     publicKey: signer.publicKey,
+
+    /** Stores a cluster's snapshot as it is after some heartbeats: with the same objects, and a later time. */
+    async putSnapshot(target, { name }, version) {
+      const bytes = versions.get(name)[version];
+      if (bytes) await putDocument(target, factsKey(name), bytes);
+    },
 
     /** Takes the `clusters` of a canary, or `shadow`. Without either, nothing is tried. */
     async setCandidate(candidate) {

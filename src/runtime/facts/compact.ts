@@ -15,11 +15,34 @@ export interface CompactSnapshot {
   readonly packedBytes: number;
   /** Characters of JSON of what is decoded. That grows with the first look-up across namespaces. */
   unpackedLength(): number;
+  /** The compact form of another snapshot with the same `tablesText`. It shares the shards. */
+  renewed(whole: Snapshot): Snapshot;
+}
+
+/** The large parts of a snapshot. */
+type Tables = Pick<Snapshot, 'namespaces' | 'created' | 'rbac' | 'params' | 'objects'>;
+
+/** Equal for two snapshots that differ only in small fields, such as their time. */
+export function tablesText({ namespaces, created, rbac, params, objects, scope }: Snapshot): string {
+  const maps = [namespaces, created, rbac?.lists, params].map((map) => (map ? [...map] : null));
+  return stringifyJson([maps, objects ?? null, rbac?.otherAuthorizers === true, scope !== undefined]);
+}
+
+/** A copy, because a string can keep the text of its whole document alive. */
+function withoutTables({
+  namespaces,
+  created,
+  rbac,
+  params,
+  objects,
+  ...small
+}: Snapshot): Omit<Snapshot, keyof Tables> {
+  return structuredClone(small);
 }
 
 /** `length` is that of the snapshot's JSON. */
 export function compactSnapshot(whole: Snapshot, length: number): CompactSnapshot {
-  const { namespaces, created, rbac, params, objects, ...small } = whole;
+  const { namespaces, created, rbac, params, objects } = whole;
   const entries: ShardEntry[] = [];
   const sharded = new Set<string>();
   let keptLength = 0;
@@ -57,9 +80,7 @@ export function compactSnapshot(whole: Snapshot, length: number): CompactSnapsho
     ),
   );
 
-  // Copies, because a string can keep the text of its whole document alive.
   const kept = {
-    ...structuredClone(small),
     params: new Map([...params].map(([type, list]) => [type, shardList(paramsSection(type), list)])),
     ...(objects && { objects: objects.map((list, index) => shardList(objectsSection(index), list)) }),
   };
@@ -77,16 +98,17 @@ export function compactSnapshot(whole: Snapshot, length: number): CompactSnapsho
       },
     }),
   };
-  return withLists({ ...kept, ...maps }, shards, sharded, keptLength);
+  const compact = withLists({ ...kept, ...maps }, shards, sharded, keptLength);
+  return { ...compact, snapshot: compact.renewed(whole) };
 }
 
 /** Apart from `compactSnapshot`, so that its closures do not keep the whole snapshot. */
 function withLists(
-  snapshot: Snapshot,
+  tables: Tables,
   shards: Shards,
   sharded: ReadonlySet<string>,
   keptLength: number,
-): CompactSnapshot {
+): Omit<CompactSnapshot, 'snapshot'> {
   /** A look-up across namespaces indexes its list by identity, so that list stays. */
   const wholeLists = new Map<string, Objects>();
   let length = keptLength + shards.unpackedLength;
@@ -104,7 +126,11 @@ function withLists(
     return (shards.get(section, namespace) ?? []) as Objects;
   };
 
-  return { snapshot: { ...snapshot, shardedList }, packedBytes: shards.packedBytes, unpackedLength: () => length };
+  return {
+    renewed: (whole) => ({ ...withoutTables(whole), ...tables, shardedList }),
+    packedBytes: shards.packedBytes,
+    unpackedLength: () => length,
+  };
 }
 
 function mapOf<Value extends Json>(shards: Shards, section: string): NameMap<Value> {

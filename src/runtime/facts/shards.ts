@@ -26,8 +26,9 @@ interface Shard {
 const SHARD_LENGTH = 16_000;
 const MAX_VALUE_LENGTH = 4 * SHARD_LENGTH;
 
-/** A review reads several values of its namespace in a row. */
-let lastUnpacked: { readonly shard: Shard; readonly text: string } | undefined;
+/** A review goes back and forth between its namespace, the ClusterRoleBindings and some roles. */
+const unpacked = new Map<Shard, string>();
+const MAX_UNPACKED_SHARDS = 8;
 
 /** `length` is about that of the JSON of all values. */
 export function shardsOf(entries: Iterable<ShardEntry>, length: number): Shards {
@@ -87,11 +88,13 @@ function prefixOf(section: string, group: string): string {
 }
 
 function textOf(shard: Shard): string {
-  if (lastUnpacked?.shard !== shard) {
-    const bytes = inflateSync(shard.packed, { out: new Uint8Array(shard.size) });
-    lastUnpacked = { shard, text: new TextDecoder().decode(bytes) };
-  }
-  return lastUnpacked.text;
+  const text =
+    unpacked.get(shard) ?? new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));
+  unpacked.set(shard, text);
+
+  const [oldest = shard] = unpacked.keys();
+  if (unpacked.size > MAX_UNPACKED_SHARDS) unpacked.delete(oldest);
+  return text;
 }
 
 /** FNV-1a, 32 bits. */

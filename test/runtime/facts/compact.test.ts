@@ -1,8 +1,12 @@
 /** A compact snapshot answers as the whole one does, also under changes. */
 import { expect, it } from 'vitest';
 import { parseJson, stringifyJson } from '#engine/values';
+import { gzip, toBytes } from '#runtime/bundle';
 import { answerFrom, readChanges, readSnapshot, snapshotWithChanges } from '#runtime/facts';
 import { compactSnapshot } from '#runtime/facts/compact.ts';
+import { sharesOf } from '#runtime/serve/decide/memory.ts';
+import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
+import { snapshotKind } from '#runtime/serve/decide/object-kinds.ts';
 
 const NAMES = [...Array.from({ length: 150 }, (_, index) => `team-${index}`), 'team', 'large'].sort();
 const MAPS = { apiVersion: 'v1', kind: 'ConfigMap', resource: 'configmaps', name: 'rules' };
@@ -103,4 +107,27 @@ it('counts what it keeps decoded: a large object, and the list of a look-up acro
 
   answersOf(snapshot);
   expect(unpackedLength() - before).toBe(stringifyJson(whole.objects[0]).length);
+});
+
+it.each([
+  ['its time', '2027-01-01T00:00', '2027-01-01T00:01', true],
+  ['a namespace', '"note"', '"other"', false],
+  ['when a namespace was created', '2026-01-01', '2026-01-02', false],
+  ['a param', '9007199254740993', '9007199254740992', false],
+  ['an object', '"host":"0"', '"host":"1"', false],
+  ['a role', '"verbs":["use"]', '"verbs":["get"]', false],
+  ['a binding', '"jane"', '"june"', false],
+  ['the authorizers', '"rbac":{', '"rbac":{"otherAuthorizers":true,', false],
+])('the next version of a compact snapshot, which differs in %s', async (_, before, after, sharesShards) => {
+  const snapshots = createObjectCache({ ...sharesOf(), decoded: 500_000 }, Date.now).section(snapshotKind(undefined));
+  for (const id of ['prod 1', 'dev 1', 'test 1']) await snapshots.add(id, gzip(toBytes(TEXT)));
+  const compact = await snapshots.restore('prod 1');
+  expect(compact.shardedList).toBeDefined();
+
+  const text = TEXT.replace(before, after);
+  const [next, expected] = [await snapshots.add('prod 2', gzip(toBytes(text))), readSnapshot(parseJson(text))];
+
+  expect(next.shardedList === compact.shardedList).toBe(sharesShards);
+  expect([next.time, answersOf(next)]).toEqual([expected.time, answersOf(expected)]);
+  expect(compact.time).toBe(whole.time);
 });

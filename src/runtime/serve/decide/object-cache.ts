@@ -18,11 +18,13 @@ export interface Decoded<T> {
   readonly packedBytes?: number;
   /** It only adds to another object, so that a review needs both. */
   readonly isAddition?: boolean;
+  /** Set for a compact form: that of a later version, if it can share this one's memory. */
+  readonly renew?: (later: T) => Promise<Decoded<T> | undefined>;
 }
 
 export interface ObjectKind<T> {
-  /** `evictions` is how often this object has lost its decoded form. */
-  decode(bytes: Bytes, id: string, evictions: number): Promise<Decoded<T>>;
+  /** `evictions` is how often this object has lost its decoded form. `renew` is that of the last used compact version of it. */
+  decode(bytes: Bytes, id: string, evictions: number, renew: Decoded<T>['renew']): Promise<Decoded<T>>;
   /** Whether the stored bytes may be evicted. */
   readonly isEvictable: boolean;
 }
@@ -69,11 +71,18 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
     return entry;
   };
 
+  /** The id of a snapshot is `<cluster> <version>`. */
+  const compactVersionOf = (id: string): Decoded<unknown> | undefined => {
+    const prefix = `${id.split(' ')[0]} `;
+    return [...entries].findLast(([other, entry]) => other.startsWith(prefix) && isCompact(entry))?.[1].decoded;
+  };
+
   const section = <T>({ decode, isEvictable }: ObjectKind<T>): Section<T> => {
     const decodeOnce = async (id: string, bytes: Bytes): Promise<T> => {
       // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
       const { decoded: known, decodings = 0 } = entries.get(id) ?? {};
-      const decoded = known ?? (await decode(bytes, id, decodings));
+      const renew = compactVersionOf(id)?.renew as Decoded<T>['renew'];
+      const decoded = known ?? ((await decode(bytes, id, decodings, renew)) as Decoded<unknown>);
       if (!known && decodings > 1) reportMiss();
 
       use(id, { bytes, decoded, isEvictable, decodings: decodings + (known ? 0 : 1) });

@@ -1,11 +1,11 @@
 /** How the cache decodes bundles and snapshots, and what they weigh. `npm run bench -- runtime fleet` shows the real heap. */
 import { once, stringifyJson } from '#engine/values';
-import { decodeBundle, unpackedSize } from '#runtime/bundle';
+import { decodeBundle, digestOf, toBytes, unpackedSize } from '#runtime/bundle';
 import type { Snapshot, SnapshotChanges } from '#runtime/facts';
 import type { LoadPolicies } from '#runtime/review';
 import { type Engines, enginesOf } from './engines.ts';
 import { decodeSnapshot } from './fact-sources.ts';
-import type { ObjectKind } from './object-cache.ts';
+import type { Decoded, ObjectKind } from './object-cache.ts';
 
 /** Bytes in the heap for one byte of JSON. Policies become programs, and the rest stays plain objects. */
 const POLICY_EXPANSION = 8;
@@ -29,19 +29,38 @@ export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
 export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Snapshot | SnapshotChanges> {
   return {
     isEvictable: true,
-    async decode(bytes, _, evictions) {
+    async decode(bytes, _, evictions, renew) {
       const size = unpackedSize(bytes);
       const value = await decodeSnapshot(bytes, unsealingKey);
+      const heapBytes = (): number => DATA_EXPANSION * size;
+      if ('base' in value) return { value, heapBytes, isAddition: true };
+
+      // A sender stores a small snapshot anew each minute, mostly with the same objects.
+      const renewed = await renew?.(value);
+      if (renewed) return renewed;
 
       // Compacting costs more than decoding. If even the compact form keeps being evicted, it is tried less and less often.
-      const isCompacted = Number.isInteger(Math.log2(evictions));
-      if ('base' in value || !isCompacted)
-        return { value, heapBytes: () => DATA_EXPANSION * size, isAddition: 'base' in value };
-
-      // Its library builds tables when it is loaded, which a cold start must not wait for.
-      const { compactSnapshot } = await import('#runtime/facts/compact.ts');
-      const { snapshot, packedBytes, unpackedLength } = compactSnapshot(value, size);
-      return { value: snapshot, heapBytes: () => DATA_EXPANSION * unpackedLength(), packedBytes };
+      return Number.isInteger(Math.log2(evictions)) ? compactFormOf(value, size) : { value, heapBytes };
     },
   };
+}
+
+/** No closure here may use `whole`, or it would stay in memory. */
+async function compactFormOf(whole: Snapshot, size: number): Promise<Decoded<Snapshot | SnapshotChanges>> {
+  // Its library builds tables when it is loaded, which a cold start must not wait for.
+  const { compactSnapshot, tablesText } = await import('#runtime/facts/compact.ts');
+  const digestOfTables = (snapshot: Snapshot): Promise<string> => digestOf(toBytes(tablesText(snapshot)));
+
+  const digest = await digestOfTables(whole);
+  const { snapshot, renewed, packedBytes, unpackedLength } = compactSnapshot(whole, size);
+
+  const formOf = (value: Snapshot): Decoded<Snapshot | SnapshotChanges> => ({
+    value,
+    packedBytes,
+    heapBytes: () => DATA_EXPANSION * unpackedLength(),
+    async renew(later) {
+      return 'base' in later || (await digestOfTables(later)) !== digest ? undefined : formOf(renewed(later));
+    },
+  });
+  return formOf(snapshot);
 }
