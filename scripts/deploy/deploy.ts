@@ -19,7 +19,7 @@ const FLAGS = {
 const USAGE = `usage: npm run deploy -- [flags] [<folder of policies>...]
 
 Deploys the function, and publishes the policies, by default examples/policies. Without --context, it writes the
-webhook configurations for the current context, and you apply them. Later runs keep the cloud, policies and clusters.
+webhook configurations, and you apply them. Later runs keep the cloud, policies and clusters.
 `;
 
 async function main(io: Io): Promise<ExitCode> {

@@ -1,5 +1,5 @@
 /** The steps of `npm run deploy`. Each keeps what exists, so a run that was killed is finished by the next. */
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { declareFields, findSigner, loadProject, type Project } from '#fleet/project';
@@ -13,10 +13,10 @@ import {
   fromProject,
   PROJECT_FOLDER,
   requireOwnBucket,
-  SECRETS_FOLDER,
   SETTINGS_FILE,
 } from './project.ts';
 import type { Shell } from './shell.ts';
+import { hasUnseenCluster, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
 
 /** The addresses that the clouds hand out. Any other `url` is the user's own, and stays. */
 const GENERATED_URL = /\.(?:workers\.dev|on\.aws)$/;
@@ -55,8 +55,9 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
     io.out(`the function is at ${url}\n`);
   }
 
-  if (request.context || Object.keys(project?.clusters ?? {}).length > 0) await sync(request, shell);
-  else publishAndWriteWebhooks(shell, io);
+  const hasContexts = project !== undefined && Object.keys(project.clusters).length > 0 && !hasUnseenCluster(project);
+  if (request.context || hasContexts) await sync(request, shell);
+  else await writeWebhooks(shell, io);
 }
 
 /** Throws one `InputError` with all that is missing. */
@@ -96,6 +97,11 @@ async function sync({ context }: Request, shell: Shell): Promise<void> {
 }
 
 async function declareCluster(project: Project, context: string): Promise<void> {
+  // The first context is that of the cluster which has got the file.
+  if (hasUnseenCluster(project)) {
+    await declareFields(project, UNSEEN_CLUSTER, { context });
+    return;
+  }
   if (Object.entries(project.clusters).some(([name, cluster]) => (cluster.context ?? name) === context)) return;
 
   const name = clusterName(context);
@@ -104,18 +110,4 @@ async function declareCluster(project: Project, context: string): Promise<void> 
       `${SETTINGS_FILE} has another cluster named ${name}: add this one there under a name of its own`,
     );
   await declareFields(project, name, { context });
-}
-
-/** The webhooks depend on the cluster's version, so `connect` reads the cluster. */
-function publishAndWriteWebhooks(shell: Shell, io: Io): void {
-  shell.change(['postern', 'publish', '--project', PROJECT_FOLDER]);
-
-  const { isOk, out: context } = shell.ask(['kubectl', 'config', 'current-context']);
-  if (isOk) {
-    const name = clusterName(context);
-    const file = join(SECRETS_FOLDER, `${name}-webhooks.yaml`);
-    shell.change(['postern', 'connect', name, `--context=${context}`, '--out', file, '--project', PROJECT_FOLDER]);
-  } else {
-    io.out('kubectl has no current context. To connect a cluster, run `npm run deploy -- --context <name>`\n');
-  }
 }

@@ -13,6 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { fileStore } from '#runtime/store/fs.ts';
+import { requireOwnBucket } from '../../../scripts/deploy/project.ts';
 import { startWorker } from '../../../scripts/dev/worker.ts';
 import { roleIn } from '../../fleet/scaffold/iam.ts';
 import { runIn, TEMPLATE } from '../../fleet/scaffold/packaged.ts';
@@ -149,14 +150,31 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   }
   expect([account.changes, await run('ls -A examples')]).toEqual([[], 'policies\n']);
 
-  // The first run stops after the upload, before the Worker has an address. The second has no cluster.
+  // The first run stops after the upload, before the Worker has an address.
   account.refuses = /POST .*\/postern\/subdomain/;
   await expect(run(deploy)).rejects.toThrow('deploy again');
   const keys = await run(KEYS);
   account.refuses = undefined;
-  expect(await run('KUBECONFIG=none npm run deploy')).toContain(
-    'the function is at https://postern.acme.workers.dev\n',
-  );
+
+  // Miniflare runs the Worker with the uploaded variables, at an address of the user's own.
+  const texts = account.workers.get('postern').bindings.filter(({ type }) => type === 'plain_text');
+  const variables = Object.fromEntries(texts.map(({ name, text }) => [name, text]));
+  const worker = await startWorker({ root, port: await freePort(), variables }, tls);
+  onTestFinished(worker.stop);
+  Object.assign(store, worker.store);
+  await run(`echo 'url: ${worker.url}' >> examples/postern.yaml; ${TRUST}`);
+
+  // The second has no kubeconfig. If it were killed after any write, the next would still take the bucket for its own.
+  const refusals = [];
+  store.putIfAbsent = async (...args) => {
+    const result = await worker.store.putIfAbsent(...args);
+    await copyStore(worker.store, fileStore(bucket));
+    await requireOwnBucket(bucket, [variables.POSTERN_PUBLIC_KEYS], {}).catch(() => refusals.push(args[0]));
+    return result;
+  };
+  const second = await run('KUBECONFIG=none npm run deploy');
+  expect([refusals, await fileStore(bucket).list('clusters/')]).toEqual([[], ['clusters/trial.json']]);
+  expect(await run('cat examples/.postern/workers.json')).toContain('"url":"https://postern.acme.workers.dev"');
   expect(account.changes.splice(0)).toEqual([
     'bucket postern-bundles',
     'worker postern-store',
@@ -164,22 +182,19 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
     'worker postern',
   ]);
 
-  // Miniflare runs the Worker with the uploaded variables, at an address of the user's own.
-  const texts = account.workers.get('postern').bindings.filter(({ type }) => type === 'plain_text');
-  const variables = Object.fromEntries(texts.map(({ name, text }) => [name, text]));
-  const worker = await startWorker({ root, port: await freePort(), variables }, tls);
-  onTestFinished(worker.stop);
-  await copyStore(store, worker.store);
-  Object.assign(store, worker.store);
-  await run(`sed -i 's|^url: .*|url: ${worker.url}|' examples/postern.yaml; ${TRUST}`);
+  await run(violate);
+  await run(/^ +(kubectl apply -f .*)/m.exec(second)[1]);
+  await soon(() => expect(run(violate)).rejects.toThrow(DENIAL));
+  await soon(async () => expect(await run(TEAM_OF_POD)).toBe('unknown'));
 
-  expect(await run(deploy)).toContain('enforcing revision');
+  // The third takes those webhooks over.
+  expect(await run(deploy)).toMatch(/^trial .*enforcing revision/m);
   await expect(run(violate)).rejects.toThrow(DENIAL);
   expect(await run(TEAM_OF_POD)).toBe('unknown');
   expect([await run(KEYS), await run(NEW_FILES)]).toEqual([keys, 'examples/postern.yaml\n']);
 
   const [disconnect] = commandBlocks('docs/deploy/cloudflare.md')[1].lines;
-  await run(disconnect);
+  await run(disconnect.replace('prod', 'trial'));
   await soon(() => run(violate));
   expect(account.changes).toEqual([]);
   if (!WITH_REFUSALS) return;
@@ -197,23 +212,25 @@ it.skipIf(!python)(
   async () => {
     const [account, lambda] = await Promise.all([startAccount(python), startLambdaHost({ tls })]);
     onTestFinished(() => Promise.all([lambda.stop(), account.stop()]));
+    const outputs = { url: '' };
     const variables = {
       ...account.as('admin'),
-      AWS_ENDPOINT_URL_CLOUDFORMATION: await withFunctionUrl(account, lambda),
+      AWS_ENDPOINT_URL_CLOUDFORMATION: await withFunctionUrl(account, outputs),
     };
     const { root, run, deployLines } = await openClone('docs/deploy/aws.md', variables);
     const [deploy, violate] = deployLines;
 
     const unprepared = `unset AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID; ${deploy}`;
     if (WITH_REFUSALS) await expect(run(unprepared)).rejects.toThrow(/- the AWS CLI with a login.*- the region/s);
-    expect(await run('KUBECONFIG=none npm run deploy -- --lambda')).toContain(`the function is at ${lambda.url}\n`);
+    // The first run stops before it calls the function, which the test has yet to start.
+    await expect(run(deploy)).rejects.toThrow('the deployment has named no URL');
     await hostDeployedArchive({ root, run }, account, lambda);
+    outputs.url = `${lambda.url}/`;
 
-    // Without --context, the user applies the webhooks.
-    const second = await run(`${TRUST}; kubectl config use-context prod; npm run deploy`);
+    const second = await run(`${TRUST}; ${deploy.replace('--lambda', '')}`);
+    expect(second).toContain(`the function is at ${lambda.url}\n`);
+    expect(second).toMatch(/^prod .*enforcing revision 1/m);
     expect(second).not.toContain('cloudformation deploy');
-    await run(violate);
-    await run(/^ +(kubectl .* apply -f .*)/m.exec(second)[1]);
     await soon(() => expect(run(violate)).rejects.toThrow(DENIAL));
     await soon(async () => expect(await run(TEAM_OF_POD)).toBe('unknown'));
     expect([await run(NEW_FILES), account.refused]).toEqual(['examples/postern.yaml\n', []]);
@@ -228,9 +245,9 @@ it.skipIf(!python)(
 );
 
 /** moto makes no function URL. This endpoint of CloudFormation adds the stack's output for it. */
-async function withFunctionUrl(account, lambda) {
-  const output = `<member><OutputKey>AdmissionLambdaFunctionUrl</OutputKey><OutputValue>${lambda.url}/</OutputValue></member>`;
+async function withFunctionUrl(account, outputs) {
   const server = createServer(async (request, response) => {
+    const output = `<member><OutputKey>AdmissionLambdaFunctionUrl</OutputKey><OutputValue>${outputs.url}</OutputValue></member>`;
     const headers = { authorization: request.headers.authorization, 'content-type': request.headers['content-type'] };
     const answer = await fetch(account.url, { method: 'POST', headers, body: await buffer(request) });
     const text = (await answer.text()).replace(/<Outputs\/>|<Outputs>.*<\/Outputs>/s, '');

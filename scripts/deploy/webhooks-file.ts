@@ -1,0 +1,44 @@
+/** The webhook configurations for a cluster that the deployment does not see. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { writeWhole } from '#authoring/files';
+import { type Io, shellCommand } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { secretsPath, tokenPlaceholder, WAITING, WEBHOOKS } from '#fleet/operations/gitops/folder.ts';
+import { declareFields, loadProject, type Project, tokenVariable } from '#fleet/project';
+import { PROJECT_FOLDER, SECRETS_FOLDER } from './project.ts';
+import type { Shell } from './shell.ts';
+
+export const UNSEEN_CLUSTER = 'trial';
+
+const EXPORT_FOLDER = join(SECRETS_FOLDER, 'manifests');
+const WEBHOOKS_FILE = join(SECRETS_FOLDER, 'webhooks.yaml');
+
+/** Whether the project has that cluster, and nobody has named its context yet. */
+export function hasUnseenCluster({ clusters }: Project): boolean {
+  return Object.hasOwn(clusters, UNSEEN_CLUSTER) && clusters[UNSEEN_CLUSTER]?.context === undefined;
+}
+
+/** Publishes too. `sync --out` needs no cluster, but leaves the token out of its files. Throws `InputError` or `CommandFailed`. */
+export async function writeWebhooks(shell: Shell, io: Io): Promise<void> {
+  if (!shell.isDryRun) await declareFields(await loadProject(PROJECT_FOLDER), UNSEEN_CLUSTER, { sender: false });
+  shell.change(['postern', 'sync', '--out', EXPORT_FOLDER, '--project', PROJECT_FOLDER]);
+  if (shell.isDryRun) return;
+
+  const folder = join(EXPORT_FOLDER, UNSEEN_CLUSTER);
+  if (existsSync(join(folder, WAITING)))
+    throw new InputError(
+      'the policies are published, but need facts of the cluster: run `npm run deploy -- --context <name>`',
+    );
+
+  const [secret] = parseAllDocuments(
+    readFileSync(secretsPath(await loadProject(PROJECT_FOLDER), UNSEEN_CLUSTER), 'utf8'),
+  );
+  const token = String(secret?.getIn(['stringData', tokenVariable()]));
+  const webhooks = readFileSync(join(folder, WEBHOOKS), 'utf8').replaceAll(tokenPlaceholder(), token);
+  await writeWhole(WEBHOOKS_FILE, webhooks, { mode: 0o600 });
+
+  io.out(`wrote ${WEBHOOKS_FILE}, which holds a secret token; now apply it to one cluster:
+  ${shellCommand(['kubectl', 'apply', '-f', WEBHOOKS_FILE])}\n`);
+}
