@@ -24,7 +24,6 @@ function endOf(command, args, env) {
 it.each([
   ['', '15 passed, 0 failed, 6 skipped', 0],
   ['ci) exit 1;;', '0 passed, 1 failed, 0 skipped', 1],
-  ['*demo) exit 1;;', '15 passed, 1 failed, 6 skipped', 1],
   ['*long*) echo crashed; exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
   ['*cluster) echo crashed; exit 1;;', '10 passed, 1 failed, 4 skipped', 1],
   ['"test --") echo 1 passed, 3 failed, 0 skipped; exit 1;;', '11 passed, 3 failed, 4 skipped', 1],

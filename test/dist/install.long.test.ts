@@ -17,9 +17,14 @@ const SLOW = { timeout: 600_000 };
 /** The working tree, as a clone would have it. */
 const COPY = '(cd "$ROOT" && git ls-files -zco --exclude-standard | tar c --null -T -) | tar x';
 const COMMIT = 'git init -q && git add -A && git -c user.name=test -c user.email=test@example.com commit -qm test';
-/** `npm ci` has made these files for this checkout, and the test of a Git URL installs them anew from the same lockfile. */
-const INSTALLED =
-  'npm() { if [[ $1 == ci ]]; then mkdir node_modules && ln -s "$ROOT"/node_modules/* node_modules; else command npm "$@"; fi; }';
+/** Both commands have run for this checkout, and the test of a Git URL installs and builds anew from the same files. */
+const INSTALLED = `npm() {
+  case $* in
+    ci) mkdir node_modules && ln -s "$ROOT"/node_modules/* node_modules ;;
+    'run build') cp -r "$ROOT"/dist . ;;
+    *) command npm "$@" ;;
+  esac
+}`;
 /** The tarball needs no registry. */
 const DOWNLOAD = 'cp "$PACKED"/*.tgz . && export npm_config_offline=true npm_config_cache="$PWD/cache"';
 

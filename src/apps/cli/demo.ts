@@ -107,7 +107,7 @@ async function inFolder(folder: string, options: DemoOptions, io: Io): Promise<E
       rows.push(await admit(stringAt(test, 'name'), buildRequest(test, kindsOf({})), call));
     }
     if (options.output === 'json') io.out(`${stringifyJson({ digest: bundle.digest, rows: rows })}\n`);
-    else print(rows, io);
+    else printRows(rows, io);
     return 0;
   } finally {
     agent.destroy();
@@ -199,7 +199,7 @@ function review(url: string, asked: AdmissionRequest, agent: Agent): Promise<Jso
   });
 }
 
-function print(rows: readonly DemoRow[], io: Io): void {
+export function printRows(rows: readonly DemoRow[], io: Io): void {
   const widths = { operation: width(rows, 'operation'), object: width(rows, 'object') };
   const indent = ' '.repeat(9 + widths.operation + 2);
   for (const row of rows) {
