@@ -44,7 +44,7 @@ export async function verdict({ api }, name, space = 'default') {
 }
 
 /** A project that the command `old` has made, with a running function. `prodSettings` are further ones of that cluster. */
-export async function openFleet(old, prodSettings = {}) {
+export async function openFleet(old, prodSettings = {}, initFlags = '') {
   const [dev, prod] = await Promise.all([1, 2].map(() => borrowCluster()));
   for (const cluster of [dev, prod]) {
     cluster.api = connect({ url: cluster.url, token: 'admin' });
@@ -54,7 +54,7 @@ export async function openFleet(old, prodSettings = {}) {
   const shell = await openShell({ dev, prod });
   const { run, start, write } = shell;
   const port = await freePort();
-  await run(`${old} init fleet --url https://127.0.0.1:${port} && rm -r fleet/policies`);
+  await run(`${old} init fleet --url https://127.0.0.1:${port} ${initFlags} && rm -r fleet/policies`);
   shell.cwd = join(shell.cwd, 'fleet');
 
   const [cert, key] = await Promise.all(['crt', 'key'].map((end) => run(`cat .postern/tls.${end}`)));

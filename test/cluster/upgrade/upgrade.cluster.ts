@@ -1,6 +1,7 @@
 /** A running fleet is upgraded and operated by the steps of the manual, while its API servers get requests. */
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { startBucket } from '../../hosts/common.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { oldRelease } from '../harness/old-release.ts';
 import { listOf } from '../harness/project.ts';
@@ -8,39 +9,24 @@ import { soon } from '../harness/soon.ts';
 import { startNeighbours } from '../order/neighbours.ts';
 import { openFleet, upgrade, verdict } from './fleet.ts';
 import { banImages, deniedBy, JOIN_MESH, startPodTraffic, WITH_SIDECAR, WITHOUT_SIDECAR } from './pods.ts';
+import { GIT, teamOf } from './team.ts';
 
-const GIT = 'git -c user.name=test -c user.email=test@example.com';
 const BANNED = deniedBy('banned-images');
-
-/** What a team does with its repository, its workflow, and the roles of that workflow. */
-function teamOf({ run }) {
-  /** The script of the job `sync`, which has only the roles that were last applied. `inputs` are variables. */
-  const runWorkflow = (inputs, exitCode = 0) =>
-    run(
-      `env -u GITHUB_ACTIONS -u GITLAB_CI KUBECONFIG="$HOME/kubeconfigsync" ${inputs} bash postern/ci/job.sh sync`,
-      exitCode,
-    );
-
-  return {
-    runWorkflow,
-    async merge(subject, exitCode = 0) {
-      await run(`git add .; ${GIT} commit -qm '${subject}'`);
-      return runWorkflow('', exitCode);
-    },
-    applyRoles: (command) =>
-      run(`roles=$(${command} sync --roles sync)
-        for context in dev prod; do
-          kubectl --context $context auth reconcile --remove-extra-permissions --remove-extra-subjects -f - <<< "$roles"
-        done`),
-  };
-}
 
 it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night', async ({ skip }) => {
   const old = (await oldRelease('a6540b5')) ?? skip();
+  const { bucket, storeAddress, storeVariables } = await startBucket();
+  onTestFinished(() => bucket.close());
+  for (const [name, value] of Object.entries(storeVariables)) vi.stubEnv(name, value);
+
   // No Pod may be refused, not even on a machine that stalls.
-  const fleet = await openFleet(old, { prefilter: true, timeoutSeconds: 30 });
+  const fleet = await openFleet(
+    old,
+    { prefilter: true, timeoutSeconds: 30 },
+    `--store ${storeAddress} --platform node`,
+  );
   const { prod, run, write } = fleet;
-  const { runWorkflow, merge, applyRoles } = teamOf(fleet);
+  const { dispatch, merge, applyRoles } = await teamOf(fleet, storeVariables);
 
   const neighbours = await startNeighbours();
   onTestFinished(neighbours.stop);
@@ -71,12 +57,12 @@ it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night',
 
   await step('switch the order with the roles of 0.7.0', {}, async () => {
     await run(`echo 'mutateFirst: true' >> postern.yaml`);
-    expect(await merge('Mutate first', 1)).toContain('apply the output of `postern sync --roles sync` again');
+    expect(await merge('Mutate first', 'failure')).toContain('apply the output of `postern sync --roles sync` again');
   });
 
   await step('switch the order', { batch: WITH_SIDECAR }, async () => {
     await applyRoles('postern');
-    await runWorkflow('POSTERN_ACTION=sync');
+    await dispatch({ action: 'sync' });
     expect(await mutators()).toBe('0-postern istio-sidecar-injector zzz-postern');
   });
 
@@ -87,12 +73,12 @@ it('a fleet of 0.7.0 gives no wrong verdict during its upgrade and a bad night',
   expect(await createShop(1)).toContain("'banned-images'");
 
   await step('suspend the policy', { shop: WITH_SIDECAR, miner: WITH_SIDECAR }, () =>
-    runWorkflow('POSTERN_ACTION=suspend-policy POSTERN_TARGET=prod POSTERN_POLICY=banned-images'),
+    dispatch({ action: 'suspend-policy', target: 'prod', policy: 'banned-images' }),
   );
   expect(await createShop(0)).toContain('(suspended until ');
 
   await step('roll back, which keeps the suspension and the order', {}, async () => {
-    expect(await runWorkflow('POSTERN_ACTION=rollback')).toContain('banned-images is suspended in prod');
+    expect(await dispatch({ action: 'rollback' })).toContain('banned-images is suspended in prod');
   });
 
   await step('ask why', {}, async () => {
