@@ -32,6 +32,11 @@ const ACTIONS = {
   },
 };
 
+async function assignmentsIn(file) {
+  const lines = (await readFile(file, 'utf8').catch(() => '')).split('\n').filter(Boolean);
+  return Object.fromEntries(lines.map((line) => line.split('=')));
+}
+
 async function runJob(world, workflow, job, context) {
   const { event_name: event, ref, sha: commit } = context.github;
   const { environment, permissions = workflow.permissions } = job;
@@ -45,6 +50,7 @@ async function runJob(world, workflow, job, context) {
     GITHUB_REF_NAME: ref.replace(/^refs\/\w+\//, ''),
     GITHUB_ACTIONS: 'true',
     GITHUB_SHA: commit,
+    GITHUB_ENV: join(temporary, 'env'),
     GITHUB_OUTPUT: join(temporary, 'output'),
     GITHUB_STEP_SUMMARY: join(temporary, 'summary.md'),
     GITHUB_PERMISSIONS: JSON.stringify(permissions),
@@ -67,8 +73,8 @@ async function runJob(world, workflow, job, context) {
     }
     const cwd = join(workspace, step['working-directory'] ?? workflow.defaults.run['working-directory'] ?? '');
     const { code, out } = await bash(step.run, cwd, { ...env, ...interpolate(step.env, known) });
-    const lines = (await readFile(env.GITHUB_OUTPUT, 'utf8').catch(() => '')).split('\n');
-    const outputs = Object.fromEntries(lines.map((line) => line.split('=')));
+    const outputs = await assignmentsIn(env.GITHUB_OUTPUT);
+    Object.assign(env, await assignmentsIn(env.GITHUB_ENV));
     known.steps[step.id] = { outputs, outcome: code === 0 ? 'success' : 'failure' };
     done.log += `--- ${step.name ?? step.run} (exit code ${code})\n${out}`;
     if (code !== 0) done.result = 'failure';
