@@ -20,7 +20,6 @@ const RUNS = [
   ['review', /dist +\d+ µs +\d/],
   ['runtime burst 0', /│ true +│ 0 /],
   ['runtime cost', /'lambda'/],
-  ['runtime fleet Worker', /'ten in turns' +│ \d/],
   ['runtime plateau', /│ 800 /],
   ['runtime reads', /reads a minute/],
   ['runtime report', /'report -o json' +│ \d/],
@@ -30,7 +29,10 @@ const RUNS = [
   ['sync', /an unchanged sync \| \d/],
   ['tail', /prefilter-4 \| \d/],
 ];
-const COLD_START = ['cold --rounds 1', /the floor.*an empty Worker/s];
+const WITH_LAMBDA = [
+  ['cold --rounds 1', /the floor.*an empty Worker/s],
+  ['runtime fleet', /'Worker' +│ 'with a canary' +│ \d.*'Lambda'/s],
+];
 
 function bench(args) {
   const PATH = `${inject('programs')}:${process.env.PATH}`;
@@ -38,7 +40,7 @@ function bench(args) {
   return promisify(execFile)('npm', ['run', '--silent', 'bench', '--', ...args], { env });
 }
 
-it.each([...RUNS, ...(await ifLambdaRuns(COLD_START))])('`bench %s` prints its result', async (line, result) => {
+it.each([...RUNS, ...(await ifLambdaRuns(...WITH_LAMBDA))])('`bench %s` prints its result', async (line, result) => {
   const { stdout } = await bench(line.split(' '));
 
   expect(stdout).toMatch(result);
@@ -48,6 +50,6 @@ it.each([...RUNS, ...(await ifLambdaRuns(COLD_START))])('`bench %s` prints its r
 it('each benchmark that the launcher lists has a run here', async () => {
   const { stderr } = await bench([]).catch((error) => error);
 
-  const names = [...RUNS, COLD_START].map(([line]) => line.split(' ')[0]);
+  const names = [...RUNS, ...WITH_LAMBDA].map(([line]) => line.split(' ')[0]);
   expect(new Set(names)).toEqual(new Set(stderr.match(/(?<=^ {2})\w+/gm)));
 });
