@@ -122,3 +122,16 @@ it('a rollback to a newer format does not wait, and leaves the cluster what it c
   expect((await world.move({ kind: 'rollback' })).held).toMatchObject([{ cluster: 'prod' }]);
   expect(await formats()).toEqual([8, 3]);
 });
+
+it('a held cluster does not lose a Deny binding by a selector that has changed meanwhile', async () => {
+  const { world, sync, reportFormats, document } = await fleetWith({ sender: 7 });
+  const mistyped = [policy('maps', undefined, { clusters: 'env=pord' }), ...NEWER.slice(1)];
+  world.tick(3_600);
+  await sync(NEWER);
+  await world.publish(mistyped, { allowRemoval: false });
+  await reportFormats({});
+
+  await expect(sync(mistyped)).rejects.toThrow('prod would lose the Deny binding maps');
+  await sync(mistyped, { allowRemoval: true });
+  expect((await document()).channel).toBe('stable');
+});

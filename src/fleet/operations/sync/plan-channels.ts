@@ -103,13 +103,14 @@ export async function planChannels(
       const after = wantedView(channel, member.name, member.first);
 
       // While a revision is pending, the cluster runs one view and is meant to run another.
-      // One that comes back from a holding channel loses only what the others have lost meanwhile.
       const left =
-        isJoining && !request.allowRemoval && !isHoldingChannel(cluster.channel)
+        isJoining && !request.allowRemoval
           ? [before, old && wantedView(old, member.name, firstLabels(member.name, cluster))]
           : [];
+      // Bindings that were deleted while it was held have passed their own guard. Its labels and their selectors have not.
+      const wasHeld = cluster !== undefined && isHoldingChannel(cluster.channel);
       for (const view of left)
-        if (view) refuseLostDenials(member.name, after, await lostDenials(fleet, view, after, true));
+        if (view) refuseLostDenials(member.name, after, await lostDenials(fleet, view, after, !wasHeld));
 
       gains.set(member.name, await gainsOf(fleet, member.name, before, after));
       const shadow =
