@@ -65,7 +65,14 @@ async function built(commit) {
       ? [...manifestsOfOne(one, index), ...(one.exceptedIn && index < 3 ? [exception(`e${index}`, spec)] : [])]
       : [];
   });
-  return { ...commit, ...(await build([...manifests, paramOf(commit.bundled)])) };
+  return { ...commit, ...(await build([...manifests, ...newerFormat(commit), paramOf(commit.bundled)])) };
+}
+
+/** Three commits in eight need store format 8, by an exception from a mutation. It covers none of the requests. */
+function newerFormat({ number, policies }) {
+  const index = policies.findLastIndex(({ isBound }) => isBound);
+  const spec = { mutations: [`p${index}`], namespaces: ['unused'], expires: '2099-01-01' };
+  return index > 2 && [3, 4, 5].includes(number % 8) ? [exception('newer', spec)] : [];
 }
 
 function change(fields, table, pick) {

@@ -7,12 +7,15 @@ import { expected } from './oracle.ts';
 const isFiltered = ({ param, bad }) => (param ? param.name === 'bundled' : bad.startsWith("'"));
 const canRefuse = ({ failurePolicy }) => failurePolicy === 'Fail';
 
-/** The same view, in which each unfiltered policy denies all that it matches. A missing param denies before the match conditions run. */
+/**
+ * The same view, in which each unfiltered policy denies all that it matches. A missing param denies before the match conditions run.
+ * So can a `paramRef` without a namespace, also with `Allow`: it is an error for an object that has none.
+ */
 function denyingAll({ commit, labels }) {
   const policies = commit.policies.map((one) => ({
     ...one,
     isBound: one.isBound && !isFiltered(one),
-    condition: one.param && one.param.parameterNotFoundAction !== 'Allow' ? undefined : one.condition,
+    condition: one.param ? undefined : one.condition,
     param: undefined,
     bad: 'object.metadata.name',
     action: 'Deny',

@@ -16,6 +16,8 @@ import { runCopy } from './copies.ts';
 import { hasNewestToken, joined, withOwnKey } from './joins.ts';
 import { createJudge } from './judge.ts';
 import { checkOutage } from './outage.ts';
+import { createReaders } from './readers.ts';
+import { createRecords } from './records.ts';
 import { createScheduler } from './scheduler.ts';
 import { createSite, REFRESH_MS } from './site.ts';
 import { createSuspensions } from './suspensions.ts';
@@ -66,6 +68,8 @@ async function run(seed, broken, count, trace) {
   const suspensions = createSuspensions(scheduler, seeded(seed), count);
   const judge = createJudge(site, scheduler, random, commits, isSkewed, count, suspensions);
   const checkAudits = createAuditCheck(site, judge, seeded(seed), count);
+  const readers = createReaders(site, seeded(seed), count, broken.hidesFormat);
+  const records = createRecords(site, scheduler, seeded(seed));
   const operators = [0, isSkewed ? pick([-90_000, 90_000]) : 0].map((skewMs) => ({ skewMs, commit: commits[0] }));
   const backups = [];
   const state = { actors: 0, lastHolder: undefined, isConnected: false, sentAt: 0 };
@@ -87,16 +91,20 @@ async function run(seed, broken, count, trace) {
       for (const { name, failure } of result?.clusters ?? []) if (failure) log(`  ${name}: ${failure}`);
       Object.assign(actor, { outcome, result });
       if (result?.clusters?.some(({ actions }) => actions.includes('end the old token'))) count('rotation ends');
+      if (outcome.startsWith('deploy first')) count('format held back');
       count(`${actor.kind} ${outcome === 'ok' ? 'ok' : 'failed'}`);
     };
     // Only the end of a rotation changes nothing in what a cluster enforces.
     const obstacleOf = ({ failure, waiting }) =>
       failure ?? (/lacks facts|fails open/.test(waiting) ? waiting : undefined);
     const failureOf = ({ withheld, clusters = [] }) => withheld ?? clusters.map(obstacleOf).find(Boolean);
-    (flags.kind === 'sync'
-      ? syncFleet(fleet, { compiled, bundle, out, ...flags })
-      : makeMove(fleet, { channel: 'stable', bundle, ...flags })
-    ).then(
+    const run = () => {
+      if (flags.kind === 'sync') return syncFleet(fleet, { compiled, bundle, out, ...flags });
+      return flags.kind === 'roll-up'
+        ? records.rollUp(fleet)
+        : makeMove(fleet, { channel: 'stable', bundle, ...flags });
+    };
+    run().then(
       (result) => end(failureOf(result) ?? 'ok', result),
       (error) =>
         end(error instanceof InputError || error instanceof StoreError ? error.message : `crash: ${error.stack}`),
@@ -111,12 +119,15 @@ async function run(seed, broken, count, trace) {
       if (!(await site.read(`clusters/${name}.json`))) continue;
       await sendFacts(alone(), name);
       await sendProbe(await withOwnKey(site, name, alone()), name);
+      await readers.editReport(name);
     }
   }
 
   async function onCall(share) {
     const done = await suspensions.changeByChance(share, () => alone(false), judge.wanted);
     if (done) log(done);
+    if (done) await readers.check();
+    await records.writeByChance();
   }
 
   async function step(call, risk) {
@@ -145,6 +156,8 @@ async function run(seed, broken, count, trace) {
       for (const name of NAMES) judge.allowPast(name);
     }
     await judge.afterWrite(actor);
+    await readers.check();
+    if (actor.kind === 'roll-up') await records.check();
     if (state.isConnected && !site.isDown) await judge.sample(3);
   }
 
@@ -195,7 +208,9 @@ async function run(seed, broken, count, trace) {
     if (kind === 'sync' && out) applyFiles();
     for (const name of NAMES) {
       const settings = commit.clusters[name];
-      const isOfCommit = settings.channel === 'stable' && (kind === 'sync' || (kind === 'publish' && !flags.candidate));
+      const isHeld = result.warnings?.some((warning) => warning.startsWith(`${name} keeps its policies`));
+      const isOfCommit =
+        !isHeld && settings.channel === 'stable' && (kind === 'sync' || (kind === 'publish' && !flags.candidate));
       const view = isOfCommit ? { commit, labels: settings.labels } : judge.wanted(name);
       if (kind === 'sync' && result.clusters.some((one) => one.name === name)) {
         await judge.enforces('sync exits 0', name, view, settings);
@@ -233,12 +248,17 @@ async function run(seed, broken, count, trace) {
   /** One undisturbed sync converges, or names a flag. An export can also wait once for its files to be applied. */
   async function converge() {
     const flags = { kind: 'sync' };
-    for (let isApplied = false; ; ) {
+    for (let [isApplied, isUpgraded] = [false, false]; ; ) {
       const [actor] = await overlap([[{ commit: commits.at(-1) }, flags]], 0);
       const flag = FLAGS[/--(?!out )[a-z-]+/.exec(actor.outcome)];
       if (out && actor.result) applyFiles();
+      // The files have the new Pods.
+      const upgrades = actor.outcome.startsWith('deploy first') && !isUpgraded;
+      if (upgrades) readers.upgrade();
+      isUpgraded ||= upgrades;
       if (site.hasSenders) await send();
       if (actor.outcome === 'ok') return actor;
+      if (upgrades) continue;
       if (flag && !flags[flag]) flags[flag] = true;
       else {
         ok(
@@ -286,7 +306,19 @@ async function run(seed, broken, count, trace) {
         const opened = NAMES.map((name) => [name, { ...clusters[name], failClosed: false, prefilter: false }]);
         commits.push({ ...rest, number: number + 1, clusters: Object.fromEntries(opened) });
         site.isDown = true;
-        await overlap([[{ commit: commits.at(-1) }, { kind: 'sync', allowRemoval: true }]], 0);
+        const sync = (isDeployed) =>
+          overlap(
+            [
+              [
+                { commit: commits.at(-1), isDeployed },
+                { kind: 'sync', allowRemoval: true },
+              ],
+            ],
+            0,
+          );
+        // A function that is down cannot say that it reads a newer format.
+        const [{ outcome }] = await sync(false);
+        if (outcome.includes('add --deployed')) await sync(true);
         if (out) applyFiles();
         ok(!NAMES.some(judge.failsClosed), 'a cluster still fails closed');
         await checkStatus();
@@ -305,6 +337,10 @@ async function run(seed, broken, count, trace) {
       commits.push(await joined(site, commits.at(-1), 'two'));
       count('join');
     }
+    if (hasSenders) {
+      log(await readers.changeByChance());
+      await send();
+    }
     const commands = [];
     for (let left = int(3); left >= 0; left--) {
       const operator = pick(operators);
@@ -312,6 +348,8 @@ async function run(seed, broken, count, trace) {
       if (chance(0.8)) operator.commit = commits.at(-1);
       commands.push([{ ...operator }, { ...weighted(COMMANDS, random), allowRemoval: chance(0.7) }]);
     }
+    for (let left = round % 3; left > 0; left--)
+      commands.splice(int(commands.length), 0, [{ ...operators[0] }, { kind: 'roll-up' }]);
     const channels = Object.fromEntries(NAMES.map((name) => [name, judge.channelOf(name)]));
     const actors = chance(0.25)
       ? [await converge().finally(() => restored.clear())]

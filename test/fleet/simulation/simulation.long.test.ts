@@ -1,8 +1,10 @@
 /** `POSTERN_TEST_STEPS` and `POSTERN_TEST_SEED` make it longer, or another one. */
 
-import { beforeAll, expect, it } from 'vitest';
-import { toBytes } from '#runtime/bundle';
+import { gunzipSync } from 'node:zlib';
+import { beforeAll, beforeEach, expect, it } from 'vitest';
+import { gzip, toBytes } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
+import { hasOldReaders } from './readers.ts';
 import { controlThreads } from './scheduler.ts';
 import { simulate } from './simulate.ts';
 
@@ -10,6 +12,7 @@ const steps = Number(process.env['POSTERN_TEST_STEPS'] ?? 6_000);
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 
 beforeAll(controlThreads);
+beforeEach(({ skip }) => skip(!hasOldReaders));
 
 it('the rule holds, exit 0 and status are true, and a sync converges', { timeout: 120_000 + 30 * steps }, async () => {
   const expected = [
@@ -29,6 +32,10 @@ it('the rule holds, exit 0 and status are true, and a sync converges', { timeout
     'policy resumed',
     'switched to 0-postern',
     'switched to postern',
+    'format raised',
+    'format held back',
+    'cluster held',
+    'roll-up ok',
     'kill',
     'stall',
   ];
@@ -81,6 +88,37 @@ it.each([
   ['a suspension outlasts --resume', { functionStore: misreading(({ endedAt: _, ...stored }) => stored) }],
 ])('it notices if %s', { timeout: 600_000 }, async (_, broken) => {
   await expect(simulate({ steps: 30_000, seed, broken })).rejects.toThrow(/^.*(, but|decides so:) .* is ".*", not "/);
+});
+
+/** Commands that write other bytes for the keys with `part`. */
+const miswriting = (part, change) => ({
+  fleet({ store }) {
+    const changed = (put) => (key, bytes, etag) =>
+      put(key, key.includes(part) ? change(Buffer.from(bytes)) : bytes, etag);
+    return { store: { ...store, putIfAbsent: changed(store.putIfAbsent), putIfMatch: changed(store.putIfMatch) } };
+  },
+});
+
+function withSuspensionsAsField(bytes) {
+  const {
+    connection: { suspensions, ...connection },
+    ...cluster
+  } = JSON.parse(bytes);
+  return toBytes(JSON.stringify({ ...cluster, connection, suspensions }));
+}
+const withoutFiles = (bytes) => gzip(toBytes(String(gunzipSync(bytes)).replace(/"files":\[.*?\]/, '"files":[]')));
+
+it.each([
+  [
+    'a suspension is a new field',
+    miswriting('clusters/', withSuspensionsAsField),
+    /^.*0\.7\.0 in \w+ cannot read/,
+    seed,
+  ],
+  ['a roll-up forgets its files', miswriting('/rollups/', withoutFiles), /^.*a reader counts/, seed],
+  ['a format is raised for an older reader', { hidesFormat: true }, /^.*0\.6\.0 in one cannot read/, seed + 1],
+])('it notices if %s', { timeout: 600_000 }, async (_, broken, fault, firstSeed) => {
+  await expect(simulate({ steps: 30_000, seed: firstSeed, broken })).rejects.toThrow(fault);
 });
 
 /** Commands whose clients have other methods. */

@@ -42,7 +42,7 @@ export function createSite(scheduler, random, skewMs, broken) {
   for (const cluster of Object.values(clusters)) cluster.put(...STORED);
 
   /** What one run of a command has. Each call goes through `outside(label, run, delayMs)`. */
-  function fleetOf({ commit, skewMs = 0, isInCluster = false }, outside) {
+  function fleetOf({ commit, skewMs = 0, isInCluster = false, isDeployed = false }, outside) {
     const now = () => scheduler.time + skewMs;
     const through = (prefix, methods) =>
       Object.fromEntries(
@@ -65,6 +65,7 @@ export function createSite(scheduler, random, skewMs, broken) {
       store: own,
       archive: createArchive(own),
       signer: { sign: async (bytes) => bytes },
+      isDeployed,
       statusToken: '',
       lacksContext: async () => false,
       cluster(name) {
@@ -113,6 +114,7 @@ export function createSite(scheduler, random, skewMs, broken) {
   }
 
   const site = {
+    store,
     clusters,
     fleetOf,
     isDown: false,
