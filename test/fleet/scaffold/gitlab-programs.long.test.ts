@@ -72,7 +72,7 @@ it('the schedule of the manual leaves more than half of the 400 minutes of the f
   const [, hours] = /Pipeline schedules \| `\d+ (\S+) \* \* \*`/.exec(fs.readFileSync('docs/deploy/gitlab.md', 'utf8'));
   const runsADay = hours === '*' ? 24 : hours.split(',').length;
 
-  // `sync`, `doctor` and `rollup`. `doctor` posts warnings only in the hour from 08:00 UTC.
+  // `sync`, `doctor` and `rollup`; Cloudflare adds `alarm`. `doctor` posts warnings only in the hour from 08:00 UTC.
   expect(runsADay * 30 * 3).toBeLessThan(200);
   expect(hours.split(',')).toContain('8');
 });

@@ -1,5 +1,4 @@
 /** The jobs of a project with `rollUps`, with a stand-in for the command. The cluster tests run them with the real one. */
-import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { interpolate, runs } from '../../cluster/production/expressions.ts';
 import { runJob, WITH_ROLL_UPS } from './job.ts';
@@ -30,13 +29,13 @@ it('a workflow without that action starts none', () => {
   expect(runJob('doctor', { programs: programsWith('echo due') }).lines).not.toContain(START);
 });
 
-it('an hour has two jobs on GitHub, and three on GitLab, also with the alarm', () => {
+it('an hour has two jobs on GitHub, also with the alarm, and GitLab schedules the roll-up', () => {
   const scheduled = Object.keys(gitlab).filter((id) => JSON.stringify(gitlab[id].rules ?? []).includes('schedule'));
 
   expect(jobsFor(contextOf('schedule'))).toEqual(['doctor']);
   expect(jobsFor(contextOf('workflow_dispatch', 'roll-up'))).toEqual(['rollup']);
   expect(jobsFor(contextOf('workflow_dispatch', 'roll-up', 'refs/heads/other'))).toEqual([]);
-  expect(scheduled).toEqual(['postern-sync', 'postern-doctor', 'postern-rollup']);
+  expect(scheduled).toEqual(['postern-sync', 'postern-doctor', 'postern-alarm', 'postern-rollup']);
 });
 
 it('nothing waits behind a roll-up, and it gets no signing key', () => {
@@ -49,18 +48,4 @@ it('nothing waits behind a roll-up, and it gets no signing key', () => {
   expect(JSON.stringify(github.jobs.rollup)).not.toMatch(/SIGNING_KEY|DEPLOY_KEY|KUBECONFIG/);
   expect(gitlab['postern-rollup']).not.toHaveProperty('resource_group');
   expect(gitlab['postern-rollup'].environment.name).not.toBe(gitlab['postern-sync'].environment.name);
-});
-
-it.each([
-  ['nothing', 0],
-  ['alarm', 1],
-  ['doctor', 1],
-])('on GitLab both checks run if %s fails', (failing, status) => {
-  const programs = `source() { :; }; bash() { echo "$2"; [[ $2 != ${failing} ]]; }`;
-  const script = [programs, ...gitlab['postern-doctor'].script].join('\n');
-
-  expect(spawnSync('bash', ['--norc', '-ec', script], { encoding: 'utf8' })).toMatchObject({
-    status,
-    stdout: 'alarm\ndoctor\n',
-  });
 });

@@ -78,13 +78,6 @@ function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deplo
   // With `access`, the job gets the environment's variables, and GitLab never drops it as an outdated deployment.
   const environment = { name: id, action: 'access' };
 
-  // The alarm gives its minutes to the roll-up, and runs in the job `doctor`. Either check runs if the other fails.
-  const hasAlarm = deployment?.needsAlarmJob === true;
-  const checks =
-    hasAlarm && values.rollUps
-      ? [`${jobCommand('alarm')} || has_failed=true`, jobCommand('doctor'), 'test -z "$has_failed"']
-      : [jobCommand('doctor')];
-
   return {
     plan: { rules: [proposedHere], needs: [`${id}-test`], ...signedIn('READ', jobCommand('plan')) },
     ...(deployment && {
@@ -108,8 +101,8 @@ function fleetJobs(values: ProjectValues, { audience }: Cloud, deployment: Deplo
     },
     // Outside the resource group of the sync, which can be busy for many minutes.
     policy: { rules: [policyByHand], environment, ...signedIn('WRITE', jobCommand('sync')) },
-    doctor: { rules: [SCHEDULED], ...signedIn('READ', ...checks) },
-    ...(hasAlarm && !values.rollUps && { alarm: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('alarm')) } }),
+    doctor: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('doctor')) },
+    ...(deployment?.needsAlarmJob && { alarm: { rules: [SCHEDULED], ...signedIn('READ', jobCommand('alarm')) } }),
     ...(values.rollUps && {
       rollup: {
         rules: [SCHEDULED, rollUpByHand],
