@@ -32,9 +32,10 @@ const PODS =
 
 it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async ({ skip }) => {
   const kyverno = await kyvernoCommand();
-  const { findings, skipped } = await fuzzKyverno(1, 150, kyverno ?? skip());
+  const count = process.env['POSTERN_TEST_ALL'] ? 150 : 80;
+  const { findings, skipped } = await fuzzKyverno(1, count, kyverno ?? skip());
   expect(findings).toEqual([]);
-  expect(skipped).toBeLessThan(15);
+  expect(skipped).toBeLessThan(count / 10);
 });
 
 it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {

@@ -1,6 +1,6 @@
 /**
  * Policies have the same effect in the API server and in postern behind the generated webhook configurations. With another `SEED` in
- * the environment, other policies are compared on other objects. `POSTERN_TEST_ALL=1` compares more of the published policies.
+ * the environment, other policies are compared on other objects. `POSTERN_TEST_ALL=1` compares more of the published policies, on more objects.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, inject, it, onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import { defaultsCase, publishedCases, shippedCases } from './policy-cases.ts';
 
 const chosen = inject('kubernetes');
 const RUNS = [
-  { version: chosen ?? DEFAULT_VERSION, objects: 20, hasPublished: true },
+  { version: chosen ?? DEFAULT_VERSION, objects: process.env['POSTERN_TEST_ALL'] ? 20 : 12, hasPublished: true },
   ...(chosen === undefined ? [{ version: SHORT_FORM, objects: 4, hasPublished: false }] : []),
 ];
 
