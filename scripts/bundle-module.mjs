@@ -24,7 +24,7 @@ export async function importSource(path) {
       platform: 'node',
       target: 'node20',
       packages: 'external',
-      sourcemap: 'inline',
+      sourcemap: process.sourceMapsEnabled && 'inline',
       logLevel: 'error',
     });
     return await import(pathToFileURL(outfile).href);

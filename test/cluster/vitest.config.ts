@@ -15,6 +15,8 @@ const LONGEST = [
     'production',
     'equal',
     'benchmarks',
+    'from-clone',
+    'upgrade',
     'docs',
     'kubelet',
     'prefilter',
@@ -27,7 +29,7 @@ const LONGEST = [
   ],
   ...['audit', 'terraform', 'pod-client', 'native', 'no-access', 'outage', 'way-out', 'roles', 'lookups'],
   'odd-objects',
-  ...['prefilter-fleet', 'gitops', 'oracle', 'upgrade'],
+  ...['prefilter-fleet', 'gitops', 'oracle', 'library', 'reports', 'gitlab', 'day', 'dashboard'],
 ];
 
 function rank({ moduleId }) {

@@ -74,29 +74,25 @@ function copy(name, { release = '0.6.0', deny = false } = {}) {
 }
 
 describe.each(Object.keys(RELEASES))('the copies of %s', (release) => {
-  it.each([false, true])(
-    'become those of this release, with Deny %s, and a second run changes nothing',
-    async (deny) => {
-      for (const name of NAMES) copy(name, { release, deny });
+  // The next test has the copies that deny.
+  it('become those of this release, and a second run changes nothing', async () => {
+    for (const name of NAMES) copy(name, { release });
 
-      const { code, out } = await update();
-      const again = await run(['add', ...NAMES, '--to', folder]);
+    const { code, out } = await update();
+    const again = await run(['add', ...NAMES, '--to', folder]);
 
-      expect([code, again.out]).toEqual([0, '']);
-      expect(read('probes/binding.yaml').includes('"Deny"')).toBe(deny);
-      expect(out.split('\n').filter((line) => line.startsWith(folder))).toHaveLength(NAMES.length);
-      expect(out).toMatch(
-        /topology-spread is updated, stricter: a constraint without .*; looser: an update only warns/,
-      );
-      expect(out).toContain('anonymous-access is updated, neither stricter nor looser');
-      expect(out.includes('the Deployments of Knative')).toBe(release === '0.5.0');
-      expect((await update()).out.replaceAll(/.* is up to date\n/g, '')).toBe('');
-    },
-  );
+    expect([code, again.out]).toEqual([0, '']);
+    expect(read('probes/binding.yaml')).not.toContain('"Deny"');
+    expect(out.split('\n').filter((line) => line.startsWith(folder))).toHaveLength(NAMES.length);
+    expect(out).toMatch(/topology-spread is updated, stricter: a constraint without .*; looser: an update only warns/);
+    expect(out).toContain('anonymous-access is updated, neither stricter nor looser');
+    expect(out.includes('the Deployments of Knative')).toBe(release === '0.5.0');
+    expect((await update()).out.replaceAll(/.* is up to date\n/g, '')).toBe('');
+  });
 
-  it('keep the usual edits, in each policy', async () => {
+  it('keep their Deny and the usual edits, in each policy', async () => {
     for (const name of NAMES) {
-      copy(name, { release });
+      copy(name, { release, deny: true });
       write(
         `${name}/policy.yaml`,
         `${read(`${name}/policy.yaml`).replace("['kube-system'", "['kube-system', 'ours'")}# Reviewed.\n`,
@@ -104,8 +100,10 @@ describe.each(Object.keys(RELEASES))('the copies of %s', (release) => {
       append(`${name}/test/tests.yaml`, '\n# Our tests follow.\n');
     }
 
-    expect((await update()).out).not.toContain('conflict');
+    expect(await update()).toMatchObject({ code: 0, out: expect.not.stringContaining('conflict') });
     for (const name of NAMES) {
+      if (RELEASES[release][name]['deny.yaml.off'])
+        expect(read(`${name}/binding.yaml`)).toBe(shipped(`${name}/deny.yaml.off`));
       const expected = shipped(`${name}/policy.yaml`).replace("['kube-system'", "['kube-system', 'ours'");
       expect(read(`${name}/policy.yaml`).split('# Reviewed.\n')).toHaveLength(2);
       expect(read(`${name}/policy.yaml`).replace('# Reviewed.\n', '')).toBe(expected);

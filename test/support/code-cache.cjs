@@ -6,6 +6,9 @@ const { existsSync, readFileSync, renameSync, writeFileSync } = require('node:fs
 const { join } = require('node:path');
 const vm = require('node:vm');
 
+// The benchmarks and `npm run deploy` start their programs by this path, and not by PATH.
+if (process.argv[1]?.endsWith('scripts/run.mjs')) process.execPath = join(__dirname, 'node');
+
 const { compileFunction } = vm;
 const toSave = [];
 
