@@ -3,6 +3,7 @@ import { firstDueCluster, updateRollups } from '#fleet/report/store.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { counting, deniedPod, patchedPod, recordedTraffic } from '../support/recorded-traffic.ts';
 
+const WEEK_MS = 7 * 86_400_000;
 const PATCHED_WORKLOADS = 20;
 
 /** `denied`, `patched` and `compliant` are the reviews of each kind in a second. Each denial is of a new workload, which costs most. */
@@ -20,7 +21,10 @@ export async function recordsHour({ denied, patched, compliant, instances, isFro
     store.counts.writes = 0;
     await traffic.runHour();
 
-    const [ofWorkflow, run] = [counting(bucket), { now: traffic.now(), onProgress() {} }];
+    const [ofWorkflow, run] = [
+      counting(bucket),
+      { since: traffic.now() - WEEK_MS, now: traffic.now(), onProgress() {} },
+    ];
     if (await firstDueCluster(ofWorkflow, ['prod'], run)) await updateRollups(ofWorkflow, ['prod'], run);
     return { writes: store.counts.writes, rollup: ofWorkflow.counts };
   };

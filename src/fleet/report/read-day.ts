@@ -54,7 +54,7 @@ export async function readDay(store: BundleStore, cluster: string, day: string, 
 
   const hours = new Map(stored.hours);
   let [addedFiles, unreadable] = [0, 0];
-  for (const [hour, keys] of await keysByHour(store, cluster, day)) {
+  for (const [hour, keys] of groupBy(await store.list(`${FOLDERS.violations}${cluster}/${day}`), hourOf)) {
     if (hour < hourAt(since)) continue;
     const before = unlessRereadable(hours.get(hour), keys);
     const missing = keysNotIn(before, keys);
@@ -75,23 +75,6 @@ export async function readDay(store: BundleStore, cluster: string, day: string, 
   // Files may still come for one more day, because clocks differ.
   const isComplete = unreadable === 0 && since <= Date.parse(day) && now >= Date.parse(day) + 2 * DAY_MS;
   return { rollup: { ...stored, hours, isComplete }, addedFiles, unreadable, isChanged: addedFiles > 0 || isComplete };
-}
-
-/** The number of a day's files that its roll-up lacks. Reads none of them. Rejects with `StoreError`. */
-export async function countPendingFiles(store: BundleStore, cluster: string, day: string): Promise<number> {
-  const listed = await keysByHour(store, cluster, day);
-  if (listed.size === 0) return 0;
-
-  const { hours } = await readRollup(store, rollupKey(cluster, day));
-  return [...listed].flatMap(([hour, keys]) => keysNotIn(hours.get(hour), keys)).length;
-}
-
-async function keysByHour(
-  store: BundleStore,
-  cluster: string,
-  day: string,
-): Promise<ReadonlyMap<string, readonly string[]>> {
-  return groupBy(await store.list(`${FOLDERS.violations}${cluster}/${day}`), hourOf);
 }
 
 function keysNotIn(hour: Hour | undefined, keys: readonly string[]): readonly string[] {

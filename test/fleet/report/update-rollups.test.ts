@@ -7,7 +7,7 @@ import { putCluster, TOKEN } from '../../support/fixtures/served.ts';
 import { counting, patchedPod, recordedTraffic } from '../../support/recorded-traffic.ts';
 
 const at = (hours) => Date.parse('2026-12-01T00:00:00Z') + hours * 3_600_000;
-const runAt = (hours) => ({ now: at(hours), onProgress() {} });
+const runAt = (hours) => ({ since: at(hours - 168), now: at(hours), onProgress() {} });
 const ONE_REVIEW = await encodeViolations({ violations: [], reviews: 1, matched: new Map(), dropped: 0 });
 const EACH_DAY = [1, 25, 49, 73, 97, 121, 145, 169];
 
@@ -54,16 +54,24 @@ it.each([...EACH_DAY.keys()])('a run that is killed after %i writes is finished 
   expect(await rolledUpReviews(store, 170)).toBe(EACH_DAY.length);
 });
 
-it.each([[EACH_DAY], [[]]])('a later run reads only the last three days, and writes nothing (%#)', async (hours) => {
+it.each([[EACH_DAY], [[]]])('a later run reads only the roll-ups, and writes nothing (%#)', async (hours) => {
   const store = await storeWith(hours);
   await updateRollups(store, ['prod'], runAt(170));
 
   const later = counting(store);
   await updateRollups(later, ['prod'], runAt(171));
-  expect(later.counts).toEqual({ reads: 3, lists: 2, writes: 0 });
+  expect(later.counts).toEqual({ reads: 8, lists: 2, writes: 0 });
 });
 
-it('goes back further if it is given a time', async () => {
+it('a damaged file is counted, and keeps no roll-up due', async () => {
+  const store = await storeWith([23]);
+  await store.putIfAbsent(violationsKey('prod', at(23), 'odd'), new Uint8Array(3));
+
+  expect(await updateRollups(store, ['prod'], runAt(26))).toMatchObject({ addedFiles: 1, unreadable: 1 });
+  expect(await firstDueCluster(store, ['prod'], runAt(26))).toBeUndefined();
+});
+
+it('fills in the days before a complete one', async () => {
   const store = await storeWith(EACH_DAY);
 
   expect((await updateRollups(store, ['prod'], runAt(300))).addedFiles).toBe(3);
@@ -77,6 +85,7 @@ it('a day that is too large does not hold back the others', async () => {
 
   expect(await updateRollups({ ...store, putIfAbsent }, ['prod'], runAt(170))).toEqual({
     addedFiles: 7,
+    unreadable: 0,
     failures: ['large'],
   });
 });

@@ -46,7 +46,9 @@ export const report: Verb = defineVerb({
     },
     prune: { value: 'time', help: 'make no report; delete what is older than this: 90d. For stores that are a folder' },
     'roll-up': { help: 'make no report; add new records up in the store, so that `why` and `report` read few files' },
-    'dry-run': { help: 'with --roll-up: write nothing, and print a line only if a roll-up is due' },
+    'dry-run': {
+      help: 'with --roll-up: write nothing, and say whether one is due; if not, the standard output is empty',
+    },
   },
   examples: [
     ['postern report', 'who breaks the rules?'],
@@ -62,16 +64,10 @@ export const report: Verb = defineVerb({
     const age = durationOf(args, 'prune');
     if (age !== undefined) return prune(project, now - age, io);
 
-    const period = durationOf(args, 'since');
-    const since = now - (period ?? WEEK_MS);
+    const since = now - (durationOf(args, 'since') ?? WEEK_MS);
     const names = args.texts('cluster');
     const store = await openProjectStore(project, io);
-    if (args.given('roll-up'))
-      return rollUp(
-        store,
-        { names, since: period === undefined ? undefined : since, isDryRun: args.given('dry-run') },
-        io,
-      );
+    if (args.given('roll-up')) return rollUp(store, { names, since, isDryRun: args.given('dry-run') }, io);
 
     const found = await readViolations(store, {
       names,

@@ -9,7 +9,7 @@ const FILES_WORTH_ADVICE = 100;
 interface Request {
   readonly names: readonly string[];
   /** Milliseconds since the epoch. */
-  readonly since: number | undefined;
+  readonly since: number;
   readonly isDryRun: boolean;
 }
 
@@ -24,7 +24,8 @@ export async function rollUp(store: BundleStore, { names, since, isDryRun }: Req
     return 0;
   }
 
-  const { addedFiles, failures } = await updateRollups(store, clusters, run);
+  const { addedFiles, unreadable, failures } = await updateRollups(store, clusters, run);
+  if (unreadable > 0) io.err(`warning: ${plural(unreadable, 'file')} among the records cannot be read\n`);
   for (const failure of failures) io.err(`postern: ${failure}, so readers read that day's files one by one\n`);
   io.out(`added ${plural(addedFiles, 'file')} to the roll-ups of ${plural(clusters.length, 'cluster')}\n`);
   return failures.length > 0 ? 1 : 0;
