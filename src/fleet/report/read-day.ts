@@ -12,6 +12,7 @@ import {
   type ViolationBatch,
   violationsKey,
 } from '#runtime/bundle';
+import { readTotal } from './day-total.ts';
 import { createMerger } from './merge-batches.ts';
 import { type Hour, type Rollup, readRollup, rollupKey } from './rollup.ts';
 
@@ -34,7 +35,11 @@ export interface Day {
   readonly unreadable: number;
   /** Whether `rollup` has more than the stored one. */
   readonly isChanged: boolean;
+  /** `rollup` is the day's total. */
+  readonly isTotal?: true;
 }
+
+const NOTHING_READ = { addedFiles: 0, unreadable: 0, isChanged: false };
 
 /** The days in UTC, as `2026-12-17`, the oldest first. */
 export function daysOf({ since, now }: Pick<Period, 'since' | 'now'>): readonly string[] {
@@ -48,9 +53,14 @@ export function daysOf({ since, now }: Pick<Period, 'since' | 'now'>): readonly 
 export async function readDay(store: BundleStore, cluster: string, day: string, period: Period): Promise<Day> {
   const { since, now, onProgress } = period;
   onProgress(`${cluster}: ${day}`);
+
+  // Files may still come for one more day, because clocks differ.
+  const isWholeDay = since <= Date.parse(day) && now >= Date.parse(day) + 2 * DAY_MS;
+  const total = isWholeDay ? await readTotal(store, cluster, day) : undefined;
+  if (total?.isComplete) return { ...NOTHING_READ, rollup: total, isTotal: true };
+
   const stored = await readRollup(store, rollupKey(cluster, day));
-  if (stored.isComplete && ![...stored.hours.values()].some(isOlder))
-    return { rollup: stored, addedFiles: 0, unreadable: 0, isChanged: false };
+  if (stored.isComplete && ![...stored.hours.values()].some(isOlder)) return { ...NOTHING_READ, rollup: stored };
 
   const hours = new Map(stored.hours);
   let [addedFiles, unreadable] = [0, 0];
@@ -72,8 +82,7 @@ export async function readDay(store: BundleStore, cluster: string, day: string, 
   for (const [hour, { files, batch }] of hours)
     if (hour >= hourAt(since)) hours.set(hour, { files, batch: { patches: [], ...batch } });
 
-  // Files may still come for one more day, because clocks differ.
-  const isComplete = unreadable === 0 && since <= Date.parse(day) && now >= Date.parse(day) + 2 * DAY_MS;
+  const isComplete = unreadable === 0 && isWholeDay;
   return { rollup: { ...stored, hours, isComplete }, addedFiles, unreadable, isChanged: addedFiles > 0 || isComplete };
 }
 

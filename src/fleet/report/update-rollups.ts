@@ -1,6 +1,7 @@
 /** Keeps the roll-ups of a fleet up to date, for the readers that may not write. */
 import pMap from 'p-map';
 import { type BundleStore, StoreError } from '#runtime/bundle';
+import { writeTotal } from './day-total.ts';
 import { CLUSTERS_AT_ONCE, DAY_MS, daysOf, type Period, readDay } from './read-day.ts';
 import { rollupKey, writeRollup } from './rollup.ts';
 
@@ -27,9 +28,9 @@ export async function updateRollups(
   const updateDay = async (cluster: string, day: string): Promise<void> => {
     const read = await readDay(store, cluster, day, { ...period, since: Date.parse(day) });
     unreadable += read.unreadable;
-    if (!read.isChanged) return;
     try {
-      await writeRollup(store, rollupKey(cluster, day), read.rollup);
+      if (read.isChanged) await writeRollup(store, rollupKey(cluster, day), read.rollup);
+      if (read.rollup.isComplete && !read.isTotal) await writeTotal(store, cluster, day, read.rollup);
       addedFiles += read.addedFiles;
     } catch (error) {
       // One cluster's flood must not hold back the other days and clusters.

@@ -1,10 +1,11 @@
 /** The scheduled roll-up, and the writes that it adds up. */
 import { expect, it } from 'vitest';
+import { summaryOf } from '#fleet/report';
 import { firstDueCluster, readViolations, updateRollups } from '#fleet/report/store.ts';
 import { encodeViolations, StoreError, violationsKey } from '#runtime/bundle';
 import { memoryStore } from '#runtime/store/memory.ts';
-import { putCluster, TOKEN } from '../../support/fixtures/served.ts';
-import { counting, patchedPod, recordedTraffic } from '../../support/recorded-traffic.ts';
+import { putCluster, putDocument, TOKEN } from '../../support/fixtures/served.ts';
+import { counting, deniedPod, patchedPod, recordedTraffic } from '../../support/recorded-traffic.ts';
 
 const at = (hours) => Date.parse('2026-12-01T00:00:00Z') + hours * 3_600_000;
 const runAt = (hours) => ({ since: at(hours - 168), now: at(hours), onProgress() {} });
@@ -42,7 +43,8 @@ it.each([
   expect(await firstDueCluster(store, ['prod'], runAt(26))).toBeUndefined();
 });
 
-it.each([...EACH_DAY.keys()])('a run that is killed after %i writes is finished by two at once', async (writes) => {
+// Eight roll-ups, and the totals of six days.
+it.each([...Array(14).keys()])('a run that is killed after %i writes is finished by two at once', async (writes) => {
   const store = await storeWith(EACH_DAY);
   let left = writes;
   const putIfAbsent = (...args) =>
@@ -61,6 +63,28 @@ it.each([[EACH_DAY], [[]]])('a later run reads only the roll-ups, and writes not
   const later = counting(store);
   await updateRollups(later, ['prod'], runAt(171));
   expect(later.counts).toEqual({ reads: 8, lists: 2, writes: 0 });
+});
+
+it('the total of a day gives the same report, is not used for a part of it, and is made again if damaged', async () => {
+  const [store, key] = [await storeWith([]), 'violations/prod/rollups/2026-12-01.total.json.gz'];
+  const reviewsAt = (second, source) =>
+    second % 600 === 0 ? [patchedPod(source.int(3)), deniedPod(source.int(3), source)] : [];
+  const traffic = recordedTraffic({ store, start: at(0), reviewsAt });
+  for (const _ of [0, 1, 2]) await traffic.runHour();
+  const report = async (since, from = store) =>
+    summaryOf(await readViolations(from, { ...runAt(60), since: at(since), names: [], onUncached() {} }));
+  const [whole, part] = [await report(0), await report(1)];
+  expect([whole.reviews, part.reviews]).toEqual([36, 24]);
+
+  await putDocument(store, key, new Uint8Array(3));
+  expect(await report(0)).toEqual(whole);
+  await updateRollups(store, ['prod'], runAt(60));
+
+  const onlyTotal = {
+    ...store,
+    get: async (asked) => (asked === key || !asked.startsWith('violations') ? store.get(asked) : { kind: 'missing' }),
+  };
+  expect([await report(0, onlyTotal), await report(1)]).toEqual([whole, part]);
 });
 
 it('a damaged file is counted, and keeps no roll-up due', async () => {

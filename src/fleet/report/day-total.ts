@@ -1,0 +1,24 @@
+/**
+ * The total of a complete day: a roll-up with one entry for all its hours. Each hour repeats most rows, so the total takes a
+ * small part of the time to read. Older releases do not look for it.
+ */
+import type { BundleStore } from '#runtime/bundle';
+import { createMerger } from './merge-batches.ts';
+import { type Rollup, readRollup, rollupKey, writeRollup } from './rollup.ts';
+
+const totalKey = (cluster: string, day: string): string => rollupKey(cluster, `${day}.total`);
+
+/** It is not complete if it is missing or damaged. Rejects with `StoreError`. */
+export function readTotal(store: BundleStore, cluster: string, day: string): Promise<Rollup> {
+  return readRollup(store, totalKey(cluster, day));
+}
+
+/** Rejects with `StoreError`. */
+export async function writeTotal(store: BundleStore, cluster: string, day: string, complete: Rollup): Promise<void> {
+  const merger = createMerger(true);
+  for (const { batch } of complete.hours.values()) merger.add(batch);
+  const hours = new Map(complete.hours.size === 0 ? [] : [[`${day}t00`, { files: [], batch: merger.result() }]]);
+
+  const replaced = await readTotal(store, cluster, day);
+  await writeRollup(store, totalKey(cluster, day), { ...replaced, hours, isComplete: true });
+}
