@@ -78,9 +78,11 @@ async function measure(pods: number, folder: string): Promise<void> {
     if (chunk.includes('sent facts of prod')) sentAt.push(performance.now());
   });
 
+  // On a busy machine, the first snapshot does not wait for the end of a long list.
+  const hasFailed = (): boolean => /postern: (?!pods are still being listed)/.test(log);
   const snapshotsIn = (text = ''): number => text.split('sent facts of prod').length - 1;
   while (snapshotsIn(log.split('audited prod')[1]) < LATER_SNAPSHOTS) {
-    if (child.exitCode !== null || log.includes('postern: ')) break;
+    if (child.exitCode !== null || hasFailed()) break;
     api.addPod();
     await sleep(500);
   }
@@ -89,7 +91,7 @@ async function measure(pods: number, folder: string): Promise<void> {
   if (child.kill()) await once(child, 'close');
   api.close();
   await server.stop();
-  if (log.includes('postern: ')) throw new Error(log);
+  if (hasFailed()) throw new Error(log);
   if ((await store.list(inventoryKey('prod'))).length === 0) throw new Error('the sender stored no inventory');
   const seconds = Math.round((performance.now() - started) / 1000);
   const [audit] = /audited prod.*/.exec(log) ?? [];
