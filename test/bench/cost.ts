@@ -10,8 +10,8 @@ const MILLIONS = 2.592;
 const DENIED = 0.02;
 /** Reviews a second at one instance, at most. */
 const RATE = 10;
-/** For one review: CPU for a Pod over its calls, from `npm run bench -- cluster --platforms`, with a margin. */
-const CPU_MS = { worker: 2, lambda: 4 };
+/** For one review: the row of 300 clusters from `npm run bench -- runtime fleet`, whose reviews all read facts. */
+const CPU_MS = { worker: 6.5, lambda: 12.4 };
 /** How often a cluster with changing Pods gets a new one. */
 const POD_EVERY_SECONDS = 4;
 /** The function's CPU time for one change of a cluster with 10,000 namespaces, from `npm run bench -- facts 10000`. */
