@@ -32,10 +32,9 @@ const PODS =
 
 it('random policies decide and patch as in Kyverno', { timeout: 600_000 }, async ({ skip }) => {
   const kyverno = await kyvernoCommand();
-  const count = process.env['POSTERN_TEST_ALL'] ? 150 : 80;
-  const { findings, skipped } = await fuzzKyverno(1, count, kyverno ?? skip());
+  const { findings, skipped } = await fuzzKyverno(1, 150, kyverno ?? skip());
   expect(findings).toEqual([]);
-  expect(skipped).toBeLessThan(count / 10);
+  expect(skipped).toBeLessThan(15);
 });
 
 it('random policies in CEL, and random rewrites of images, decide and patch as in Kyverno', async ({ skip }) => {
