@@ -151,6 +151,9 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count, s
         const [view, last] = [wanted(name), model.past.at(-1)];
         if (view.commit === last?.commit && JSON.stringify(view.labels) === JSON.stringify(last.labels)) continue;
         isChanged = true;
+        // One sync can give a channel a new binding, and then move the cluster to another channel. That is not a loss.
+        if (model.change?.actor !== actor) model.change = { actor, before: last };
+        const { before } = model.change;
         model.past.push(view);
         model.possible.push(view);
         // A stalled write can bring the pins of an earlier revision of the new channel.
@@ -158,14 +161,14 @@ export function createJudge(site, scheduler, random, commits, isSkewed, count, s
           for (const views of [model.past, model.possible])
             views.unshift(...history[channel].map((one) => viewIn(one, name)));
         const isGuarded =
-          last && actor.kind !== 'rollback' && !actor.flags.allowRemoval && !(isJoining && actor.stalledUntil);
+          before && actor.kind !== 'rollback' && !actor.flags.allowRemoval && !(isJoining && actor.stalledUntil);
         const isLost = (one, index) =>
           index < 3 &&
           one.action === 'Deny' &&
-          applies(one, last.labels) &&
+          applies(one, before.labels) &&
           view.commit.policies[index].isBound &&
           !applies(view.commit.policies[index], view.labels);
-        ok(!isGuarded || !last.commit.policies.some(isLost), `${name} lost a Deny binding without --allow-any-loss`);
+        ok(!isGuarded || !before.commit.policies.some(isLost), `${name} lost a Deny binding without --allow-any-loss`);
       }
       if (!isChanged) return;
       if (actor.stalledUntil || scheduler.time - times.changed <= REFRESH_MS)
