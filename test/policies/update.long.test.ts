@@ -101,6 +101,7 @@ describe.each(Object.keys(RELEASES))('the copies of %s', (release) => {
     }
 
     expect(await update()).toMatchObject({ code: 0, out: expect.not.stringContaining('conflict') });
+    expect((await update()).out.replaceAll(/.* is up to date\n/g, '')).toBe('');
     for (const name of NAMES) {
       if (RELEASES[release][name]['deny.yaml.off'])
         expect(read(`${name}/binding.yaml`)).toBe(shipped(`${name}/deny.yaml.off`));

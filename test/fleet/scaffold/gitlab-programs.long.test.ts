@@ -68,7 +68,7 @@ it('a download with another checksum is not run, and the job goes on', () => {
   expect(printed.slice(-2)).toEqual([expect.stringContaining('kubectl could not be installed'), 'sync has:']);
 });
 
-it('the schedule of the manual leaves more than half of the 400 minutes of the free plan', () => {
+it('the schedule of the manual leaves more than half of the 400 minutes of the free plan, except on Cloudflare', () => {
   const [, hours] = /Pipeline schedules \| `\d+ (\S+) \* \* \*`/.exec(fs.readFileSync('docs/deploy/gitlab.md', 'utf8'));
   const runsADay = hours === '*' ? 24 : hours.split(',').length;
 
