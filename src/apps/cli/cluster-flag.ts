@@ -1,7 +1,7 @@
 /** The flag `--cluster`: whose bindings, params and exceptions count. */
 
 import type { Io } from '#authoring/output';
-import { clusterView, type ViewRequest } from '#authoring/simulate';
+import { clusterView, parseCluster, type ViewRequest } from '#authoring/simulate';
 import { inWebhookOrder } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
 import { type CompiledPolicies, hasGroups, withoutGroups } from '#engine/policy';
@@ -37,6 +37,16 @@ export function viewFor(compiled: CompiledPolicies, request: ViewRequest, io: Io
     io.err('the bindings of all groups of clusters count; --cluster chooses one\n');
   }
   return clusterView(compiled, request);
+}
+
+/** `inClusterOrder` for the cluster of the flag, for a command that does not read the store. Throws `InputError`. */
+export async function declaredOrder(
+  args: Arguments<'project'>,
+  request: ViewRequest,
+): Promise<(view: CompiledPolicies) => CompiledPolicies> {
+  const { cluster, declared = {} } = request;
+  const project = cluster && Object.keys(declared).length > 0 ? await readProject(args, cluster) : undefined;
+  return (view) => inClusterOrder(view, declared[parseCluster(request).cluster ?? ''], project);
 }
 
 /** The view with its mutations in the order of a cluster's webhooks. Without `settings` they stay sorted by name. */

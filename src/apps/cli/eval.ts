@@ -19,9 +19,9 @@ import type { FactSource } from '#runtime/facts';
 import { decodeReview, type Engine, encodeReview, loadEngine } from '#runtime/review';
 import type { Arguments } from './arguments.ts';
 import { engineOfFile } from './bundle-file.ts';
-import { CLUSTER_FLAG, inClusterOrder, viewFor, viewRequest } from './cluster-flag.ts';
+import { CLUSTER_FLAG, declaredOrder, viewFor, viewRequest } from './cluster-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
-import { PROJECT_FLAG, readProject } from './project-flag.ts';
+import { PROJECT_FLAG } from './project-flag.ts';
 import { defineVerb, type Verb } from './verb.ts';
 import { VERBOSE_FLAG } from './verbose-flag.ts';
 
@@ -95,10 +95,9 @@ async function engineFrom(
   io: Io,
 ): Promise<Engine | Explainer | undefined> {
   const view = await viewRequest(args, io);
-  const settings = view.declared?.[view.cluster ?? ''];
-  const project = settings && (await readProject(args, view.cluster));
+  const ordered = await declaredOrder(args, view);
   const load = (compiled: CompiledPolicies): Engine =>
-    (args.given('explain') ? explainerOf : loadEngine)(inClusterOrder(viewFor(compiled, view, io), settings, project));
+    (args.given('explain') ? explainerOf : loadEngine)(ordered(viewFor(compiled, view, io)));
 
   const bundle = args.text('bundle');
   const policies = args.texts('policies');

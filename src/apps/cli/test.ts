@@ -19,7 +19,7 @@ import {
 } from '#authoring/testing';
 import { InputError } from '#engine/diagnostics';
 import type { Arguments } from './arguments.ts';
-import { CLUSTER_FLAG, viewRequest } from './cluster-flag.ts';
+import { CLUSTER_FLAG, declaredOrder, viewRequest } from './cluster-flag.ts';
 import { EXCLUDE_FLAG } from './exclude-flag.ts';
 import { KUBERNETES_FLAG } from './kubernetes-version.ts';
 import { PROJECT_FLAG, policyPaths } from './project-flag.ts';
@@ -74,11 +74,13 @@ export const test: Verb = defineVerb({
     }
     const run = args.text('run');
     const filter = regExp(run ?? '');
+    const view = await viewRequest(args, io);
     const options: SuiteOptions = {
       filter,
       kubernetes: args.text('kubernetes'),
       exclude,
-      view: await viewRequest(args, io),
+      view,
+      ordered: await declaredOrder(args, view),
     };
     if (args.given('update')) {
       const count = await updateTests(files, io, options);

@@ -52,6 +52,8 @@ export interface SuiteOptions {
   readonly kubernetes?: string | undefined;
   /** For files that name no `cluster` or `time` themselves. */
   readonly view?: ViewRequest;
+  /** Puts the mutations in the order of the cluster of `view`. By default they run by name. */
+  readonly ordered?: (view: CompiledPolicies) => CompiledPolicies;
   /** Patterns of files that are left out. */
   readonly exclude?: readonly string[];
   /** Tests that read another file print only the places of their errors and failures. By default all may be quoted. */
@@ -117,7 +119,14 @@ export interface LoadedTests {
 export async function loadTests(
   path: string,
   io: Io,
-  { kubernetes, exclude, view, mayQuote = () => true, load = (compiled) => loadEngine(compiled) }: SuiteOptions,
+  {
+    kubernetes,
+    exclude,
+    view,
+    ordered,
+    mayQuote = () => true,
+    load = (compiled) => loadEngine(compiled),
+  }: SuiteOptions,
 ): Promise<LoadedTests | undefined> {
   const text = await readText(path, io);
   const file = await quoting(mayQuote(path), path, () => readTestFile(path, readSettingsDocument(path, text)));
@@ -137,7 +146,8 @@ export async function loadTests(
       own && {
         file,
         text,
-        engine: load(own, documents),
+        // A file with its own cluster gives the same result as in a sync, whatever the flag says.
+        engine: load(ordered && file.view.cluster === undefined ? ordered(own) : own, documents),
         simulation: simulate(own, objects),
         brokenPromises: promiseCheck(own),
         isQuotable,

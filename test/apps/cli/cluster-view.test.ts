@@ -57,7 +57,7 @@ it('check takes a name or labels; without either, every binding counts', async (
   expect(await run(['check', at('web.json')])).toMatchObject({ code: 1, err: expect.stringContaining('--cluster') });
 });
 
-it('check and eval patch in the order of the cluster', async () => {
+it('check, eval, diff and test patch in the order of the cluster', async () => {
   const setPool = (name, failurePolicy) =>
     patching(name, add('/data/pool', `'pool-${name}'`), { spec: { failurePolicy } });
   const map = object('ConfigMap', 'a', 'shop', { data: { key: 'a' } });
@@ -75,7 +75,21 @@ it('check and eval patch in the order of the cluster', async () => {
   ]) {
     expect((await run([...command, '--cluster', 'new'])).out).toContain('pool-b');
     expect((await run([...command, '--cluster', 'old'])).out).toContain('pool-a');
+    expect((await run([...command, '--cluster', 'old,env=dev'])).out).toContain('pool-a');
   }
+
+  const codesOf = async (...command) => [
+    (await run([...command, '--cluster', 'new'])).code,
+    (await run([...command, '--cluster', 'old'])).code,
+  ];
+  await save('last.json', list(setPool('b', 'Fail')));
+  expect(await codesOf('diff', at('last.json'), at('policies'), '--over', at('map.json'))).toEqual([0, 1]);
+
+  const tests = [{ name: 'a', object: map, expect: { patched: { data: { pool: 'pool-b' } } } }];
+  await save('policies/tests.yaml', tests);
+  expect(await codesOf('test')).toEqual([0, 1]);
+  await save('policies/tests.yaml', { cluster: 'new', tests });
+  expect(await codesOf('test')).toEqual([0, 0]);
 });
 
 it('diff, export, test and the playground take a view too', async () => {
