@@ -1,7 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { ClusterError } from '#cluster-client';
 import { diagnose, fleetStatus, suspendCluster, syncFleet, uninstallCluster } from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
+import { placeholderWarnings } from '#fleet/operations/objects/neighbours.ts';
 import { probeKey } from '#runtime/bundle';
 import { senderReportText } from '#runtime/report-schemas';
 import { replaceReport } from '#sender/replace-report.ts';
@@ -9,6 +12,7 @@ import { shipped } from '../../cluster/order/scenes.ts';
 import {
   add,
   build,
+  compile,
   inEnv,
   mutation,
   NATIVE,
@@ -114,6 +118,36 @@ describe('earlier webhooks', () => {
     for (const asking of [fleet.ci(), fleet.world.fleet()])
       expect(await orderFindings(asking)).toMatchObject([{ result: 'ok', message }]);
   });
+});
+
+describe('a copy of a shipped mutation that changes placeholders', () => {
+  const NAME = 'default-resource-requests';
+  const OLD = ['policy', 'binding'].map((file) =>
+    parse(readFileSync(`test/compat/fixtures/a6540b5/policies/${NAME}/${file}.yaml`, 'utf8')),
+  );
+
+  it.each([true, false])('is named by a sync, a rollback and a promotion, if mutateFirst: %s', async (mutateFirst) => {
+    const expected = mutateFirst ? [expect.stringMatching(`${NAME} .*add --update`)] : [];
+    const named = (plan) => warningsOf(plan, 'changes-placeholder');
+    const { world, prod, sync } = await running(OLD, { mutateFirst });
+    expect(named(await sync())).toEqual(expected);
+
+    prod.isDown = true;
+    expect(named(await world.publish(shipped(NAME)))).toEqual([]);
+    await world.publish(OLD, { channel: 'older' });
+    expect(named(await world.move({ kind: 'rollback' }))).toEqual(expected);
+    await world.publish(shipped(NAME));
+    expect(named(await world.move({ kind: 'promote', from: 'older' }))).toEqual(expected);
+  });
+
+  it.each([NAME, 'image-mirror', 'image-pinning', 'secure-defaults', 'security-context-defaults'])(
+    'is told from the present %s',
+    (name) => {
+      const unguarded = JSON.parse(JSON.stringify(shipped(name)).replaceAll("'auto'", "''"));
+      const counts = [shipped(name), unguarded].map((manifests) => placeholderWarnings(compile(manifests)).length);
+      expect(counts).toEqual([0, 1]);
+    },
+  );
 });
 
 describe("postern's own order", () => {

@@ -2,8 +2,9 @@
 import { oneLine, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
 import { footprintOf, overlap, type WebhookConfiguration } from '#compiler/webhook';
+import type { Diagnostic } from '#engine/diagnostics';
 import type { NamedRule } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
+import { type CompiledPolicies, expressionsOf } from '#engine/policy';
 import { objectsAt, stringAt } from '#engine/values';
 import { commonRule, EVERYTHING } from '#engine/webhook';
 import type { Neighbour } from '#runtime/report-schemas';
@@ -45,6 +46,28 @@ export function earlierWebhooks(neighbours: readonly Neighbour[], own: Own): rea
       `the webhook ${name} mutates ${someOf(resources, 'resources')} before postern, and can miss its patches: ${fix} (${ORDER_PAGE})`,
     );
   });
+}
+
+/** The shipped mutations that write into containers. Since 0.8.0, each tests for the image `auto`. */
+const SPARING_PLACEHOLDERS: ReadonlySet<string> = new Set([
+  'default-resource-requests',
+  'image-mirror',
+  'image-pinning',
+  'secure-defaults',
+  'security-context-defaults',
+]);
+
+/** For a cluster with `mutateFirst`. It reads the expressions, because a rollback has no files that tell a copy's release. */
+export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Diagnostic[] {
+  return mutating
+    .filter(({ name, bindings }) => SPARING_PLACEHOLDERS.has(name) && bindings.length > 0)
+    .filter((policy) => !expressionsOf(policy).some(({ source }) => /['"]auto['"]/.test(source)))
+    .map(({ name }) => ({
+      severity: 'warning',
+      code: 'changes-placeholder',
+      message: `this copy of ${name} does not skip containers with \`image: auto\`, so with \`mutateFirst\` it changes Istio's placeholder, which can break gateways and sidecars`,
+      help: `run \`postern add --update\`, and sync; until then, you can suspend the policy: ${ORDER_PAGE}`,
+    }));
 }
 
 const NEW_PODS: NamedRule = { ...EVERYTHING, operations: ['CREATE'], apiGroups: [''], resources: ['pods'] };

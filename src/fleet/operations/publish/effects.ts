@@ -9,6 +9,7 @@ import type { StoredClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { areNativeCopiesDue } from '../objects/native-copies.ts';
+import { placeholderWarnings } from '../objects/neighbours.ts';
 import { assumedRouting } from '../older-formats/routing.ts';
 import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
@@ -61,6 +62,10 @@ export async function effectsOf(
     if (compiled && cluster.kubernetes) {
       const key = `${wanted} ${cluster.kubernetes} ${viewKey(compiled, { labels })}`;
       if (!warnings.has(key)) warnings.set(key, clusterWarnings(viewOf(compiled, { labels }), cluster.kubernetes));
+    }
+    if (compiled && connectionOf(name, cluster).mutateFirst) {
+      const key = `${wanted} mutateFirst ${viewKey(compiled, { labels })}`;
+      if (!warnings.has(key)) warnings.set(key, placeholderWarnings(viewOf(compiled, { labels })));
     }
 
     // Move its pins. Clusters with equal pins share an entry.

@@ -13,7 +13,7 @@ import type { FleetRouting, MadeRouting } from '../bundles/routings.ts';
 import type { Connection } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { providedScope } from '../facts/send.ts';
-import { earlierWebhooks } from '../objects/neighbours.ts';
+import { earlierWebhooks, placeholderWarnings } from '../objects/neighbours.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { accessWarnings } from './access-warnings.ts';
 import { aksAutomaticWarnings } from './aks-automatic.ts';
@@ -101,6 +101,7 @@ export function warningsOf(
       ? aksAutomaticWarnings(wanted.configurations, document.kubernetes, request.delivery.kind === 'by-hand')
       : []),
     ...earlierWarnings(input, wanted),
+    ...(connection.mutateFirst ? placeholderWarnings(view) : []),
     ...inversionWarnings(input, connection, made.routing, view),
     ...switchWarning(input, connection, view),
     ...systemWarning(connection),
