@@ -18,6 +18,7 @@ import {
   suspendExports,
   syncFleet,
   syncRoles,
+  uninstallCluster,
 } from '#fleet/operations';
 import { createSigningKey, probeKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { sendProbe, watchProbes } from '#sender';
@@ -385,6 +386,15 @@ it('the folder of a removed cluster is removed, but not its token, nor a file of
   ]);
   await expect(disconnectCluster(ci(), 'prod', undefined, false)).rejects.toThrow('still had its webhooks');
   expect(await verdicts()).toEqual(['admitted', 'denied']);
+});
+
+it('status and disconnect name the context for a cluster that has neither access nor a sender', async () => {
+  world.project.clusters.prod = { kubernetes: '1.36', sender: false };
+  await sync([MAPS]);
+
+  expect((await status()).reason).toContain('its `context`');
+  await expect(disconnectCluster(ci(), 'prod', undefined, false)).rejects.toThrow(/--context.*--force/);
+  await expect(uninstallCluster(ci(), 'prod')).rejects.toThrow('--context');
 });
 
 it('disconnect removes the folder of the last cluster', async () => {

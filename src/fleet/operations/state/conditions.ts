@@ -79,7 +79,7 @@ function probeProblem({ delivery, observed, fix, functionProblem }: ObservedClus
   const isOutOfReach = !installed && !reported && delivery.kind === 'export';
   return unverified(
     isOutOfReach
-      ? 'this machine cannot reach it, and it has no sender: set `sender: true` in postern.yaml'
+      ? 'this machine cannot reach it, and it has no sender: check its `context` in postern.yaml, or set `sender: true`'
       : probed.reason,
   );
 }

@@ -1,7 +1,7 @@
 /** Ends the use of the function by a cluster. */
 
 import { join } from 'node:path';
-import { ClusterError, type ClusterReader, type ObjectReference, referenceOf } from '#cluster-client';
+import { ClusterError, type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { hasAccess } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
@@ -128,7 +128,9 @@ async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, c
     const seen = installed?.configurations.length
       ? `${name} still had its webhooks at ${reported?.time}`
       : error.message;
-    throw new InputError(`${seen}. Remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`);
+    throw new InputError(
+      `${seen}. Without access to it, remove it from postern.yaml and from Flux or Argo CD, and ${leavingFix(name)}`,
+    );
   }
 }
 
@@ -138,7 +140,10 @@ async function lookBeforeLeaving(fleet: Fleet, name: string, cluster: Cluster, c
  * one. Throws `InputError`.
  */
 async function observeSame(fleet: Fleet, name: string, cluster: Cluster, context: string): Promise<Observed> {
-  const observed = await observe(fleet.cluster(context), name);
+  const observed = await observe(fleet.cluster(context), name).catch((error: Error) => {
+    if (!hasCode(error, 'other')) throw error;
+    throw new ClusterError('other', `${error.message}. If ${name} has another context, give that with --context`);
+  });
   const { uid } = connectionOf(name, cluster).record;
   if (uid === undefined ? observed.installed.configurations.length > 0 : uid === observed.uid) return observed;
   const found =
