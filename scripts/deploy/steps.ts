@@ -16,7 +16,7 @@ import {
   SETTINGS_FILE,
 } from './project.ts';
 import type { Shell } from './shell.ts';
-import { hasUnseenCluster, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
+import { hasUnseenCluster, refuseFacts, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
 
 /** The addresses that the clouds hand out. Any other `url` is the user's own, and stays. */
 const GENERATED_URL = /\.(?:workers\.dev|on\.aws)$/;
@@ -33,10 +33,13 @@ interface Request {
 /** Throws `InputError`, `StoreError` or `CommandFailed`. */
 export async function deploy(request: Request, shell: Shell, io: Io): Promise<void> {
   const { project, policies } = request;
+  const hasContexts = project !== undefined && Object.keys(project.clusters).length > 0 && !hasUnseenCluster(project);
+  const reachesClusters = Boolean(request.context) || hasContexts;
 
   // Checks, which change nothing.
   const cloud = await openCloud(request, shell, io);
   shell.read(['postern', 'compile', ...policies]);
+  if (!reachesClusters) await refuseFacts(policies, io);
   cloud.requireOwnFunction(project?.publicKeys ?? []);
   const hasBucket = cloud.hasBucket();
   if (hasBucket) await requireOwnBucket(cloud.store, project?.publicKeys ?? [], shell.env);
@@ -55,8 +58,7 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
     io.out(`the function is at ${url}\n`);
   }
 
-  const hasContexts = project !== undefined && Object.keys(project.clusters).length > 0 && !hasUnseenCluster(project);
-  if (request.context || hasContexts) await sync(request, shell);
+  if (reachesClusters) await sync(request, shell);
   else await writeWebhooks(shell, io);
 }
 

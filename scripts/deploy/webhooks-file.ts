@@ -2,11 +2,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { writeWhole } from '#authoring/files';
+import { compileSources, readManifests, writeWhole } from '#authoring/files';
 import { type Io, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { makeRouting } from '#fleet/operations/bundles/routings.ts';
 import { secretsPath, tokenPlaceholder, WAITING, WEBHOOKS } from '#fleet/operations/gitops/folder.ts';
 import { declareFields, loadProject, type Project, tokenVariable } from '#fleet/project';
+import { isEmptyScope } from '#runtime/facts';
 import { PROJECT_FOLDER, SECRETS_FOLDER } from './project.ts';
 import type { Shell } from './shell.ts';
 
@@ -14,10 +16,18 @@ export const UNSEEN_CLUSTER = 'trial';
 
 const EXPORT_FOLDER = join(SECRETS_FOLDER, 'manifests');
 const WEBHOOKS_FILE = join(SECRETS_FOLDER, 'webhooks.yaml');
+const NEED_FACTS = 'need facts of the cluster: deploy again with `--context <name>`';
 
 /** Whether the project has that cluster, and nobody has named its context yet. */
 export function hasUnseenCluster({ clusters }: Project): boolean {
   return Object.hasOwn(clusters, UNSEEN_CLUSTER) && clusters[UNSEEN_CLUSTER]?.context === undefined;
+}
+
+/** Without a cluster, nothing can send the facts, so the webhooks would wait for ever. Throws `InputError`. */
+export async function refuseFacts(policies: readonly string[], io: Io): Promise<void> {
+  const { compiled } = await compileSources(await readManifests(policies, io), undefined, false);
+  if (compiled && !isEmptyScope(makeRouting(compiled, [], { labels: {}, splitsVersions: true }).routing.facts))
+    throw new InputError(`nothing was changed, because the policies ${NEED_FACTS}`);
 }
 
 /** Publishes too. `sync --out` needs no cluster, but leaves the token out of its files. Throws `InputError` or `CommandFailed`. */
@@ -27,10 +37,7 @@ export async function writeWebhooks(shell: Shell, io: Io): Promise<void> {
   if (shell.isDryRun) return;
 
   const folder = join(EXPORT_FOLDER, UNSEEN_CLUSTER);
-  if (existsSync(join(folder, WAITING)))
-    throw new InputError(
-      'the policies are published, but need facts of the cluster: run `npm run deploy -- --context <name>`',
-    );
+  if (existsSync(join(folder, WAITING))) throw new InputError(`the policies are published, but ${NEED_FACTS}`);
 
   const [secret] = parseAllDocuments(
     readFileSync(secretsPath(await loadProject(PROJECT_FOLDER), UNSEEN_CLUSTER), 'utf8'),

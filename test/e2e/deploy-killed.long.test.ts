@@ -7,6 +7,7 @@ import { readProject } from '../../scripts/deploy/project.ts';
 import { openShell } from '../../scripts/deploy/shell.ts';
 import { deploy } from '../../scripts/deploy/steps.ts';
 import { testIo } from '../support/fake-io.ts';
+import { inEnv, policy } from '../support/fixtures/manifests.ts';
 
 // It would call the bucket. from-clone.cluster.ts runs it after each write of a first publish.
 vi.mock('../../scripts/deploy/project.ts', async (original) => ({
@@ -23,6 +24,11 @@ beforeAll(() => {
   for (const file of ['serverless.yml', 'wrangler.toml', 'wrangler.store.toml']) fs.cpSync(file, join(clone, file));
   for (const entry of fs.readdirSync('dist')) fs.mkdirSync(join(clone, 'dist', entry), { recursive: true });
   process.chdir(clone);
+
+  // The API server evaluates a selector of namespaces itself, so that needs no facts.
+  const policies = { mine: policy('a', 'true', inEnv('prod')), facts: policy('a', 'namespaceObject != null') };
+  for (const [file, items] of Object.entries(policies))
+    fs.writeFileSync(`${file}.json`, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 });
 afterAll(() => {
   process.chdir(root);
@@ -142,7 +148,7 @@ async function runOnce({ commands }, step, request) {
   };
 
   await deploy(
-    { ...request, policies: ['mine'], project: await readProject() },
+    { policies: ['mine.json'], ...request, project: await readProject() },
     { ...shell, ask, change: ask, read: (command) => ask(command).out },
     io,
   );
@@ -173,7 +179,7 @@ async function outcome(model, request, killedAt) {
 
 it.each([
   ['Workers', cloudflare, { context: 'prod' }, /KEYS:<key>.*url: https:..postern.a.workers.dev.*context: prod/],
-  ['Workers, without a context', cloudflare, {}, /trial.*url: .t0ken/],
+  ['Workers, without a context', cloudflare, {}, /mutateFirst: true.*trial.*url: .t0ken/],
   ['Lambda', aws, { isLambda: true, context: 'prod' }, /"keys":"<key>".*url: https:..a.lambda-url/],
   ['Lambda, whose stack then fails', (step) => aws(step, true), { isLambda: true }, /url: .t0ken/],
 ])('on %s, the next run gives what an undisturbed one gives', async (_, model, request, pattern) => {
@@ -183,6 +189,16 @@ it.each([
 
   for (let killedAt = 1; killedAt <= steps; killedAt++)
     expect((await outcome(model, request, killedAt)).result, `step ${killedAt}`).toBe(result);
+});
+
+it('policies that read facts need a context, before anything is changed', async () => {
+  fs.rmSync('examples', { recursive: true, force: true });
+  const step = () => undefined;
+  const [cloud, request] = [aws(step), { isLambda: true, policies: ['facts.json'] }];
+
+  await expect(runOnce(cloud, step, request)).rejects.toThrow(/nothing was changed.*--context/);
+  expect([cloud.state, fs.existsSync('examples')]).toEqual([aws(step).state, false]);
+  await runOnce(cloud, step, { ...request, context: 'prod' });
 });
 
 it('webhooks that wait for facts are not offered', async () => {
