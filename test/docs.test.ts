@@ -189,3 +189,12 @@ it('docs/reference/lint.md has a row for each code of a warning, and no other', 
   ];
   expect(rows.filter((code) => !source.includes(`'${code}'`) && !elsewhere.includes(code))).toEqual([]);
 });
+
+/** Limits that the code cannot remove, and that a shorter page must not lose. */
+it.each([
+  ['docs/reference/webhooks.md', /order of their names.*does not promise/],
+  ['docs/reference/differences.md', /\*\*late match\*\*.*\n.*\*\*early default\*\*/],
+  ['policies/image-mirror/README.md', /later webhook sees the mirror's name/],
+  ['docs/guides/application-teams.md', /merge request pipeline.*`merge-request-pipeline: true`/],
+  ['docs/operate/rollouts.md', /0\.7\.0 or older ends the suspensions/],
+])('%s keeps its caveat', (page, caveat) => expect(textOf(page)).toMatch(caveat));

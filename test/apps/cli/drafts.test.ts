@@ -230,6 +230,14 @@ it('a draft covers recorded violators that are gone, but none that was fixed, de
   expect((await draft('--context', 'prod', '--cluster', 'prod', '-n', 'blog')).scopes).toEqual([]);
 });
 
+it('a draft covers a workload whose Pods were counted in one record', async () => {
+  await fakeCluster();
+  const counted = { workload: 'Deployment/web', byWorkload: true, count: 2, check: 'tags' };
+  await recording([PODS], [{ name: 'web-5d8f7c9b6d-x2k9z', ...counted }]);
+
+  expect((await draft('--context', 'prod', '--cluster', 'prod')).scopes).toEqual(['Deployment web | tags | all']);
+});
+
 it('a draft without records says what it can lack', async () => {
   await fakeCluster();
   expect(await draft('--context', 'prod', '--cluster', 'prod')).toMatchObject({

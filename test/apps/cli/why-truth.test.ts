@@ -139,12 +139,16 @@ it('says that a patch may be that of another Pod', async () => {
 });
 
 it('the report keeps a real name in each row of a workload', async () => {
-  const { run, send } = await recordingProject([policy('tags', 'false', FOR_PODS)]);
+  const warning = { ...FOR_PODS, binding: { validationActions: ['Warn'] } };
+  const { run, send } = await recordingProject([policy('tags', 'false', FOR_PODS), policy('probes', 'false', warning)]);
   const names = ['web-5d8f7c9b6d-x2k9z', 'web-5d8f7c9b6d-b4n7q'];
   for (const name of names) await send(podOf('ReplicaSet', 'web-5d8f7c9b6d', { name }));
 
-  const { objects } = JSON.parse((await run('report', '-o', 'json')).out);
-  expect(objects.filter(({ name }) => names.includes(name)).reduce((sum, { count }) => sum + count, 0)).toBe(2);
+  const { objects, policies } = JSON.parse((await run('report', '-o', 'json')).out);
+  const kept = names.find((name) => name === objects[0].name);
+  expect(objects).toMatchObject(Array(2).fill({ name: kept, count: 2 }));
+  expect(policies.find(({ name }) => name === 'probes').wouldHit).toEqual([`prod: pods shop/${kept}`]);
+  expect((await run('report', '-o', 'openreports')).out).toContain(`"name": "${kept}"`);
 });
 
 describe('an error that denies', () => {

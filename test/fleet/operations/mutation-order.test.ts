@@ -2,7 +2,14 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ClusterError } from '#cluster-client';
-import { diagnose, fleetStatus, suspendCluster, syncFleet, uninstallCluster } from '#fleet/operations';
+import {
+  diagnose,
+  disconnectCluster,
+  fleetStatus,
+  suspendCluster,
+  syncFleet,
+  uninstallCluster,
+} from '#fleet/operations';
 import { readReport } from '#fleet/operations/documents/reports.ts';
 import { placeholderWarnings } from '#fleet/operations/objects/neighbours.ts';
 import { probeKey } from '#runtime/bundle';
@@ -251,6 +258,17 @@ describe.each([
     await fleet.report();
     expect((await fleet.status()).reason).toMatch(/run twice.*postern sync/);
     expect(await isPruned(mutateFirst)).toBe(mutateFirst);
+  });
+
+  it('is followed by `status`, which sees an edit, and by `disconnect`', async () => {
+    const { world, prod, sync, status } = await before();
+    await sync({ mutateFirst });
+    prod.objects.get(`MutatingWebhookConfiguration ${to}`).webhooks[0].rules = [];
+
+    expect(await status()).toMatchObject({ state: 'failing', reason: expect.stringContaining('webhooks[0].rules') });
+    expect((await disconnectCluster(world.fleet(), 'prod', undefined, false)).left).toContainEqual(
+      expect.objectContaining({ kind: 'MutatingWebhookConfiguration', name: to }),
+    );
   });
 
   it('writes nothing with a role that lacks the new name', async () => {

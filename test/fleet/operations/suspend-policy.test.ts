@@ -244,7 +244,7 @@ describe('it says what it cannot reach:', () => {
     const fleet = await exportedFleet();
     await fleet.join({ wantsLocalCopy: true });
     await fleet.sync(BOTH);
-    await fleet.reportFormats({ server: format });
+    await fleet.reportFormats({ server: format, sender: format });
 
     const clusters = new Map([['prod', await fleet.document()]]);
     expect((await suspendPolicy(fleet.ci(), clusters, 'strict', HOUR_MS)).warnings).toEqual(warnings);

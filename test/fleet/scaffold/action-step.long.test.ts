@@ -6,7 +6,7 @@ import { loadVerbs } from '#apps/cli/commands.ts';
 import { INPUTS } from '#fleet/scaffold/ci/github-inputs.ts';
 import { interpolate, runs } from '../../cluster/production/expressions.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { concurrency, jobs, runJob } from './job.ts';
+import { concurrency, jobs, runJob, WITH_ROLL_UPS } from './job.ts';
 
 const jq = await condaPrograms('jq=1.8.2');
 
@@ -61,12 +61,12 @@ it.each([
   expect(runJob('sync', { inputs, secrets: {} })).toMatchObject({ status: 0, lines: [command] });
 });
 
-it('the suspension of a policy signs in, and queues behind no sync', () => {
+it('only the suspension of a policy signs in, and it queues behind no sync', () => {
   const contextOf = (action) => ({ inputs: { action }, github: { event_name: 'workflow_dispatch', ref: 'main' } });
   const queueOf = (action) => interpolate(concurrency, contextOf(action)).group;
   const login = jobs.sync.steps.find(({ uses }) => uses?.startsWith('aws-actions'));
 
-  expect(runs(login.if, contextOf('suspend-policy'))).toBe(true);
+  expect(['suspend-policy', 'suspend'].map((action) => runs(login.if, contextOf(action)))).toEqual([true, false]);
   expect(['suspend-policy', 'resume-policy', 'sync', undefined].map(queueOf)).toEqual(
     ['policy', 'policy', 'false', 'false'].map((queue) => `policies-${queue}-main`),
   );
@@ -77,6 +77,16 @@ it('the suspension of a policy gets the signing key, and its failure fails the j
   const vars = { POSTERN_SIGNING_KEY_SECRET: 'a' };
 
   expect(run({ action: 'suspend-policy' }, programs, { vars })).toMatchObject({ status: 2, commands: ['key'] });
+});
+
+it.each([
+  ['sync', { action: 'suspend', target: '*' }],
+  ['rollup', { action: 'roll-up' }],
+])('the job %s with %j fetches no signing key, though it knows the secret', (job, inputs) => {
+  const step = WITH_ROLL_UPS.github.jobs[job].steps.at(-1);
+  const env = { POSTERN_SIGNING_KEY_SECRET: 'a' };
+
+  expect(runJob(job, { step, inputs, env, programs: 'aws() { return 1; }' }).status).toBe(0);
 });
 
 it.each([{ policy: 'strict' }, { for: '2h' }])('the action `suspend` with %j suspends nothing', (inputs) => {
