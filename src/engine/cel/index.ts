@@ -10,7 +10,15 @@ export { type Part, partEvaluator, type Turn } from './explain/parts.ts';
 export { rangesIn } from './explain/spans.ts';
 export { valueText } from './explain/value-text.ts';
 export { callText, displayIssues, type Issue } from './issues.ts';
-export { children, type Expr, type ParsedExpr, partsOf } from './syntax/ast.ts';
+export {
+  children,
+  constantString,
+  type Expr,
+  isSelecting,
+  type ParsedExpr,
+  partsOf,
+  selectionOf,
+} from './syntax/ast.ts';
 export { MACRO_NAMES } from './syntax/macros.ts';
 export { parse } from './syntax/parser.ts';
 export { RESERVED, type Token, type TokenKind } from './syntax/tokens.ts';

@@ -6,14 +6,14 @@
  * wherever a mutation would, because that failure can deny. So a test stays in `? :`: `&&` would absorb its error.
  */
 import { NEEDS_PATCH } from '#compiler/prefilter';
-import { type Expr as Cel, partsOf } from '#engine/cel';
+import { type Expr as Cel, constantString, partsOf } from '#engine/cel';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { authored } from '../authored.ts';
 import { FALSE, identifier, local, node, TRUE } from '../ir/expr.ts';
 import { not, or } from '../ir/logic.ts';
 import { printCel } from '../ir/print.ts';
 import { BOOL, DYN, type Expr } from '../ir/types.ts';
-import { fieldOf, isOperation, parsedCel, type Struct, stringOf, textOf } from './operations.ts';
+import { fieldOf, isOperation, parsedCel, type Struct, textOf } from './operations.ts';
 import { type Surroundings, valueAtPath } from './paths.ts';
 
 /** The `spec` of a mutating policy with the variable, unless that would always be true. */
@@ -75,7 +75,7 @@ function someItemChanges(macro: string, range: Cel, args: readonly Cel[], contex
 /** Only `add` and `replace` of a constant can be told to change nothing. */
 function setsAnotherValue(operation: Struct, context: Surroundings): Expr {
   const [path, value] = [fieldOf(operation, 'path'), fieldOf(operation, 'value')];
-  const isSetting = ['add', 'replace'].includes(stringOf(fieldOf(operation, 'op')) ?? '');
+  const isSetting = ['add', 'replace'].includes(constantString(fieldOf(operation, 'op')) ?? '');
   const present = isSetting && path && valueAtPath(path, context);
   if (!present || !value || !isConstant(value)) return TRUE;
   return node('operator', '!=', [identifier(`${present}.orValue(dyn(null))`), copied(value, context)], BOOL);

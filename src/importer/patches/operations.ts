@@ -21,10 +21,6 @@ export function fieldOf({ fields }: Struct, name: 'op' | 'path' | 'value'): Expr
   return fields.find((one) => one.name === name)?.value;
 }
 
-export function stringOf(expr: Expr | undefined): string | undefined {
-  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
-}
-
 /** The keys of a JSON pointer (RFC 6901). */
 export function keysOf(pointer: string): readonly string[] {
   return pointer

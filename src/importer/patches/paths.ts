@@ -1,6 +1,6 @@
 /** The path of a patch as CEL that reads the value there. */
-import { type Expr, type ParsedExpr, RESERVED } from '#engine/cel';
-import { keysOf, stringOf, textOf } from './operations.ts';
+import { constantString, type Expr, type ParsedExpr, RESERVED } from '#engine/cel';
+import { keysOf, textOf } from './operations.ts';
 
 export interface Surroundings {
   readonly parsed: ParsedExpr;
@@ -23,7 +23,7 @@ export function valueAtPath(path: Expr, { parsed, hasPod, loops }: Surroundings)
   const all = termsOf(path);
   const isInPod = hasPod && all[0] !== undefined && textOf(parsed, all[0]) === 'variables.podPath';
   const terms = isInPod ? all.slice(1) : all;
-  const pointer = terms.map((term, index) => stringOf(term) ?? `\0${index}`).join('');
+  const pointer = terms.map((term, index) => constantString(term) ?? `\0${index}`).join('');
   if (!pointer.startsWith('/')) return undefined;
   const keys = keysOf(pointer);
   let [root, steps] = [isInPod ? 'variables.pod' : 'object', ''];

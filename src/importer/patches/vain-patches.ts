@@ -2,14 +2,14 @@
  * A policy for Pods and Deployments can add `/spec/nodeSelector`, which a Deployment does not have. The API server drops such a field from
  * the patch of a webhook, so the other engine admits the Deployment. In the result of a native policy it is an error, and would deny it.
  */
-import { partsOf } from '#engine/cel';
+import { constantString, partsOf } from '#engine/cel';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { Note } from '../input.ts';
 import type { Type } from '../ir/types.ts';
 import { unique } from '../kinds.ts';
 import { builtinType } from '../schemas.ts';
-import { fieldOf, isOperation, keysOf, parsedCel, stringOf } from './operations.ts';
+import { fieldOf, isOperation, keysOf, parsedCel } from './operations.ts';
 
 /** The `spec` of a mutating policy, whose JSON Patches leave out the fields that a built-in kind lacks. */
 export function withoutVainPatches(spec: JsonObject, note: Note): JsonObject {
@@ -46,7 +46,9 @@ function addedPaths(expression: string): readonly string[] {
   const parsed = parsedCel(expression);
   const operations = parsed ? partsOf(parsed.expr).filter(isOperation) : [];
   return unique(
-    operations.flatMap((one) => (stringOf(fieldOf(one, 'op')) === 'add' && stringOf(fieldOf(one, 'path'))) || []),
+    operations.flatMap(
+      (one) => (constantString(fieldOf(one, 'op')) === 'add' && constantString(fieldOf(one, 'path'))) || [],
+    ),
   );
 }
 

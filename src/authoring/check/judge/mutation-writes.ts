@@ -1,7 +1,7 @@
 /** The fields that a mutating policy can write, from the literals in its expressions. */
-import { children, type Expr, partsOf } from '#engine/cel';
+import { children, constantString, type Expr, partsOf } from '#engine/cel';
 import type { CompiledMutatingPolicy } from '#engine/policy';
-import { constantString, syntaxOf } from './policy-reads.ts';
+import { syntaxOf } from './policy-reads.ts';
 
 export interface FieldWrite {
   /** Without list indexes and computed names: `['spec', 'containers', 'image']`. */

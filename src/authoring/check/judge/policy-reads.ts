@@ -1,6 +1,6 @@
 /** The fields on which some expressions of a policy depend. */
 import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
-import { children, type Expr } from '#engine/cel';
+import { children, constantString, type Expr, isSelecting } from '#engine/cel';
 import type { CompiledValidatingPolicy } from '#engine/policy';
 
 export interface FieldReads {
@@ -54,7 +54,7 @@ export function readsOf(
 /** The two sides of `a.b`, `a.?b`, `a['b']`, `a[?'b']` and `'b' in a`, unless `a` is `variables`. */
 function selectionIn(expr: Expr): { readonly operand: Expr; readonly field: string } | undefined {
   if (expr.kind === 'select') return variableName(expr) ? undefined : expr;
-  if (expr.kind !== 'call' || !['_?._', '_[_]', '_[?_]', '@in'].includes(expr.name)) return undefined;
+  if (expr.kind !== 'call' || !(isSelecting(expr.name) || expr.name === '@in')) return undefined;
 
   const [operand, key] = expr.name === '@in' ? expr.args.toReversed() : expr.args;
   const field = constantString(key);
@@ -111,10 +111,6 @@ function isTrueOnCreation(expr: Expr | undefined): boolean {
 /** `a` of `variables.a`; empty for any other expression. */
 function variableName(expr: Expr): string {
   return expr.kind === 'select' && expr.operand.kind === 'ident' && expr.operand.name === 'variables' ? expr.field : '';
-}
-
-export function constantString(expr: Expr | undefined): string | undefined {
-  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
 }
 
 /** One syntax tree, or none for a source that does not parse. */

@@ -1,5 +1,5 @@
 /** A message that quotes the user or a Secret. Messages go into the log and the records, which more people can read. */
-import { children, type Expr } from '#engine/cel';
+import { children, type Expr, selectionOf } from '#engine/cel';
 import { resourceCovers } from '#engine/kubernetes';
 import type { Trap, TrapPolicy } from './trap.ts';
 
@@ -94,14 +94,12 @@ function valueParts(expr: Expr): readonly Expr[] {
 
 /** The operand and the field of `a.b`, `a.?b` and `a['b']`. No field for a call that passes its operand on. */
 function stepOf(expr: Expr): readonly [operand: Expr | undefined, field?: string] | undefined {
-  if (expr.kind === 'select') return [expr.operand, expr.field];
+  const selection = selectionOf(expr);
+  if (selection) return [selection.operand, selection.field];
   if (expr.kind !== 'call') return undefined;
 
-  const [first, key] = expr.args;
-  if (expr.name === 'dyn') return [first];
-  if (expr.name === 'orValue' || expr.name === 'value') return [expr.target];
-  const isSelection = ['_?._', '_[_]', '_[?_]'].includes(expr.name);
-  return isSelection && key?.kind === 'const' && typeof key.value === 'string' ? [first, key.value] : undefined;
+  if (expr.name === 'dyn') return [expr.args[0]];
+  return expr.name === 'orValue' || expr.name === 'value' ? [expr.target] : undefined;
 }
 
 function isLookUpOfSecrets(expr: Expr): boolean {

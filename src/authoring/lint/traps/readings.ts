@@ -5,7 +5,7 @@
 
 import type { WrittenExpression } from '#compiler/compile';
 import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
-import type { Expr } from '#engine/cel';
+import { constantString, type Expr } from '#engine/cel';
 
 export interface ParsedExpression extends WrittenExpression {
   readonly expr: Expr;
@@ -122,14 +122,14 @@ class Walker {
     switch (expr.name) {
       case '_?._':
       case '_[?_]':
-        this.#test(first, keyOf(right));
-        return first.map(({ steps }) => ({ steps: below(steps, keyOf(right)), optional: true }));
+        this.#test(first, constantString(right));
+        return first.map(({ steps }) => ({ steps: below(steps, constantString(right)), optional: true }));
       case '_[_]': {
-        const key = keyOf(right);
+        const key = constantString(right);
         return key === undefined ? first.map(itemOf) : this.#select(expr, first, key);
       }
       case '@in':
-        return this.#test(second, keyOf(left));
+        return this.#test(second, constantString(left));
       case '_==_':
       case '_!=_':
         if ([left, right].some((side) => side?.kind === 'const' && side.value === null)) {
@@ -189,11 +189,6 @@ class Walker {
     if (this.#expression && testing.at(-1) !== this.#expression) testing.push(this.#expression);
     this.tests.set(path, testing);
   }
-}
-
-/** The text of a constant key; `undefined` for any other expression. */
-function keyOf(expr: Expr | undefined): string | undefined {
-  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
 }
 
 function below(steps: readonly string[], field: string | undefined): readonly string[] {

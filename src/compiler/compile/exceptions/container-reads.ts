@@ -1,5 +1,5 @@
 /** Where the expressions of a policy read lists of containers. An exception for some containers rests on these places. */
-import { check, type Expr, parse, partsOf, rangesIn, types } from '#engine/cel';
+import { check, type Expr, parse, partsOf, rangesIn, selectionOf, types } from '#engine/cel';
 import { CONTAINER_LISTS, type CompiledValidatingPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { environment, type VariableDeclaration } from '../expressions/compile-expression.ts';
@@ -71,8 +71,8 @@ function analysed(
     )
       reads.set(rangeOf(part).end, { kind: 'test', name: part.field, ...rangeOf(part) });
 
-    const { operand, field: name = '' } = selection(part) ?? {};
-    if (!operand) continue;
+    const { operand, field: name = '' } = selectionOf(part) ?? {};
+    if (!operand || (part.kind === 'select' && part.test)) continue;
     const isVariable = operand.kind === 'ident' && operand.name === 'variables';
     if (isVariable ? !dependent.has(name) : !lists.includes(name) || rootOf(operand) === 'params') continue;
     const isOptional = types.isOptional(result.checked.types.get(part.id) ?? types.DYN);
@@ -80,14 +80,6 @@ function analysed(
     reads.set(range.end, { kind: isVariable ? 'variable' : isOptional ? 'optional' : 'list', name, ...range });
   }
   return { reads: [...reads.values()], type: result.checked.type };
-}
-
-/** The two sides of `a.b`, `a.?b`, `a['b']` and `a[?'b']`, but not of `has(a.b)`. */
-function selection(expr: Expr): { readonly operand: Expr; readonly field: string } | undefined {
-  if (expr.kind === 'select') return expr.test ? undefined : expr;
-  if (expr.kind !== 'call' || !['_?._', '_[_]', '_[?_]'].includes(expr.name)) return undefined;
-  const [operand, key] = expr.args;
-  return operand && key?.kind === 'const' && typeof key.value === 'string' ? { operand, field: key.value } : undefined;
 }
 
 /** The name at the beginning of a path like `params.?spec.orValue({}).rules[0]`. */

@@ -1,10 +1,9 @@
 /** Finds how much of its facts a policy can read, so that a snapshot need hold no more. It errs toward too much. */
-import { parse } from '#engine/cel';
+import { constantString, parse } from '#engine/cel';
 import { parseSelector } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';
 import type { JsonObject } from '#engine/values';
 import { type Call, FieldsRead } from './fields-read.ts';
-import { literalOf } from './library-calls.ts';
 import { PossibleKeys } from './possible-keys.ts';
 
 type Policy = CompiledPolicies['validating' | 'mutating'][number];
@@ -44,7 +43,7 @@ export function factsReadBy(policy: Policy, params: readonly JsonObject[] | unde
     namespacePaths,
     paramPaths,
     lookups: read.calls.map(({ call }) => {
-      const [apiVersion = '', resource = ''] = call.args.map(literalOf);
+      const [apiVersion = '', resource = ''] = call.args.map(constantString);
       return { apiVersion, resource, selector: selectorOf(call) };
     }),
   };
@@ -69,7 +68,7 @@ function annotationsIn(paths: readonly (readonly string[])[]): readonly string[]
 function selectorOf({ name, args: [, , , labels] }: Call): string | undefined {
   if (name !== 'List' || labels?.kind !== 'map' || labels.entries.length === 0) return undefined;
 
-  const pairs = labels.entries.map(({ key, value }) => [literalOf(key), literalOf(value)]);
+  const pairs = labels.entries.map(({ key, value }) => [constantString(key), constantString(value)]);
   if (pairs.flat().includes(undefined)) return undefined;
 
   const matchLabels: Record<string, string> = Object.fromEntries(pairs);

@@ -2,7 +2,7 @@
  * Finds the fields of looked-up objects that a policy can read, by following values through its expressions. A value that goes where it is
  * not followed counts as read whole, so the result may be too large but never too small.
  */
-import { children, type Expr, qualifiedName } from '#engine/cel';
+import { children, type Expr, isSelecting, qualifiedName } from '#engine/cel';
 
 export type Call = Extract<Expr, { readonly kind: 'call' }>;
 
@@ -25,7 +25,6 @@ type Locals = ReadonlyMap<string, Origins>;
 const PASSING: ReadonlySet<string> = new Set(['dyn', 'or', 'orValue', 'value', '_?_:_', '_+_']);
 /** They only tell a value's presence or type. */
 const SHALLOW: ReadonlySet<string> = new Set(['hasValue', 'type']);
-const SELECTING: ReadonlySet<string> = new Set(['_?._', '_[_]', '_[?_]']);
 /** Each conditional can double the origins of a value. */
 const MAX_ORIGINS = 64;
 
@@ -104,7 +103,7 @@ export class FieldsRead {
       return [{ paths, path: [], depth: 0 }];
     }
     if (PASSING.has(name)) return all;
-    if (SELECTING.has(name)) return (right ?? ['*']).flatMap((key) => this.#step(operands[0] ?? [], key));
+    if (isSelecting(name)) return (right ?? ['*']).flatMap((key) => this.#step(operands[0] ?? [], key));
     if (name === 'flatten' && args.length === 0) return this.#flattened(all);
     if (name === 'size') this.#step(all, '*');
     else if (name === '@in' && left) for (const key of left) this.#step(all, key);

@@ -1,5 +1,5 @@
 /** Whether, and in which API groups, a policy calls the `resource` library. */
-import type { Expr } from '#engine/cel';
+import { constantString } from '#engine/cel';
 import { extensionCalls } from '../expressions/extension-calls.ts';
 import { expressionsOf } from '../expressions/written-expressions.ts';
 import type { PolicyDocument } from '../policy-document.ts';
@@ -11,7 +11,7 @@ const MAY_LOOK_UP = /\b(?:Get|Find|List|ListBy|ListByHost)\b/;
 export function groupsLookedUp(policy: PolicyDocument): readonly string[] {
   return expressionsOf(policy)
     .flatMap(({ source }) => (MAY_LOOK_UP.test(source) ? extensionCalls(source) : []))
-    .flatMap(({ args }) => literalOf(args[0])?.split('/')[0] ?? []);
+    .flatMap(({ args }) => constantString(args[0])?.split('/')[0] ?? []);
 }
 
 export function callsResourceLibrary(policy: PolicyDocument): boolean {
@@ -20,8 +20,4 @@ export function callsResourceLibrary(policy: PolicyDocument): boolean {
       (MAY_LOOK_UP.test(source) || source.includes('Selects')) &&
       extensionCalls(source).some(({ name }) => name.startsWith('resource.')),
   );
-}
-
-export function literalOf(expr: Expr | undefined): string | undefined {
-  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
 }

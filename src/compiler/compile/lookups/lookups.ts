@@ -1,5 +1,5 @@
 /** What a policy looks up. The rights of the function, and the content of snapshots, follow from this. */
-import { type Expr, parse } from '#engine/cel';
+import { constantString, type Expr, parse } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES, dns1123Label, fieldText, nearest } from '#engine/kubernetes';
 import { type CompiledCustomResource, type CompiledLookup, parseFieldPath } from '#engine/policy';
@@ -7,7 +7,6 @@ import { expressionsOf } from '../expressions/written-expressions.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 import { type Call, FieldsRead } from './fields-read.ts';
-import { literalOf } from './library-calls.ts';
 import { lacksItems, type Slip, unknownFields, unusableField, withoutItems } from './slips.ts';
 
 type Path = readonly string[];
@@ -58,7 +57,7 @@ function targetOf(
   args: readonly Expr[],
   customResources: readonly CompiledCustomResource[],
 ): Target | Slip {
-  const [apiVersion, resource, namespace, name] = args.map(literalOf);
+  const [apiVersion, resource, namespace, name] = args.map(constantString);
   if (apiVersion === undefined || resource === undefined)
     return {
       message: 'the API version and the resource of a look-up must be string literals',
@@ -114,7 +113,7 @@ function inItem(path: Path): Path {
 /** The fields by which a call itself filters objects: the labels for a selector, or the field of a look-up by value. */
 function filteredFields({ name, args }: Call, target: Target, types: ObjectTypes): readonly Path[] | Slip {
   if (!name.startsWith('ListBy')) return name === 'List' && args.length > 3 ? [['metadata', 'labels', '**']] : [];
-  const path = parseFieldPath(literalOf(args[3]) ?? '');
+  const path = parseFieldPath(constantString(args[3]) ?? '');
   if (path) return unusableField(target, path, types) ?? [path];
   return {
     message: `the field of \`resource.${name}\` must be a string literal with a path`,

@@ -2,7 +2,7 @@
  * Finds the keys that a policy can compute from literals and from the params of its bundle. For example, in
  * `params.data.keys.split(',').all(key, annotations[key] != '')`, they are the parts of that param's text.
  */
-import { children, type Expr, qualifiedName } from '#engine/cel';
+import { children, constantString, type Expr, isSelecting, qualifiedName } from '#engine/cel';
 import { isList, isObject, type Json, own } from '#engine/values';
 import type { Call } from './fields-read.ts';
 
@@ -15,7 +15,6 @@ type Locals = ReadonlyMap<string, Values>;
 
 /** Their result is one of their operands. */
 const PASSING: ReadonlySet<string> = new Set(['dyn', 'or', 'orValue', 'value']);
-const SELECTING: ReadonlySet<string> = new Set(['_?._', '_[_]', '_[?_]']);
 /** Bounds the work, and the size of a cluster's document. */
 const MAX_VALUES = 256;
 
@@ -92,14 +91,14 @@ export class PossibleKeys {
 function resultOf({ name, args }: Call, operands: readonly Values[]): Values {
   const [subject] = operands;
   const last = args.at(-1);
-  const literal = last?.kind === 'const' && typeof last.value === 'string' ? last.value : undefined;
+  const literal = constantString(last);
   const texts = subject?.filter((value) => typeof value === 'string');
 
   if (PASSING.has(name)) return union(operands);
   if (name === '_?_:_') return union(operands.slice(1));
   // Only of lists, as in `filter` and `map`. Two strings would give a new one.
   if (name === '_+_' && last?.kind === 'list') return union(operands);
-  if (SELECTING.has(name) && literal !== undefined) return fieldOf(subject, literal);
+  if (isSelecting(name) && literal !== undefined) return fieldOf(subject, literal);
   if (name === 'split' && literal) return texts?.flatMap((text) => text.split(literal));
   // The white space of Go, which is not that of JavaScript's `trim`.
   if (name === 'trim') return texts?.map((text) => text.replace(/^\p{White_Space}+|\p{White_Space}+$/gu, ''));

@@ -1,5 +1,5 @@
 /** Expressions that end otherwise after a step between Kubernetes 1.30 and 1.36. `test/vectors/server-outcomes.json` shows the steps. */
-import { type Expr, partsOf, qualifiedName } from '#engine/cel';
+import { constantString, type Expr, partsOf, qualifiedName } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
 import type { Finder, Found, Subject } from './finder.ts';
 
@@ -41,7 +41,7 @@ const CHANGES: readonly Change[] = [
   },
   {
     since: 33,
-    affects: (expr) => isCall(expr, 'format') && /%[.\d]*e/.test(literalOf(expr.target) ?? '%e'),
+    affects: (expr) => isCall(expr, 'format') && /%[.\d]*e/.test(constantString(expr.target) ?? '%e'),
     what: '`%e` has no spaces around `×`',
     help: 'use `%f` or `string(…)`',
   },
@@ -101,19 +101,20 @@ function isCall<Name extends string>(expr: Expr, ...names: readonly Name[]): exp
   return expr.kind === 'call' && names.some((name) => name === expr.name);
 }
 
-function literalOf(expr: Expr | undefined): string | undefined {
-  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
-}
-
 function parsesUrl(expr: Expr): boolean {
-  return isCall(expr, 'url', 'isURL', 'uri') && /\[|:.*:.*:/.test(literalOf(expr.args[0]) ?? '[');
+  return isCall(expr, 'url', 'isURL', 'uri') && /\[|:.*:.*:/.test(constantString(expr.args[0]) ?? '[');
 }
 
 /** A search without an offset, whose target can be an empty string. */
 function searchesEmpty(expr: Expr, name: string): boolean {
   if (!isCall(expr, name) || !expr.target || expr.args.length !== 1) return false;
   const { target } = expr;
-  return !(literalOf(target) || target.kind === 'list' || target.kind === 'comprehension' || isCall(target, 'split'));
+  return !(
+    constantString(target) ||
+    target.kind === 'list' ||
+    target.kind === 'comprehension' ||
+    isCall(target, 'split')
+  );
 }
 
 function canExceedCost({ parsed, expressions }: Subject): boolean {
@@ -130,8 +131,8 @@ function canExceedCost({ parsed, expressions }: Subject): boolean {
 /** `a.b`, `a.?b`, `a["b"]` and `"b" in a`. */
 function selection(expr: Expr): { readonly of: Expr | undefined; readonly field: string | undefined } | undefined {
   if (expr.kind === 'select') return { of: expr.operand, field: expr.field };
-  if (isCall(expr, '@in')) return { of: expr.args[1], field: literalOf(expr.args[0]) };
-  return isCall(expr, '_?._', '_[_]', '_[?_]') ? { of: expr.args[0], field: literalOf(expr.args[1]) } : undefined;
+  if (isCall(expr, '@in')) return { of: expr.args[1], field: constantString(expr.args[0]) };
+  return isCall(expr, '_?._', '_[_]', '_[?_]') ? { of: expr.args[0], field: constantString(expr.args[1]) } : undefined;
 }
 
 /** The operands whose key `creationTimestamp` counts for the result: it is read, or all keys are. */

@@ -126,3 +126,23 @@ export function children(expr: Expr): readonly Expr[] {
 export function partsOf(expr: Expr): readonly Expr[] {
   return [expr, ...children(expr).flatMap(partsOf)];
 }
+
+/** The value of a string literal; `undefined` for any other node. */
+export function constantString(expr: Expr | undefined): string | undefined {
+  return expr?.kind === 'const' && typeof expr.value === 'string' ? expr.value : undefined;
+}
+
+/** Whether a call of this name is `a.?b`, `a[b]` or `a[?b]`. */
+export function isSelecting(name: string): boolean {
+  return name === '_?._' || name === '_[_]' || name === '_[?_]';
+}
+
+/** The two sides of `a.b`, `has(a.b)`, `a.?b`, `a['b']` and `a[?'b']`. */
+export function selectionOf(expr: Expr): Pick<Select, 'operand' | 'field'> | undefined {
+  if (expr.kind === 'select') return expr;
+  if (expr.kind !== 'call' || !isSelecting(expr.name)) return undefined;
+
+  const [operand, key] = expr.args;
+  const field = constantString(key);
+  return operand && field !== undefined ? { operand, field } : undefined;
+}
