@@ -1,6 +1,7 @@
 /** A condition of an exception that limits the values of `containers`, and so leaves those of init and ephemeral containers open. */
 import type { PolicyDocument } from '#compiler/compile';
-import { parse, partsOf } from '#engine/cel';
+import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
+import { constantString, partsOf } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import { CONTAINER_LISTS } from '#engine/policy';
 import { objectsAt, stringAt } from '#engine/values';
@@ -25,9 +26,6 @@ export function forgottenContainers(document: PolicyDocument): readonly Diagnost
 
 /** String literals count too, because the parser makes one of the field in `a.?b`, as in `a['b']`. */
 function fieldsIn(source: string): readonly string[] {
-  const result = parse(source, { quotedNames: true });
-  return ('issues' in result ? [] : partsOf(result.parsed.expr)).flatMap((part) => {
-    if (part.kind === 'select') return part.field;
-    return part.kind === 'const' && typeof part.value === 'string' ? part.value : [];
-  });
+  const parts = syntaxOf(source).flatMap(partsOf);
+  return parts.flatMap((part) => (part.kind === 'select' ? part.field : (constantString(part) ?? [])));
 }

@@ -1,7 +1,8 @@
 /** The fields that a mutating policy can write, from the literals in its expressions. */
+
+import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
 import { children, constantString, type Expr, partsOf } from '#engine/cel';
 import type { CompiledMutatingPolicy } from '#engine/policy';
-import { syntaxOf } from './policy-reads.ts';
 
 export interface FieldWrite {
   /** Without list indexes and computed names: `['spec', 'containers', 'image']`. */

@@ -1,5 +1,5 @@
 /** The fields on which some expressions of a policy depend. */
-import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
+import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
 import { children, constantString, type Expr, isSelecting } from '#engine/cel';
 import type { CompiledValidatingPolicy } from '#engine/policy';
 
@@ -111,10 +111,4 @@ function isTrueOnCreation(expr: Expr | undefined): boolean {
 /** `a` of `variables.a`; empty for any other expression. */
 function variableName(expr: Expr): string {
   return expr.kind === 'select' && expr.operand.kind === 'ident' && expr.operand.name === 'variables' ? expr.field : '';
-}
-
-/** One syntax tree, or none for a source that does not parse. */
-export function syntaxOf(source: string): readonly Expr[] {
-  const result = parseExpression(source, { quotedNames: true });
-  return 'parsed' in result ? [result.parsed.expr] : [];
 }

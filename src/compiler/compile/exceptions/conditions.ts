@@ -1,9 +1,10 @@
 /** The match conditions of an exception. They read only the request, so that they need no facts, and an API server can evaluate them too. */
-import { parse, partsOf } from '#engine/cel';
+import { partsOf } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { ExactVersion } from '#engine/kubernetes';
 import type { CompiledVariable } from '#engine/policy';
 import { extensionCalls } from '../expressions/extension-calls.ts';
+import { syntaxOf } from '../expressions/parse-expression.ts';
 import { expressionCompiler } from '../expressions/policy-expressions.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
@@ -34,8 +35,7 @@ export function compileConditions(
 }
 
 function factsReadBy(source: string): readonly string[] {
-  const result = parse(source, { quotedNames: true });
-  const parts = 'issues' in result ? [] : partsOf(result.parsed.expr);
+  const parts = syntaxOf(source).flatMap(partsOf);
   const names = parts.flatMap((part) => (part.kind === 'ident' ? part.name.replace(/^\./, '') : []));
   return [...names.filter((name) => FACTS.includes(name)), ...extensionCalls(source).map(({ name }) => name)];
 }

@@ -1,5 +1,5 @@
 /** A sync parses each expression for the bundle, the type check, its Kubernetes version, the lint and the prefilter. They share one tree. */
-import { type Env, parse } from '#engine/cel';
+import { type Env, type Expr, parse } from '#engine/cel';
 import { memo } from '#engine/values';
 
 type Parsed = ReturnType<typeof parse>;
@@ -14,4 +14,10 @@ export function parseExpression(source: string, { quotedNames = false }: Env['di
   const parsed = (): Parsed => parse(source, { quotedNames });
   if (source.length > LONGEST_KEPT) return parsed();
   return trees(`${quotedNames && source.includes('`')} ${source}`, parsed);
+}
+
+/** One syntax tree, or none for a source that does not parse. */
+export function syntaxOf(source: string): readonly Expr[] {
+  const result = parseExpression(source, { quotedNames: true });
+  return 'parsed' in result ? [result.parsed.expr] : [];
 }

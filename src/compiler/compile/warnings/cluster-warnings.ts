@@ -13,7 +13,7 @@ import {
 import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
-import { parseExpression } from '../expressions/parse-expression.ts';
+import { syntaxOf } from '../expressions/parse-expression.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import { dropsField } from '../versions/recorded-versions.ts';
 
@@ -75,7 +75,7 @@ const COMPUTED = '*';
 /** `<Go type>.<field>` → one of the paths at which the policy writes it. */
 function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): ReadonlyMap<string, string> {
   const written = new Map<string, string>();
-  const variables = new Map(policy.variables.map(({ name, expression }) => [name, treeOf(expression.source)]));
+  const variables = new Map(policy.variables.map(({ name, expression }) => [name, syntaxOf(expression.source)[0]]));
 
   /** Indexes of lists are skipped: a list has the fields of its items. */
   function step(place: Place | undefined, name: string): Place | undefined {
@@ -89,7 +89,7 @@ function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): R
     return { type: field.type, path: [...path, name] };
   }
 
-  function visitKind(root: Place, mutations: readonly (Expr | undefined)[]): void {
+  function visitKind(root: Place, mutations: readonly Expr[]): void {
     const followed = new Set<string>();
     const visit = (expr: Expr | undefined, place: Place | undefined): void => {
       if (!expr) return;
@@ -113,17 +113,12 @@ function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): R
     for (const mutation of mutations) visit(mutation, undefined);
   }
 
-  const mutations = policy.mutations.map(({ expression }) => treeOf(expression?.source ?? ''));
+  const mutations = policy.mutations.flatMap(({ expression }) => syntaxOf(expression?.source ?? ''));
   for (const kind of mutatedKinds([policy], [])) {
     const type = nativeStruct(types, kind);
     if (type) visitKind({ type, path: [] }, mutations);
   }
   return written;
-}
-
-function treeOf(source: string): Expr | undefined {
-  const result = parseExpression(source, { quotedNames: true });
-  return 'parsed' in result ? result.parsed.expr : undefined;
 }
 
 function textOf(expr: Expr | undefined): string {
