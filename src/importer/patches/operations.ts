@@ -20,11 +20,3 @@ export function isOperation(expr: Expr): expr is Struct {
 export function fieldOf({ fields }: Struct, name: 'op' | 'path' | 'value'): Expr | undefined {
   return fields.find((one) => one.name === name)?.value;
 }
-
-/** The keys of a JSON pointer (RFC 6901). */
-export function keysOf(pointer: string): readonly string[] {
-  return pointer
-    .split('/')
-    .slice(1)
-    .map((token) => token.replaceAll('~1', '/').replaceAll('~0', '~'));
-}

@@ -1,6 +1,7 @@
 /** The path of a patch as CEL that reads the value there. */
 import { constantString, type Expr, type ParsedExpr, RESERVED } from '#engine/cel';
-import { keysOf, textOf } from './operations.ts';
+import { pointerTokens } from '#engine/jsonpatch';
+import { textOf } from './operations.ts';
 
 export interface Surroundings {
   readonly parsed: ParsedExpr;
@@ -25,7 +26,7 @@ export function valueAtPath(path: Expr, { parsed, hasPod, loops }: Surroundings)
   const terms = isInPod ? all.slice(1) : all;
   const pointer = terms.map((term, index) => constantString(term) ?? `\0${index}`).join('');
   if (!pointer.startsWith('/')) return undefined;
-  const keys = keysOf(pointer);
+  const keys = pointerTokens(pointer) ?? [];
   let [root, steps] = [isInPod ? 'variables.pod' : 'object', ''];
   for (const [position, key] of keys.entries()) {
     const isLast = position === keys.length - 1;

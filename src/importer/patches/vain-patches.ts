@@ -3,13 +3,14 @@
  * the patch of a webhook, so the other engine admits the Deployment. In the result of a native policy it is an error, and would deny it.
  */
 import { constantString, partsOf } from '#engine/cel';
+import { pointerTokens } from '#engine/jsonpatch';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { Note } from '../input.ts';
 import type { Type } from '../ir/types.ts';
 import { unique } from '../kinds.ts';
 import { builtinType } from '../schemas.ts';
-import { fieldOf, isOperation, keysOf, parsedCel } from './operations.ts';
+import { fieldOf, isOperation, parsedCel } from './operations.ts';
 
 /** The `spec` of a mutating policy, whose JSON Patches leave out the fields that a built-in kind lacks. */
 export function withoutVainPatches(spec: JsonObject, note: Note): JsonObject {
@@ -17,7 +18,9 @@ export function withoutVainPatches(spec: JsonObject, note: Note): JsonObject {
   const mutations = objectsAt(spec, 'mutations').map((mutation) => {
     const expression = stringAt(mutation, 'jsonPatch', 'expression');
     const tests = addedPaths(expression).flatMap((path) => {
-      const lacking = unique(kinds.filter(({ type }) => lacksLastKey(type, keysOf(path))).map(({ kind }) => kind));
+      const lacking = unique(
+        kinds.filter(({ type }) => lacksLastKey(type, pointerTokens(path) ?? [])).map(({ kind }) => kind),
+      );
       if (lacking.length === 0) return [];
       note(
         `${lacking.join(', ')} has no field ${path}: a patch of it is skipped there, as the API server drops it from a webhook`,

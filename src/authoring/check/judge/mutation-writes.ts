@@ -2,6 +2,7 @@
 
 import { syntaxOf } from '#compiler/compile/expressions/parse-expression.ts';
 import { children, constantString, type Expr, partsOf } from '#engine/cel';
+import { unescapeToken } from '#engine/jsonpatch';
 import type { CompiledMutatingPolicy } from '#engine/policy';
 
 export interface FieldWrite {
@@ -44,7 +45,7 @@ function patchWrites(patches: readonly Expr[], nodes: readonly Expr[]): readonly
     const path = pointer
       .split('/')
       .filter((step) => !/^(?:\d*|-)$/.test(step) && !step.includes(COMPUTED))
-      .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+      .map(unescapeToken);
 
     // After an `add` at /spec/initContainers/0, a patch of /spec/initContainers/0/securityContext changes only the new item.
     if (insertions.some((insertion) => pointer.startsWith(`${insertion.pointer}/`))) return [];

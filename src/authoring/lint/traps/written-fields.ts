@@ -1,5 +1,6 @@
 /** The fields that the mutations of a policy write, from the literals in their expressions. */
 import { children, type Expr } from '#engine/cel';
+import { unescapeToken } from '#engine/jsonpatch';
 import type { ParsedExpression } from './readings.ts';
 
 export interface WrittenField {
@@ -65,7 +66,7 @@ function stepsOf(parts: readonly string[]): readonly string[] {
   const steps: string[] = [];
   for (const part of parts) {
     if (/^(\d+|-)$/.test(part) && steps.length > 0) steps.push(`${steps.pop()}[]`);
-    else steps.push(part.replaceAll('~1', '/').replaceAll('~0', '~'));
+    else steps.push(unescapeToken(part));
   }
   return steps;
 }

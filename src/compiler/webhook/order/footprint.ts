@@ -2,6 +2,7 @@
 import { FieldsRead } from '#compiler/compile/lookups/fields-read.ts';
 import { PossibleKeys } from '#compiler/compile/lookups/possible-keys.ts';
 import { children, type Expr, parse } from '#engine/cel';
+import { unescapeToken } from '#engine/jsonpatch';
 import { type CompiledExpression, expressionsOf } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
@@ -132,7 +133,7 @@ function pathOfPointer(pointer: string): Path {
   if (!pointer.startsWith('/')) return [];
 
   return knownPart(pointer.split('/').slice(1)).map((step) =>
-    /^(?:\d+|-)$|\*/.test(step) ? '*' : step.replaceAll('~1', '/').replaceAll('~0', '~'),
+    /^(?:\d+|-)$|\*/.test(step) ? '*' : unescapeToken(step),
   );
 }
 

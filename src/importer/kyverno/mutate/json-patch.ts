@@ -1,6 +1,7 @@
 /** `patchesJson6902`. Unlike the API server, Kyverno creates missing parents on `add` and ignores a missing path on `remove`. */
 
 import { parseDocument, visit } from 'yaml';
+import { unescapeToken } from '#engine/jsonpatch';
 import { isList, isObject, type Json } from '#engine/values';
 import { Input, refuse } from '../../input.ts';
 import { listOf, literal, mapOf, NULL, same } from '../../ir/expr.ts';
@@ -89,9 +90,7 @@ function patchValue(json: Json, template: Template): Expr {
 }
 
 function keyOf(token: string, template: Template): Expr {
-  return /^\d+$/.test(token)
-    ? literal(Number(token))
-    : template.value(token.replaceAll('~1', '/').replaceAll('~0', '~')).expr;
+  return /^\d+$/.test(token) ? literal(Number(token)) : template.value(unescapeToken(token)).expr;
 }
 
 function isIndex(key: Expr): boolean {

@@ -1,4 +1,5 @@
 /** A `messageExpression` can quote the user. Projects keep their own copies of policies, so the function cannot rely on `lint` alone. */
+import { escapeToken } from '#engine/jsonpatch';
 
 const PLACEHOLDER = '<user>';
 /** A short name of letters can be a part of another word, as `admin` is of `administrator`. */
@@ -15,7 +16,7 @@ const SHORTEST_REST = 4;
 export function withoutUsername(text: string, username: string | undefined): string {
   if (!username) return text;
 
-  const inPointer = username.replaceAll('~', '~0').replaceAll('/', '~1');
+  const inPointer = escapeToken(username);
   return [...new Set([username.toLowerCase(), username, inPointer])].reduce(withoutSpelling, text);
 }
 
