@@ -3,6 +3,7 @@ export { canonicalBase64, encodeBase64 } from './base64.ts';
 export { dateTimeText, isCalendarDate } from './calendar.ts';
 export { parseDeepJson } from './deep-json.ts';
 export { editAt, editItems, filled, isAbsent, withMember } from './edit.ts';
+export { fnv1a } from './fnv.ts';
 export { goJson, goJsonString, goJsonType, goQuote, goTimeQuote, goTrim, SHORT_ESCAPES } from './go-text.ts';
 export { type Group, groupBy, groupsOf } from './group.ts';
 export {

@@ -3,7 +3,7 @@
  * of a few other groups, so that reading one unpacks only that shard.
  */
 import { deflateSync, inflateSync } from 'fflate';
-import { type Json, parseJson, stringifyJson } from '#engine/values';
+import { fnv1a, type Json, parseJson, stringifyJson } from '#engine/values';
 
 export type ShardEntry = readonly [section: string, group: string, value: Json];
 
@@ -33,7 +33,7 @@ const MAX_UNPACKED_SHARDS = 8;
 /** `length` is about that of the JSON of all values. */
 export function shardsOf(entries: Iterable<ShardEntry>, length: number): Shards {
   const sorted = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
-  for (const entry of entries) sorted[hashOf(entry[1]) % sorted.length]?.push(entry);
+  for (const entry of entries) sorted[fnv1a(entry[1]) % sorted.length]?.push(entry);
 
   const large: ShardEntry[] = [];
   let unpackedLength = 0;
@@ -61,7 +61,7 @@ function readerOf(shards: readonly Shard[], large: readonly ShardEntry[], unpack
     unpackedLength,
 
     get(section, group) {
-      const text = textOf(shards[hashOf(group) % shards.length] as Shard);
+      const text = textOf(shards[fnv1a(group) % shards.length] as Shard);
       const prefix = prefixOf(section, group);
       const start = text.indexOf(prefix);
       if (start < 0) return large.find((entry) => entry[0] === section && entry[1] === group)?.[2];
@@ -95,11 +95,4 @@ function textOf(shard: Shard): string {
   const [oldest = shard] = unpacked.keys();
   if (unpacked.size > MAX_UNPACKED_SHARDS) unpacked.delete(oldest);
   return text;
-}
-
-/** FNV-1a, 32 bits. */
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
-  return hash >>> 0;
 }

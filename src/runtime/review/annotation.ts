@@ -2,6 +2,8 @@
  * Keys of audit annotations. The API server puts `<webhook>/` before each key that a webhook sends. It drops keys that
  * contain a slash or have more than 63 characters.
  */
+import { fnv1a } from '#engine/values';
+
 const IN_TREE = 'validation.policy.admission.k8s.io/';
 const MAX_NAME = 63;
 
@@ -12,12 +14,5 @@ const MAX_NAME = 63;
  */
 export function annotationKey(key: string): string {
   const name = (key.startsWith(IN_TREE) ? key.slice(IN_TREE.length) : key).replaceAll('/', '.');
-  return name.length <= MAX_NAME ? name : `${name.slice(0, MAX_NAME - 9)}.${hash(name)}`;
-}
-
-/** FNV-1a with 32 bits, as 8 hexadecimal digits. */
-function hash(text: string): string {
-  let state = 0x811c9dc5;
-  for (let index = 0; index < text.length; index++) state = Math.imul(state ^ text.charCodeAt(index), 0x01000193);
-  return (state >>> 0).toString(16).padStart(8, '0');
+  return name.length <= MAX_NAME ? name : `${name.slice(0, MAX_NAME - 9)}.${fnv1a(name).toString(16).padStart(8, '0')}`;
 }

@@ -4,6 +4,8 @@
  *
  * INVARIANT: published bundles hold these names in their exceptions, so the way in which they are derived must never change.
  */
+
+import { fnv1a } from '#engine/values';
 import type { CompiledValidatingPolicy, CompiledValidation } from '../compiled/format.ts';
 
 /** A comment is recognised only as the first line or at the very end: there it cannot be part of a string literal. */
@@ -51,9 +53,7 @@ function derivedName(written: string): string {
 
 /** Six hexadecimal digits of the 32-bit FNV-1a hash of the UTF-16 code units. */
 function shortHash(text: string): string {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
-  return (hash >>> 8).toString(16).padStart(6, '0');
+  return (fnv1a(text) >>> 8).toString(16).padStart(6, '0');
 }
 
 /**
