@@ -1,6 +1,6 @@
 /** Lists all objects of a resource in pages, so that memory does not grow with the cluster. */
 
-import { apiVersionOf } from '#engine/kubernetes';
+import { apiVersionOf, groupResourceText } from '#engine/kubernetes';
 import {
   isList,
   JsonError,
@@ -78,11 +78,6 @@ function servedIn(row: string): ServedResource {
   return { resource: name, group: group.join('.'), namespaced: true };
 }
 
-/** As kubectl names a resource: `pods`, `deployments.apps`. */
-export function resourceText({ resource, group }: Pick<ServedResource, 'resource' | 'group'>): string {
-  return group === '' ? resource : `${resource}.${group}`;
-}
-
 /**
  * One request to the API server ("Retrieving large results sets in chunks" in the Kubernetes API concepts). `kubectl get` pages too,
  * but keeps all pages in memory. A resource without a version has no known path, so it comes whole. Throws `ClusterError`.
@@ -91,7 +86,7 @@ export async function readPage(io: ClientIo, context: string, request: PageReque
   const { served, namespace } = request;
   if (served.version !== undefined) return pageOf(rawReader(io, context), request);
   const place = namespace ? `--namespace=${namespace}` : '--all-namespaces';
-  return { objects: await getObjects(io, context, resourceText(served), place), size: 0 };
+  return { objects: await getObjects(io, context, groupResourceText(served), place), size: 0 };
 }
 
 /** The body of a GET to the API server. Throws `ClusterError`. Beyond `maxBytes` it may throw `ResponseTooLong`. */

@@ -3,10 +3,10 @@ import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
 import { couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
-import { type Query, resourceText, type ServedResource } from '#cluster-client';
+import type { Query, ServedResource } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
-import type { NamedRule } from '#engine/kubernetes';
+import { groupResourceText, type NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { type AuditReader, auditScope, type Fleet, iso } from '#fleet/operations/for-sender.ts';
@@ -20,7 +20,7 @@ import { type ReadTexts, readTexts } from './read-texts.ts';
 const MAX_LENGTH = 24_000_000;
 
 /** Any pull request can add a policy for these: Pod Security also matches PodTemplates. They come first, so that the limit costs others. */
-const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(resourceText), ...WORKLOAD_RESOURCES, 'podtemplates'];
+const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(groupResourceText), ...WORKLOAD_RESOURCES, 'podtemplates'];
 
 export interface InventoryRequest {
   readonly reader: AuditReader;
@@ -52,7 +52,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   // This reserves their room. What the policies read of them is known only after the objects.
   await writeFacts(entry);
   const resources: string[] = [];
-  const isAlways = (one: ServedResource): boolean => ALWAYS.includes(resourceText(one));
+  const isAlways = (one: ServedResource): boolean => ALWAYS.includes(groupResourceText(one));
   for (const one of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
     if (signal?.aborted) return;
     const isKept = isAlways(one) || couldMatch(rules, one.group, one.resource);
@@ -115,7 +115,7 @@ async function* objectsOf(
     if (!listed.toJudge) continue;
     // The sender must go on sending snapshots meanwhile.
     await setImmediate();
-    await texts.learn(listed.toJudge, resourceText(served));
-    yield texts.redacted(listed.toJudge.object, resourceText(served));
+    await texts.learn(listed.toJudge, groupResourceText(served));
+    yield texts.redacted(listed.toJudge.object, groupResourceText(served));
   }
 }

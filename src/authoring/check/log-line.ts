@@ -3,9 +3,9 @@
 import { readDocument, readText } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
 import { podOf } from '#authoring/simulate';
-import { getObjects, resourceText } from '#cluster-client';
+import { getObjects } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { BUILTIN_RESOURCES, builtinResource, parseApiVersion } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, builtinResource, groupResourceText, parseApiVersion } from '#engine/kubernetes';
 import { isNamedAfter, type NamedObject, withSampleSuffix, workloadByName } from '#engine/policy';
 import { isObject, type JsonObject, objectsAt, own, stringAt } from '#engine/values';
 import { isSkipped, type ObjectToJudge } from './results.ts';
@@ -151,7 +151,7 @@ export async function storedSubjectsOfLine(
 
   const owner = workload ?? workloadByName({ kind: 'Pod', name: withSampleSuffix(name) });
   const known = BUILTIN_RESOURCES.find(({ kind }) => kind === owner.kind && kind !== 'Pod');
-  return known ? subjectsOfLine({ resource: resourceText(known), namespace, name: owner.name }, context, io) : [];
+  return known ? subjectsOfLine({ resource: groupResourceText(known), namespace, name: owner.name }, context, io) : [];
 }
 
 /** The object as it is in a cluster now. */
@@ -189,7 +189,7 @@ function isObjectOf({ resource, namespace, name }: LoggedReview, object: JsonObj
   const kind = parseApiVersion(stringAt(object, 'apiVersion'));
   const known = kind && builtinResource({ ...kind, kind: stringAt(object, 'kind') });
   return (
-    (!known || resource === (known.group === '' ? known.resource : `${known.resource}.${known.group}`)) &&
+    (!known || resource === groupResourceText(known)) &&
     ['', stringAt(object, 'metadata', 'name'), `${stringAt(object, 'metadata', 'generateName')}*`].includes(name) &&
     (stringAt(object, 'metadata', 'namespace') || namespace) === namespace
   );

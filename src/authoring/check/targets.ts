@@ -2,9 +2,9 @@
 
 import { type Io, oneLine } from '#authoring/output';
 import { boundRules, CONTEXT_KINDS, typeOf } from '#authoring/simulate';
-import { type ClusterClient, type ClusterLister, resourceText } from '#cluster-client';
+import type { ClusterClient, ClusterLister } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { dns1123Label } from '#engine/kubernetes';
+import { dns1123Label, groupResourceText } from '#engine/kubernetes';
 import { type CompiledPolicies, loadPolicies, pluralsOf, type Requirements, requirements } from '#engine/policy';
 import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
@@ -115,7 +115,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
     async storedObject({ kind, namespace, name }) {
       const { served = [] } = (await resources()) ?? {};
       for (const one of served.filter(({ resource }) => pluralsOf(kind).includes(resource))) {
-        const query = { resource: resourceText(one), name, ...(namespace && { namespace }) };
+        const query = { resource: groupResourceText(one), name, ...(namespace && { namespace }) };
         const [found] = (await cluster?.reader.list(query)) ?? [];
         if (found) return found;
       }

@@ -77,7 +77,7 @@ export {
 } from './resources.ts';
 export { parseSelectorText, selectorText } from './selector-text.ts';
 export { type Labels, labelsOf, NAMESPACE_NAME, parseSelector, type Selector, selectorMatches } from './selectors.ts';
-export { forbidden, internalError, notFound, serviceUnavailable } from './status.ts';
+export { forbidden, groupResourceText, internalError, notFound, serviceUnavailable } from './status.ts';
 export { withApiDefaults } from './types/api-defaults.ts';
 export { withOneAccount } from './types/depending-defaults.ts';
 export { linkNative, type NativeSchema, type NativeType, nativeStruct, type StoredNative } from './types/go-types.ts';

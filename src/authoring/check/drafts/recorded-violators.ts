@@ -2,7 +2,7 @@
  * Violators that the function recorded, and that the cluster no longer has. A Helm hook is such a Job: it is deleted once it has run,
  * and comes back with the next upgrade.
  */
-import { BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
 import {
   type CompiledPolicies,
   type CompiledValidatingPolicy,
@@ -29,12 +29,7 @@ export function goneViolators(
   note: (line: string) => void,
 ): readonly Violator[] {
   const { validating, customResources, activeExceptions = [] } = compiled;
-  const kinds = new Map(
-    [...BUILTIN_RESOURCES, ...customResources].map((row) => [
-      row.group === '' ? row.resource : `${row.resource}.${row.group}`,
-      row,
-    ]),
-  );
+  const kinds = new Map([...BUILTIN_RESOURCES, ...customResources].map((row) => [groupResourceText(row), row]));
   const gone = records.filter(wasStored).flatMap((record) => {
     const { namespace = '', name = '' } = record;
     const [resource = ''] = record.resource.split('.');

@@ -1,9 +1,9 @@
 /** The one source of stored objects: `check`, `diff`, `upgrade-check`, the impact and the sender's audit all list them here. */
 
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
-import { type ClusterLister, FIRST_PAGE, limitAfter, resourceText, type ServedResource } from '#cluster-client';
+import { type ClusterLister, FIRST_PAGE, limitAfter, type ServedResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { apiVersionOf, BUILTIN_RESOURCES, type NamedRule } from '#engine/kubernetes';
+import { apiVersionOf, BUILTIN_RESOURCES, groupResourceText, type NamedRule } from '#engine/kubernetes';
 import { editAt, type JsonObject, valueAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
 import { representatives } from './workloads.ts';
@@ -74,12 +74,12 @@ export async function* objectsInCluster(
   const representative = byTemplate ? representatives() : (object: JsonObject) => object;
   for (const one of served) {
     if (namespace && !one.namespaced) continue;
-    const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(resourceText(one));
+    const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(groupResourceText(one));
     const isNeededBy = (some: readonly NamedRule[]): boolean =>
       couldMatch(some, one.group, one.resource) || (isWorkload && matchesDependents(some));
     if (!isNeededBy(rules)) continue;
     for await (const found of objectsInVersion(client, one, rules, namespace)) {
-      if (found instanceof InputError) yield { name: resourceText(one), error: found, isNeededBy };
+      if (found instanceof InputError) yield { name: groupResourceText(one), error: found, isNeededBy };
       else {
         const object = representative(withoutDebugContainers(found));
         yield { toJudge: object && { object, resource: one.resource } };

@@ -1,4 +1,6 @@
 /** A policy that keeps violators out, and by the way keeps the older ones from being deleted. */
+
+import { groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead } from './coverage.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 
@@ -63,7 +65,5 @@ function resourcesOf({ spec }: TrapPolicy): readonly string[] {
   const named = (spec.matchConstraints?.resourceRules ?? []).flatMap(({ apiGroups = [], resources = [] }) =>
     apiGroups.flatMap((group) => resources.map((entry) => ({ group, resource: entry.replace(/\/\*$/, '') }))),
   );
-  return named
-    .filter(({ resource }) => !resource.includes('/'))
-    .map(({ group, resource }) => (group ? `${resource}.${group}` : resource));
+  return named.filter(({ resource }) => !resource.includes('/')).map(groupResourceText);
 }

@@ -1,6 +1,6 @@
 /** Policies that make objects from before them impossible to update, and so impossible to delete while they have a finalizer. */
 import { BUILTIN_GROUPS } from '#compiler/compile';
-import { BUILTIN_RESOURCES } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
 import { covering, fieldsRead, mentions } from './coverage.ts';
 import type { Trap, TrapPolicy } from './trap.ts';
 import { type WrittenField, writtenFields } from './written-fields.ts';
@@ -138,9 +138,7 @@ export const paramBlocksDeletion: Trap = {
     );
     if (bindings.length === 0 || failurePolicy === 'Ignore') return [];
     const finalized = [...FINALIZED.filter((name) => !isClusterScoped(name)), ...customResourcesOf(policy)];
-    const deleted = BUILTIN_RESOURCES.filter(({ namespaced }) => namespaced).map(({ resource, group }) =>
-      group === '' ? resource : `${resource}.${group}`,
-    );
+    const deleted = BUILTIN_RESOURCES.filter(({ namespaced }) => namespaced).map(groupResourceText);
     const [place] = [
       ...finalized.map((one) => covering({ ...policy, bindings }, one, 'UPDATE')),
       ...[...finalized, ...deleted].map((one) => covering({ ...policy, bindings }, one, 'DELETE')),

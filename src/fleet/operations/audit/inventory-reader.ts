@@ -1,7 +1,8 @@
 /** Reads an inventory as if it were the cluster. What the inventory lacks is an error, and never an empty list. */
 import { refuseLeftOut } from '#authoring/check';
-import { type Query, resourceText } from '#cluster-client';
+import type { Query } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
+import { groupResourceText } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import type { Inventory, Listed } from '#runtime/report-schemas';
@@ -14,9 +15,9 @@ const THINNED: readonly string[] = ['pods', 'replicasets.apps', 'jobs.batch'];
 export function inventoryReader({ resources, facts, unavailable }: Inventory): AuditReader {
   const fromResources = (query: Query): readonly JsonObject[] => {
     const found = resources.find((one) =>
-      [resourceText(one), `${one.resource}.${one.version}.${one.group}`].includes(query.resource),
+      [groupResourceText(one), `${one.resource}.${one.version}.${one.group}`].includes(query.resource),
     );
-    const isAnswerable = found && !THINNED.includes(resourceText(found)) && query.selector === undefined;
+    const isAnswerable = found && !THINNED.includes(groupResourceText(found)) && query.selector === undefined;
     return objectsOf(isAnswerable ? found : {}, query.resource)
       .filter((one) => has(one, 'namespace', query.namespace) && has(one, 'name', query.name))
       .map(cutterFor(query));
@@ -26,14 +27,14 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
     resources: async () => ({ served: resources.map(({ objects, failure, ...served }) => served), unavailable }),
     async page({ served, namespace }) {
       refuseSecrets(served);
-      const found = resources.find((one) => resourceText(one) === resourceText(served));
+      const found = resources.find((one) => groupResourceText(one) === groupResourceText(served));
       // The inventory names all that the cluster serves, so it has no objects of another resource.
       if (!found) return { objects: [], size: 0 };
       const isInVersion = found.objects?.every((one) => `/${one['apiVersion']}`.endsWith(`/${served.version}`));
       // In place of the preferred version it gives the one that it has. A policy that needs another is then undecided.
       if (isInVersion === false && served.version !== found.version)
         throw new InputError(`the inventory lacks the version ${served.version}`);
-      const objects = objectsOf(found, resourceText(served));
+      const objects = objectsOf(found, groupResourceText(served));
       return { objects: objects.filter((one) => !served.namespaced || has(one, 'namespace', namespace)), size: 0 };
     },
     async list(query) {

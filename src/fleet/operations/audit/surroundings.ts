@@ -1,9 +1,9 @@
 /** What a scan reads before the objects: the facts, the defaults of admission plugins, and the owners of namespaces. */
 import { pluginObjects } from '#authoring/check';
 import { sourceOf } from '#authoring/files';
-import { resourceText } from '#cluster-client';
 import type { Provider } from '#compiler/webhook';
 import { InputError } from '#engine/diagnostics';
+import { groupResourceText } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
@@ -36,7 +36,7 @@ export async function readSurroundings(
   const { document, failures } = await readFacts(reader, auditScope(views), provider, reader.maxFactsBytes);
   const gaps = failures.map((error) => gapOf('facts', error));
   const objects = await pluginObjects(reader, undefined, (served, error) =>
-    gaps.push(gapOf(resourceText(served), error)),
+    gaps.push(gapOf(groupResourceText(served), error)),
   );
   const namespaces = new Map(objectsAt(document, 'namespaces').map((one) => [stringAt(one, 'metadata', 'name'), one]));
   const owners = [...namespaces]
