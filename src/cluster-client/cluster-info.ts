@@ -1,17 +1,7 @@
 /** What `connect` and `doctor` must know about a cluster. */
 
 import { AKS_LABEL, type Provider } from '#compiler/webhook';
-import {
-  isList,
-  isObject,
-  type Json,
-  type JsonObject,
-  objectAt,
-  objectsAt,
-  parseJson,
-  stringAt,
-  valueAt,
-} from '#engine/values';
+import { type Json, type JsonObject, listAt, objectAt, objectsAt, parseJson, stringAt } from '#engine/values';
 import type { ClientIo } from './io.ts';
 import { kubectl } from './kubectl.ts';
 
@@ -30,9 +20,8 @@ export async function clusterInfo(io: ClientIo, context: string): Promise<Cluste
   // A Pod has no kubeconfig.
   const config =
     context === '' ? null : parseJson(await kubectl(io, context, ['config', 'view', '--minify', '--output=json']));
-  const clusters = valueAt(config, 'clusters');
-  const [first] = isList(clusters) ? clusters : [];
-  const server = isObject(first) ? stringAt(objectAt(first, 'cluster'), 'server') : '';
+  const [first] = listAt(config, 'clusters');
+  const server = stringAt(first, 'cluster', 'server');
   const versions = parseJson(await kubectl(io, context, ['version', '--output=json']));
   const shown = objectAt(versions, 'serverVersion');
   const version = stringAt(shown, 'gitVersion');

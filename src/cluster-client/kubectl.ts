@@ -1,16 +1,6 @@
 /** Reads clusters with kubectl: it has the user's kubeconfig, and the login plugins of all providers (docs/adr/0006-kubectl.md). */
 import { execFile } from 'node:child_process';
-import {
-  isList,
-  isObject,
-  type Json,
-  type JsonObject,
-  objectsAt,
-  own,
-  parseDeepJson,
-  parseJson,
-  stringAt,
-} from '#engine/values';
+import { type Json, type JsonObject, objectsAt, parseDeepJson, parseJson, stringAt } from '#engine/values';
 import { ClusterError, errorOfKubectl, withoutTokens } from './cluster-error.ts';
 import { toolEnvironment } from './environment.ts';
 import type { ClientIo } from './io.ts';
@@ -78,8 +68,7 @@ export async function getObjects(
   ...args: readonly string[]
 ): Promise<readonly JsonObject[]> {
   const found: Json = parseDeepJson(await kubectl(io, context, ['get', ...args, '--output=json']));
-  const items = isObject(found) ? own(found, 'items') : undefined;
-  return isList(items) ? items.filter(isObject) : [];
+  return objectsAt(found, 'items');
 }
 
 /** The names of the contexts in the kubeconfig. `undefined` when kubectl does not tell. */

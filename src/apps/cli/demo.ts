@@ -14,7 +14,17 @@ import { buildRequest, kindsOf } from '#authoring/simulate';
 import { InputError } from '#engine/diagnostics';
 import { applyPatch, type DiffOperation } from '#engine/jsonpatch';
 import type { AdmissionRequest } from '#engine/kubernetes';
-import { isList, isObject, type Json, type JsonObject, own, parseJson, stringAt, stringifyJson } from '#engine/values';
+import {
+  isList,
+  isObject,
+  type Json,
+  type JsonObject,
+  own,
+  parseJson,
+  stringAt,
+  stringifyJson,
+  stringsAt,
+} from '#engine/values';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { clusterKey, digestOf, encodeBundle, factsKey, gzip, publish, toBytes } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
@@ -147,7 +157,7 @@ async function admit(
     allowed: own(last, 'allowed') === true,
     ...(typeof code === 'number' ? { code } : {}),
     ...(stringAt(last, 'status', 'message') === '' ? {} : { message: stringAt(last, 'status', 'message') }),
-    warnings: [...warningsOf(mutated), ...(denied ? [] : warningsOf(last))],
+    warnings: [...stringsAt(mutated, 'warnings'), ...(denied ? [] : stringsAt(last, 'warnings'))],
     patch: own(last, 'allowed') === true ? patch : [],
     milliseconds,
   };
@@ -163,11 +173,6 @@ function patched(object: JsonObject, patch: readonly DiffOperation[]): JsonObjec
   const result = applyPatch(object, patch);
   if (result.kind === 'patched' && isObject(result.document)) return result.document;
   throw new Error(`the patch cannot be applied: ${JSON.stringify(patch)}`);
-}
-
-function warningsOf(response: JsonObject): readonly string[] {
-  const warnings = own(response, 'warnings');
-  return Array.isArray(warnings) ? warnings.map(String) : [];
 }
 
 function review(url: string, asked: AdmissionRequest, agent: Agent): Promise<JsonObject> {

@@ -3,7 +3,7 @@
  *
  * API server: plugin/pkg/admission. Those that read other objects are in `cluster-defaults.ts`.
  */
-import { editAt, editItems, isList, isObject, type Json, type JsonObject, own, stringAt } from '#engine/values';
+import { editAt, editItems, isObject, type Json, type JsonObject, listAt, own, stringAt } from '#engine/values';
 
 const PLUGINS: Readonly<Record<string, (object: JsonObject) => JsonObject>> = {
   'v1/Node': (node) => editAt(node, ['spec'], addTaint),
@@ -16,11 +16,6 @@ const PLUGINS: Readonly<Record<string, (object: JsonObject) => JsonObject>> = {
 /** `name` is `<apiVersion>/<kind>`. */
 export function withPluginChanges(name: string, object: JsonObject): JsonObject {
   return PLUGINS[name]?.(object) ?? object;
-}
-
-function listAt(object: JsonObject, name: string): readonly Json[] {
-  const list = own(object, name);
-  return isList(list) ? list : [];
 }
 
 const TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';

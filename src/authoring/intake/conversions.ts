@@ -11,6 +11,7 @@ import {
   encodeUtf8,
   isList,
   type JsonObject,
+  listAt,
   objectAt,
   own,
   stringAt,
@@ -66,8 +67,7 @@ function convertGracePeriod(spec: JsonObject): JsonObject {
 /** The internal type has only the list. Where both are given and differ, the single one counts. */
 function convertPodCidrs(spec: JsonObject): JsonObject {
   const cidr = stringAt(spec, 'podCIDR');
-  const list = own(spec, 'podCIDRs');
-  const given = isList(list) ? list : [];
+  const given = listAt(spec, 'podCIDRs');
   const all = cidr === '' || cidr === given[0] ? given : [cidr];
   return all[0] === undefined ? spec : { ...spec, podCIDR: all[0], podCIDRs: all };
 }

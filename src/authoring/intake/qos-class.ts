@@ -1,6 +1,6 @@
 /** The quality of service class of a Pod (API server: pkg/apis/core/v1/helper/qos). */
 import { addQuantities, compareQuantities, parseQuantity, type Quantity, quantitySign } from '#engine/kubernetes';
-import { isList, type Json, type JsonObject, objectAt, own } from '#engine/values';
+import { type Json, type JsonObject, listAt, objectAt, own } from '#engine/values';
 
 type Sums = ReadonlyMap<string, Quantity>;
 
@@ -19,11 +19,6 @@ export function qosClass(pod: JsonObject): 'BestEffort' | 'Burstable' | 'Guarant
     return limit !== undefined && compareQuantities(limit, sum) === 0;
   });
   return isLimited && isEqual && requests.size === limits.size ? 'Guaranteed' : 'Burstable';
-}
-
-function listAt(object: JsonObject, name: string): readonly Json[] {
-  const list = own(object, name);
-  return isList(list) ? list : [];
 }
 
 /** CPU and memory of all parts together, where they are above zero. */

@@ -9,9 +9,9 @@ import { type ExactVersion, minorOf } from '#engine/kubernetes';
 import {
   editAt,
   editItems,
-  isList,
   type Json,
   type JsonObject,
+  listAt,
   objectAt,
   own,
   stringAt,
@@ -142,8 +142,7 @@ function identified(metadata: JsonObject, { uid, now, suffix }: Generated, isCou
 }
 
 function addFinalizer(spec: JsonObject): JsonObject {
-  const finalizers = own(spec, 'finalizers');
-  const all = isList(finalizers) ? finalizers : [];
+  const all = listAt(spec, 'finalizers');
   return all.includes('kubernetes') ? spec : { ...spec, finalizers: [...all, 'kubernetes'] };
 }
 

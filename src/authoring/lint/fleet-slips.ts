@@ -6,7 +6,7 @@ import { usedDocuments } from '#compiler/compile/used-documents.ts';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, type Labels, nearest, parseSelectorText, selectorMatches } from '#engine/kubernetes';
 import { CLUSTERS_ANNOTATION, type CompiledException, clusterSelectorOf } from '#engine/policy';
-import { isList, stringifyJson, valueAt } from '#engine/values';
+import { stringifyJson, stringsAt } from '#engine/values';
 
 /** Warnings. `declared` are the clusters of postern.yaml. */
 export function fleetSlips(
@@ -64,10 +64,10 @@ function unknownClusters(
       help: near === undefined ? 'compare it with `clusters` in postern.yaml' : `did you mean \`${near}\`?`,
     });
     const slip = selectorSlip(clusterSelectorOf(object) ?? '', fleet);
-    const named = kind === 'Exception' ? valueAt(object, 'spec', 'clusters') : [];
+    const named = kind === 'Exception' ? stringsAt(object, 'spec', 'clusters') : [];
     return [
       ...(slip ? [warning(['metadata', 'annotations', CLUSTERS_ANNOTATION], ...slip)] : []),
-      ...(isList(named) ? named.map(String) : []).flatMap((name, index) =>
+      ...named.flatMap((name, index) =>
         names.includes(name)
           ? []
           : warning(['spec', 'clusters', index], `there is no cluster \`${name}\``, nearest(name, names)),

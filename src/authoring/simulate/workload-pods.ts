@@ -3,8 +3,8 @@ import { sameToleration, selectPods } from '#authoring/intake';
 import {
   editAt,
   editItems,
-  isList,
   type JsonObject,
+  listAt,
   objectAt,
   objectsAt,
   own,
@@ -103,8 +103,8 @@ const INDEX_VARIABLE = {
 
 export function jobPod(given: JsonObject): JsonObject {
   const job = selectPods(editAt(given, ['metadata'], (metadata) => ({ uid: NO_UID, ...metadata })));
-  const ofTemplate = valueAt(job, 'spec', 'template', 'metadata', 'finalizers');
-  const finalizers = [...(isList(ofTemplate) ? ofTemplate : []), 'batch.kubernetes.io/job-tracking'];
+  const ofTemplate = listAt(job, 'spec', 'template', 'metadata', 'finalizers');
+  const finalizers = [...ofTemplate, 'batch.kubernetes.io/job-tracking'];
   if (stringAt(job, 'spec', 'completionMode') !== 'Indexed') return plainPod(job, { finalizers });
   const hostname = `${stringAt(job, 'metadata', 'name')}-0`;
   const countsFailures = valueAt(job, 'spec', 'backoffLimitPerIndex') !== undefined;

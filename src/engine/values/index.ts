@@ -13,6 +13,7 @@ export {
   isObject,
   type Json,
   type JsonObject,
+  listAt,
   objectAt,
   objectsAt,
   own,
@@ -20,6 +21,7 @@ export {
   replaceValues,
   setOwn,
   stringAt,
+  stringsAt,
   valueAt,
 } from './json.ts';
 export { countJson, JsonError, parseJson, stringifyJson, withBareNumbers } from './json-text.ts';

@@ -61,6 +61,17 @@ export function objectAt(value: Json | undefined, ...path: readonly string[]): J
   return isObject(found) ? found : undefined;
 }
 
+/** The list at a path of member names; empty when there is none. */
+export function listAt(value: Json | undefined, ...path: readonly string[]): readonly Json[] {
+  const found = valueAt(value, ...path);
+  return isList(found) ? found : [];
+}
+
+/** The items of the list at a path of member names, as strings. */
+export function stringsAt(value: Json | undefined, ...path: readonly string[]): readonly string[] {
+  return listAt(value, ...path).map(String);
+}
+
 /** The objects in the list at a path of member names. */
 export function objectsAt(value: Json | undefined, ...path: readonly string[]): readonly JsonObject[] {
   const found = valueAt(value, ...path);

@@ -2,8 +2,8 @@
 import { BUILTIN_RESOURCES, type FieldPath, nearest, splitResource } from '#engine/kubernetes';
 import { kindOfShortName } from '#engine/kubernetes/short-names.ts';
 import { type CompiledPolicies, CREATES, hasUnknownController, pluralsOf } from '#engine/policy';
-import { type Json, objectsAt, stringAt } from '#engine/values';
-import { type Fault, ofName, stringsAt } from '../warnings/name-faults.ts';
+import { type Json, objectsAt, stringAt, stringsAt } from '#engine/values';
+import { type Fault, ofName } from '../warnings/name-faults.ts';
 
 export function ofException(
   spec: Json | undefined,

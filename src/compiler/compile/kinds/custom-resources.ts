@@ -1,7 +1,7 @@
 /** The part of a CustomResourceDefinition that the engine needs: names, scope, versions and defaults. */
 import { defaultingSchema } from '#engine/kubernetes';
 import type { CompiledCustomResource } from '#engine/policy';
-import { isObject, type Json, objectAt, own, stringAt } from '#engine/values';
+import { objectAt, objectsAt, own, stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 
 export function isDefinition({ apiVersion, kind }: PolicyDocument): boolean {
@@ -21,8 +21,8 @@ export function customResource({ object }: PolicyDocument): CompiledCustomResour
     resource,
     namespaced: stringAt(spec, 'scope') !== 'Cluster',
     convertible: strategy === '' || strategy === 'None',
-    versions: list(own(spec, 'versions')).flatMap((version) => {
-      if (!isObject(version) || own(version, 'served') !== true) return [];
+    versions: objectsAt(spec, 'versions').flatMap((version) => {
+      if (own(version, 'served') !== true) return [];
       const schema = objectAt(version, 'schema', 'openAPIV3Schema');
       const defaults = schema && defaultingSchema(schema);
       const subresources = Object.keys(objectAt(version, 'subresources') ?? {}).filter((name) =>
@@ -34,7 +34,3 @@ export function customResource({ object }: PolicyDocument): CompiledCustomResour
 }
 
 const SUBRESOURCES: ReadonlySet<string> = new Set(['status', 'scale']);
-
-function list(value: Json | undefined): readonly Json[] {
-  return Array.isArray(value) ? value : [];
-}

@@ -2,10 +2,10 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import { type FieldPath, NAMESPACE_NAME, nearest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { type Json, objectAt, objectsAt, stringAt } from '#engine/values';
+import { type Json, objectAt, objectsAt, stringAt, stringsAt } from '#engine/values';
 import { ofException } from '../exceptions/impossible-exception-names.ts';
 import type { PolicyDocument } from '../policy-document.ts';
-import { type Fault, ofName, stringsAt } from './name-faults.ts';
+import { type Fault, ofName } from './name-faults.ts';
 
 /** `customKinds` are those of the CustomResourceDefinitions at hand. */
 export function impossibleNames(

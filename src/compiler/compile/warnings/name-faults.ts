@@ -1,6 +1,5 @@
 /** Why nothing of a kind can have a name. */
 import { dns1123Label, dns1123Subdomain, type FieldPath, pathSegmentName } from '#engine/kubernetes';
-import { isList, type Json, valueAt } from '#engine/values';
 
 export type Fault = readonly [path: FieldPath, message: string, help: string];
 
@@ -30,9 +29,4 @@ export function ofName(
         ? 'write one name for each item of the list'
         : rule;
   return [[path, `no ${what} can be named \`${name}\``, help]];
-}
-
-export function stringsAt(value: Json | undefined, field: string): readonly string[] {
-  const list = valueAt(value, field);
-  return isList(list) ? list.map(String) : [];
 }

@@ -3,7 +3,7 @@
  *
  * API server: pkg/apis/core/v1/defaults.go defaultHugePagePodLimits and defaultPodRequests; component-helpers resource/helpers.go.
  */
-import { filled, isList, type Json, type JsonObject, objectAt, own, stringAt, withMember } from '#engine/values';
+import { filled, type Json, type JsonObject, listAt, objectAt, own, stringAt, withMember } from '#engine/values';
 import { addQuantities, canonicalQuantity, compareQuantities, parseQuantity, type Quantity } from '../quantity.ts';
 
 /** Amounts of resources by their names. */
@@ -33,10 +33,10 @@ export function fillPodResources(spec: JsonObject): JsonObject {
  */
 function neededBy(spec: JsonObject, kind: 'limits' | 'requests', counts: (name: string) => boolean): JsonObject {
   const amounts = (container: Json): Amounts => amountsOf(objectAt(container, 'resources', kind) ?? {}, counts);
-  let running = containersOf(spec, 'containers').map(amounts).reduce(added, new Map());
+  let running = listAt(spec, 'containers').map(amounts).reduce(added, new Map());
   let remaining: Amounts = new Map();
   let starting: Amounts = new Map();
-  for (const container of containersOf(spec, 'initContainers')) {
+  for (const container of listAt(spec, 'initContainers')) {
     const needed = amounts(container);
     if (stringAt(container, 'restartPolicy') === 'Always') {
       running = added(running, needed);
@@ -46,11 +46,6 @@ function neededBy(spec: JsonObject, kind: 'limits' | 'requests', counts: (name: 
   }
   const needed = combined(running, starting, larger);
   return Object.fromEntries([...needed].map(([name, amount]) => [name, canonicalQuantity(amount)]));
-}
-
-function containersOf(spec: JsonObject, name: string): readonly Json[] {
-  const containers = own(spec, name);
-  return isList(containers) ? containers : [];
 }
 
 function amountsOf(resources: JsonObject, counts: (name: string) => boolean): Amounts {

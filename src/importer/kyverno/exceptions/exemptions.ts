@@ -1,7 +1,7 @@
 /** Takes the requests that Kyverno's settings skip out of a policy (Kyverno pkg/webhooks/handlers/filter.go). */
 
 import { splitResource } from '#engine/kubernetes';
-import { isList, type JsonObject, objectAt, objectsAt, own, stringifyJson } from '#engine/values';
+import { type JsonObject, objectAt, objectsAt, stringifyJson, stringsAt } from '#engine/values';
 import { authoredList } from '../../authored.ts';
 import type { Inventory } from '../../entry.ts';
 import { attempt, type Note } from '../../input.ts';
@@ -65,7 +65,7 @@ export function withExemptions(draft: Draft, { settings, definitions }: Inventor
 }
 
 function mayMatchWorkloads(rule: JsonObject): boolean {
-  return listed(rule, 'apiGroups').some((group) => ['*', '', 'apps', 'batch'].includes(group));
+  return stringsAt(rule, 'apiGroups').some((group) => ['*', '', 'apps', 'batch'].includes(group));
 }
 
 function isWholeNamespace({ namespace, ...others }: ResourceFilter): boolean {
@@ -84,11 +84,6 @@ function resolved(filter: ResourceFilter, definitions: readonly JsonObject[]): r
   );
 }
 
-function listed(rule: JsonObject, field: string): readonly string[] {
-  const list = own(rule, field);
-  return isList(list) ? list.map(String) : [];
-}
-
 /** Whether a rule can match a request of the filter. */
 function reaches(rule: JsonObject, filter: Resolved): boolean {
   const fits = (glob: string, text: string): boolean => text === '*' || globMatches(glob, text);
@@ -97,16 +92,16 @@ function reaches(rule: JsonObject, filter: Resolved): boolean {
       ? resource === '*' || resource.startsWith(filter.kind.toLowerCase().slice(0, -1))
       : fits(filter.resource, resource);
   return (
-    listed(rule, 'resources')
+    stringsAt(rule, 'resources')
       .map(splitResource)
       .some((one) => isResource(one.resource) && fits(filter.subresource, one.subresource)) &&
-    listed(rule, 'apiGroups').some((group) => fits(filter.group, group))
+    stringsAt(rule, 'apiGroups').some((group) => fits(filter.group, group))
   );
 }
 
 /** The rule without the resources that it names and the filters skip; none if nothing is left. */
 function without(rule: JsonObject, filters: readonly Resolved[]): readonly JsonObject[] {
-  const resources = listed(rule, 'resources').filter(
+  const resources = stringsAt(rule, 'resources').filter(
     (name) => name.includes('*') || !filters.some((filter) => reaches({ ...rule, resources: [name] }, filter)),
   );
   return resources.length > 0 ? [{ ...rule, resources }] : [];
