@@ -12,7 +12,7 @@ export { customResource, isDefinition } from './kinds/custom-resources.ts';
 export { BUILTIN_GROUPS, type MatchedKinds, matchedKinds } from './kinds/matched-kinds.ts';
 export { servedResources } from './kinds/mutated-kinds.ts';
 export { factsReadBy } from './lookups/facts-read.ts';
-export type { PolicyDocument } from './policy-document.ts';
+export { isPolicy, type PolicyDocument } from './policy-document.ts';
 export { type PolicySpec, specOf } from './spec.ts';
 export { upgradeLimits } from './upgrade/limits.ts';
 export { paramReferences } from './used-documents.ts';

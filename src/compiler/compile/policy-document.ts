@@ -1,7 +1,7 @@
 /** An object to compile, with the place of each of its values. `#manifest` loads them from files. */
 
 import type { Source, Span } from '#engine/diagnostics';
-import type { FieldPath } from '#engine/kubernetes';
+import { type FieldPath, POLICY_GROUP } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 
 export interface PolicyDocument {
@@ -19,4 +19,8 @@ export interface PolicyDocument {
   keySpan(path: FieldPath): Span;
   /** A string value as a source. */
   text(path: FieldPath): Source | undefined;
+}
+
+export function isPolicy({ apiVersion, kind }: PolicyDocument): boolean {
+  return apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy');
 }

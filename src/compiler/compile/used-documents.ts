@@ -5,7 +5,7 @@ import { stringAt, stringifyJson } from '#engine/values';
 import { policyNameOf } from './cross-document-checks.ts';
 import { isDefinition } from './kinds/custom-resources.ts';
 import { groupsLookedUp } from './lookups/library-calls.ts';
-import type { PolicyDocument } from './policy-document.ts';
+import { isPolicy, type PolicyDocument } from './policy-document.ts';
 import { specOf } from './spec.ts';
 
 export interface ParamReference extends ParamRef {
@@ -53,10 +53,6 @@ export function paramReferences(documents: readonly PolicyDocument[]): readonly 
     const { paramRef } = specOf<'ValidatingAdmissionPolicyBinding'>(binding);
     return paramKind && paramRef ? [{ ...paramKind, ...paramRef }] : [];
   });
-}
-
-function isPolicy({ apiVersion, kind }: PolicyDocument): boolean {
-  return apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy');
 }
 
 function isBinding({ apiVersion, kind }: PolicyDocument): boolean {

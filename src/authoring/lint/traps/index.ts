@@ -5,6 +5,7 @@ import {
   customResource,
   expressionsOf,
   isDefinition,
+  isPolicy,
   matchedKinds,
   type PolicySpec,
   placeOf,
@@ -12,7 +13,7 @@ import {
   specOf,
 } from '#compiler/compile';
 import { at, type Diagnostic } from '#engine/diagnostics';
-import { BUILTIN_RESOURCES, fieldText, linkNative, POLICY_GROUP } from '#engine/kubernetes';
+import { BUILTIN_RESOURCES, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { absentFields } from './absent-fields.ts';
 import { refusedByPlugin } from './admission-plugins.ts';
@@ -62,20 +63,18 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
   const native = linkNative(builtinNative());
   const custom = documents.filter(isDefinition).flatMap((one) => customResource(one) ?? []);
   const served = servedResources(custom);
-  const policies = documents
-    .filter(({ apiVersion, kind }) => apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy'))
-    .map((document): TrapPolicy => {
-      const spec: PolicySpec = specOf<'ValidatingAdmissionPolicy'>(document);
-      const matched = matchedKinds(spec.matchConstraints, served);
-      const bindings = documents
-        .filter(({ kind }) => kind === `${document.kind}Binding`)
-        .map((binding) => specOf<'ValidatingAdmissionPolicyBinding'>(binding))
-        .filter(({ policyName }) => policyName === document.name);
-      const hasNamespacedParams = [...BUILTIN_RESOURCES, ...custom].some(
-        ({ kind, namespaced }) => namespaced && kind === spec.paramKind?.kind,
-      );
-      return { document, spec, bindings, hasNamespacedParams, matched, native, ...readingsOf(expressionsOf(document)) };
-    });
+  const policies = documents.filter(isPolicy).map((document): TrapPolicy => {
+    const spec: PolicySpec = specOf<'ValidatingAdmissionPolicy'>(document);
+    const matched = matchedKinds(spec.matchConstraints, served);
+    const bindings = documents
+      .filter(({ kind }) => kind === `${document.kind}Binding`)
+      .map((binding) => specOf<'ValidatingAdmissionPolicyBinding'>(binding))
+      .filter(({ policyName }) => policyName === document.name);
+    const hasNamespacedParams = [...BUILTIN_RESOURCES, ...custom].some(
+      ({ kind, namespaced }) => namespaced && kind === spec.paramKind?.kind,
+    );
+    return { document, spec, bindings, hasNamespacedParams, matched, native, ...readingsOf(expressionsOf(document)) };
+  });
   return policies.flatMap((policy) =>
     traps.flatMap(({ code, find }) =>
       find(policy, policies).map((found) => diagnosticOf(policy.document, code, found)),

@@ -1,16 +1,12 @@
 /** Where policies call the `images` library. */
-import { type FieldPath, POLICY_GROUP } from '#engine/kubernetes';
+import type { FieldPath } from '#engine/kubernetes';
 import { type ExtensionCall, extensionCalls } from '../expressions/extension-calls.ts';
 import { expressionsOf } from '../expressions/written-expressions.ts';
-import type { PolicyDocument } from '../policy-document.ts';
+import { isPolicy, type PolicyDocument } from '../policy-document.ts';
 
 export interface ImageCall extends ExtensionCall {
   readonly document: PolicyDocument;
   readonly path: FieldPath;
-}
-
-export function isPolicy({ apiVersion, kind }: PolicyDocument): boolean {
-  return apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy');
 }
 
 export function imageCalls(document: PolicyDocument): readonly ImageCall[] {

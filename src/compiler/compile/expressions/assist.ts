@@ -1,20 +1,13 @@
 /** What an editor shows inside of expressions: the type at a place, and what can be written there. */
 import { type CelType, check, type Env, parse, partsOf, types, typeText } from '#engine/cel';
 import type { Source } from '#engine/diagnostics';
-import {
-  DEFAULT_VERSION,
-  type ExactVersion,
-  type FieldPath,
-  fieldText,
-  linkNative,
-  POLICY_GROUP,
-} from '#engine/kubernetes';
+import { DEFAULT_VERSION, type ExactVersion, type FieldPath, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { customResource, isDefinition } from '../kinds/custom-resources.ts';
 import { matchedKinds } from '../kinds/matched-kinds.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
 import { type ObjectTypes, objectTypes } from '../kinds/object-types.ts';
-import type { PolicyDocument } from '../policy-document.ts';
+import { isPolicy, type PolicyDocument } from '../policy-document.ts';
 import { specOf } from '../spec.ts';
 import { typedEnvironment } from '../warnings/type-warnings.ts';
 import type { VariableDeclaration } from './compile-expression.ts';
@@ -65,7 +58,7 @@ export function assistFor(documents: readonly PolicyDocument[], kubernetes: Exac
 
   const spotAt = (file: string, offset: number): Spot | undefined => {
     for (const document of documents) {
-      if (document.apiVersion !== `${POLICY_GROUP}/v1` || !document.kind.endsWith('AdmissionPolicy')) continue;
+      if (!isPolicy(document)) continue;
       if (document.span([]).source.name !== file) continue;
       const { matchConstraints, paramKind } = specOf<'ValidatingAdmissionPolicy'>(document);
       const [kind] = matchedKinds(matchConstraints, served).kinds;

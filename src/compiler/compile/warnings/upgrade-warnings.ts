@@ -1,7 +1,7 @@
 /** Expressions that end otherwise in a newer Kubernetes, and what to write so that all versions agree. */
 import { check, parse } from '#engine/cel';
 import { at, type Diagnostic } from '#engine/diagnostics';
-import { exactVersion, fieldText, linkNative, minorOf, POLICY_GROUP } from '#engine/kubernetes';
+import { exactVersion, fieldText, linkNative, minorOf } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { environment, type VariableDeclaration } from '../expressions/compile-expression.ts';
 import { placeOf } from '../expressions/place.ts';
@@ -11,7 +11,7 @@ import { customResource, isDefinition } from '../kinds/custom-resources.ts';
 import { matchedKinds } from '../kinds/matched-kinds.ts';
 import { servedResources } from '../kinds/mutated-kinds.ts';
 import { objectTypes } from '../kinds/object-types.ts';
-import type { PolicyDocument } from '../policy-document.ts';
+import { isPolicy, type PolicyDocument } from '../policy-document.ts';
 import { specOf } from '../spec.ts';
 import { FINDERS_1_37 } from '../upgrade/changes-1.37.ts';
 import type { Found, Subject } from '../upgrade/finder.ts';
@@ -27,9 +27,7 @@ export function upgradeWarnings(documents: readonly PolicyDocument[], from: stri
   const definitions = documents.filter(isDefinition);
   const objects = objectTypes(linkNative(builtinNative(kubernetes)), definitions);
   const served = servedResources(definitions.flatMap((one) => customResource(one) ?? []));
-  const policies = documents.filter(
-    ({ apiVersion, kind }) => apiVersion === `${POLICY_GROUP}/v1` && kind.endsWith('AdmissionPolicy'),
-  );
+  const policies = documents.filter(isPolicy);
   const readsFirst = policies.some(
     (one) =>
       one.kind === 'MutatingAdmissionPolicy' &&
