@@ -3,7 +3,7 @@
  * fields of a `spec`. It is read as one Exception for each item, so nothing else knows this form.
  */
 import type { FieldPath } from '#engine/kubernetes';
-import { isObject, type Json, type JsonObject, objectAt, stringAt } from '#engine/values';
+import { isObject, type Json, type JsonObject, objectAt } from '#engine/values';
 import { type Manifest, manifest, type Places, placesAt } from './manifest.ts';
 
 /** `places` are those of the list. Its unknown fields go into the exception, whose schema refuses them. */
@@ -20,5 +20,5 @@ export function listedException(list: JsonObject, item: Json, index: number, pla
     const isShared = !isObject(shared) || (field in shared && !(field in own));
     return [...(isShared ? ['shared'] : ['items', index]), ...path.slice(1)];
   };
-  return manifest(object, stringAt(list, 'apiVersion'), placesAt(places, writtenAt));
+  return manifest(object, placesAt(places, writtenAt));
 }

@@ -71,14 +71,13 @@ function loadValue(value: Json, places: Places, root: FieldPath): Loaded {
     const group = groupVersion?.group ?? apiVersion;
     const wrong = isPolicyKind || (/Admission|Webhook/.test(kind) && nearest(group, [POLICY_GROUP]) !== undefined);
     if (wrong) return wrongApiVersion(apiVersion, kind, below);
-    return { documents: [manifest(value, apiVersion, below)], diagnostics: [] };
+    return { documents: [manifest(value, below)], diagnostics: [] };
   }
   const kinds = groupVersion.version === 'v1' ? { ...POLICY_KINDS, ...WEBHOOK_KINDS } : POLICY_KINDS;
   const type = Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
   if (!type) {
     const near = nearest(kind, Object.keys(POLICY_KINDS));
-    if (near === undefined || kind.includes('Webhook'))
-      return { documents: [manifest(value, apiVersion, below)], diagnostics: [] };
+    if (near === undefined || kind.includes('Webhook')) return { documents: [manifest(value, below)], diagnostics: [] };
     return fault(
       'unknown-kind',
       `unknown kind \`${kind}\` in \`${apiVersion}\``,
@@ -91,7 +90,7 @@ function loadValue(value: Json, places: Places, root: FieldPath): Loaded {
   if (!POLICY_VERSIONS.includes(groupVersion.version)) return wrongApiVersion(apiVersion, kind, below);
   const { object, diagnostics, mistyped } = decode(value, type, below);
   const converted = toV1(object, groupVersion.version);
-  return { documents: [manifest(converted, apiVersion, below, mistyped)], diagnostics };
+  return { documents: [manifest(converted, below, mistyped)], diagnostics };
 }
 
 /** The items of a typed list can omit `apiVersion` and `kind`. */

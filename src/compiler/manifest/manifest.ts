@@ -5,10 +5,8 @@ import { builtinResource, type FieldPath, parseApiVersion } from '#engine/kubern
 import { type JsonObject, stringAt } from '#engine/values';
 
 export interface Manifest {
-  /** `admissionregistration.k8s.io/v1` for policies and bindings of any version. */
+  /** INVARIANT: policies and bindings of any version are converted to v1, and their fields have the declared types. */
   readonly apiVersion: string;
-  /** The `apiVersion` in the file. */
-  readonly writtenApiVersion: string;
   readonly kind: string;
   readonly name: string;
   /** Empty for cluster-scoped objects of built-in kinds: the API server ignores what they say. */
@@ -27,18 +25,12 @@ export interface Manifest {
 /** Places of values in a file. */
 export type Places = Pick<Manifest, 'span' | 'keySpan' | 'text'>;
 
-export function manifest(
-  object: JsonObject,
-  writtenApiVersion: string,
-  places: Places,
-  mistyped: readonly FieldPath[] = [],
-): Manifest {
+export function manifest(object: JsonObject, places: Places, mistyped: readonly FieldPath[] = []): Manifest {
   const apiVersion = stringAt(object, 'apiVersion');
   const kind = stringAt(object, 'kind');
   const builtin = builtinResource({ group: '', version: '', ...parseApiVersion(apiVersion), kind });
   return {
     apiVersion,
-    writtenApiVersion,
     kind,
     name: stringAt(object, 'metadata', 'name'),
     namespace: builtin?.namespaced === false ? '' : stringAt(object, 'metadata', 'namespace'),

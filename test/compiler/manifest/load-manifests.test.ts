@@ -96,12 +96,9 @@ describe('documents', () => {
     ).toHaveLength(1);
   });
 
-  test('policies are converted to v1, and remember their version', () => {
+  test('policies are converted to v1', () => {
     const [document] = load(HEAD.replace('/v1', '/v1beta1')).documents;
-    expect([document?.apiVersion, document?.writtenApiVersion]).toEqual([
-      'admissionregistration.k8s.io/v1',
-      'admissionregistration.k8s.io/v1beta1',
-    ]);
+    expect(document?.apiVersion).toBe('admissionregistration.k8s.io/v1');
   });
 
   test('values are read as kubectl reads them', () => {
