@@ -11,7 +11,8 @@ export { cachingRegexpCompiler, compileRegexp, type Regexp } from './library/reg
 export { add as addValues } from './plan/arithmetic.ts';
 export { type FunctionTable, functionTable } from './plan/calls.ts';
 export type { EncodedExpression } from './plan/code.ts';
-export { type Evaluation, type Program, type ProgramOptions, planProgram } from './plan/program.ts';
+export type { ProgramOptions } from './plan/planner.ts';
+export { type Evaluation, type Program, planProgram } from './plan/program.ts';
 export { equal } from './values/equality.ts';
 export { formatValue } from './values/format-value.ts';
 export { atoi, formatDouble } from './values/go-numbers.ts';

@@ -3,7 +3,8 @@
  * tracing. Parts that an evaluation does not need are not evaluated here either.
  */
 import { AST_VERSION } from '../plan/code.ts';
-import { type ProgramOptions, planProgram } from '../plan/program.ts';
+import type { ProgramOptions } from '../plan/planner.ts';
+import { planProgram } from '../plan/program.ts';
 import { mapEntries } from '../values/maps.ts';
 import { isMap, Optional, type Result, type Value } from '../values/values.ts';
 import type { Body, Outline } from './outline.ts';

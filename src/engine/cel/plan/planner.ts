@@ -36,12 +36,14 @@ import { type Planned, run, stepOf } from './planned.ts';
 import { isKey } from './qualify.ts';
 import { orElse, UNARY } from './standard-functions.ts';
 
-export interface PlanOptions {
+export interface ProgramOptions {
   /** The names of the variables, in the order of their values in an evaluation. */
   readonly slots: readonly string[];
   readonly functions: FunctionTable;
   readonly structs: Structs;
+  /** The rules of a newer cel-go than 0.26. */
   readonly dialect?: Dialect;
+  /** Absent when the host has no such data, or holds it as plain lists and maps. */
   readonly isTyped?: IsTyped;
   /**
    * Whether to compile constant patterns now, so that a faulty one is an error of the program. Otherwise each is
@@ -61,7 +63,7 @@ export interface PlannedCode {
 }
 
 /** Plans stored code. Throws a `PlanError` for code that cannot become a program. */
-export function planCode(code: unknown, options: PlanOptions): PlannedCode {
+export function planCode(code: unknown, options: ProgramOptions): PlannedCode {
   if (!Array.isArray(code) || code.length !== 2)
     throw new PlanError('expression code is not a pair of version and tree');
   const [version, root]: readonly Code[] = code as readonly Code[];
@@ -89,13 +91,13 @@ const FOLDED: ReadonlySet<string> = new Set('int uint double bool string bytes t
 class Planner {
   locals = 0;
   nodes = 0;
-  readonly #options: PlanOptions;
+  readonly #options: ProgramOptions;
   readonly #dialect: Dialect;
   readonly #builtin: BuiltinOptions;
   readonly #scope: Local[] = [];
   #depth = 0;
 
-  constructor(options: PlanOptions) {
+  constructor(options: ProgramOptions) {
     this.#options = options;
     this.#dialect = options.dialect ?? {};
     const { isTyped, verify = false } = options;

@@ -1,13 +1,10 @@
 /** Programs: planned expressions that can be evaluated any number of times. */
 import { Work } from '#engine/values';
-import type { Dialect } from '../dialect.ts';
 import { Interrupt } from '../values/interrupt.ts';
 import { CelError, type Result, type Value } from '../values/values.ts';
-import type { Structs } from './aggregate-literals.ts';
-import type { FunctionTable } from './calls.ts';
 import { PlanError } from './code.ts';
 import type { Frame, IsTyped } from './frame.ts';
-import { planCode } from './planner.ts';
+import { type ProgramOptions, planCode } from './planner.ts';
 
 export interface Evaluation {
   readonly value: Result;
@@ -25,19 +22,6 @@ export interface Program {
    * of a review; by default each one has its own. Throws `OutOfWork`; no expression can catch it.
    */
   evaluate(slots: readonly (Value | undefined)[], limit: number, work?: Work): Evaluation;
-}
-
-export interface ProgramOptions {
-  /** The names of the variables. */
-  readonly slots: readonly string[];
-  readonly functions: FunctionTable;
-  readonly structs: Structs;
-  /** The rules of a newer cel-go than 0.26. */
-  readonly dialect?: Dialect;
-  /** Absent when the host has no such data, or holds it as plain lists and maps. */
-  readonly isTyped?: IsTyped;
-  /** Whether to compile constant patterns now, so that a faulty one is an error of the program. */
-  readonly verify?: boolean;
 }
 
 /** Plans stored code. `error` is the reason when that is not possible: another form, or unknown names. */
