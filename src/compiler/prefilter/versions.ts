@@ -2,6 +2,8 @@
  * A resource can be served in several API versions. The API server converts an object once for each webhook, and once for each native
  * policy. A filter is exact only if both get the same version.
  */
+
+import { servedResources } from '#compiler/compile';
 import { parse, partsOf } from '#engine/cel';
 import { BUILTIN_RESOURCES, type NamedRule, splitResource } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';
@@ -62,10 +64,7 @@ export function versionObstacle(
       }),
     );
   const sentVersions = ({ apiGroups, apiVersions, resources }: Rule): readonly string[] =>
-    [
-      ...BUILTIN_RESOURCES,
-      ...customResources.flatMap((row) => row.versions.map(({ name }) => ({ ...row, version: name }))),
-    ]
+    servedResources(customResources)
       .filter(
         ({ group, resource }) =>
           apiGroups.includes(group) && resources.some((one) => splitResource(one).resource === resource),

@@ -50,6 +50,7 @@ export function matchedKinds(match: MatchResources | undefined, served: readonly
   return { kinds: [...kinds.values()], complete };
 }
 
-function includes(list: readonly string[], value: string): boolean {
+/** Whether a list of a rule has a value, or `*`. */
+export function includes(list: readonly string[], value: string): boolean {
   return list.includes('*') || list.includes(value);
 }

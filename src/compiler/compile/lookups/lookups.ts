@@ -1,9 +1,10 @@
 /** What a policy looks up. The rights of the function, and the content of snapshots, follow from this. */
 import { constantString, type Expr, parse } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
-import { apiVersionOf, BUILTIN_RESOURCES, dns1123Label, fieldText, nearest } from '#engine/kubernetes';
+import { apiVersionOf, dns1123Label, fieldText, nearest } from '#engine/kubernetes';
 import { type CompiledCustomResource, type CompiledLookup, parseFieldPath } from '#engine/policy';
 import { expressionsOf } from '../expressions/written-expressions.ts';
+import { servedResources } from '../kinds/mutated-kinds.ts';
 import type { ObjectTypes } from '../kinds/object-types.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 import { type Call, FieldsRead } from './fields-read.ts';
@@ -65,10 +66,7 @@ function targetOf(
     };
   if (apiVersion === 'v1' && resource === 'secrets')
     return { message: 'Secrets cannot be looked up', help: 'bind one as a param, see docs/guides/facts.md' };
-  const served = [
-    ...BUILTIN_RESOURCES,
-    ...customResources.flatMap((one) => one.versions.map(({ name: version }) => ({ ...one, version }))),
-  ].filter((one) => apiVersionOf(one) === apiVersion);
+  const served = servedResources(customResources).filter((row) => apiVersionOf(row) === apiVersion);
   const row = served.find((one) => one.resource === resource);
   if (!row) {
     const near = nearest(

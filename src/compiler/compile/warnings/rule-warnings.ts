@@ -12,7 +12,7 @@ import {
   nearest,
   splitResource,
 } from '#engine/kubernetes';
-import { BUILTIN_GROUPS } from '../kinds/matched-kinds.ts';
+import { BUILTIN_GROUPS, includes } from '../kinds/matched-kinds.ts';
 import type { Served } from '../kinds/mutated-kinds.ts';
 import type { PolicyDocument } from '../policy-document.ts';
 
@@ -205,8 +205,4 @@ function contains(by: NamedRule, rule: NamedRule): boolean {
     all(by.apiVersions, rule.apiVersions) &&
     (rule.resources ?? []).every((entry) => by.resources?.includes(entry) || by.resources?.includes('*/*'))
   );
-}
-
-function includes(list: readonly string[], value: string): boolean {
-  return list.includes('*') || list.includes(value);
 }
