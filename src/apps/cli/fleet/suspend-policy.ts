@@ -1,7 +1,7 @@
 /** `postern suspend --policy`: stops one policy from blocking, through the store. */
 import { type ExitCode, type Io, oneLine, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { parseSelectorText, selectorMatches } from '#engine/kubernetes';
+import { selectorMatches } from '#engine/kubernetes';
 import {
   existingCluster,
   type Fleet,
@@ -16,6 +16,7 @@ import {
 import type { Arguments, Flag } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { readUsableProject } from '../project-flag.ts';
+import { selectorOf } from '../selector-flag.ts';
 
 export const POLICY_FLAGS = {
   policy: { value: 'name', once: true, help: 'only this policy: a validation then warns, and a mutation is skipped' },
@@ -79,9 +80,7 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
     return { clusters: new Map(named), unreadable: new Map() };
   }
 
-  const selector = args.given('all') ? undefined : parseSelectorText(args.text('selector') ?? '');
-  if (selector && 'error' in selector) throw new InputError(`--selector: ${selector.error}`);
-
+  const selector = selectorOf(args);
   const { clusters, unreadable } = await readClusters(store);
   const selected = [...clusters].filter(
     ([name, cluster]) => !selector || selectorMatches(selector, labelsOf(project, name, cluster)),

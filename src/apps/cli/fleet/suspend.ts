@@ -1,7 +1,7 @@
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import { kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { parseSelectorText, selectorMatches } from '#engine/kubernetes';
+import { selectorMatches } from '#engine/kubernetes';
 import {
   declaredIn,
   otherOwnerWarning,
@@ -13,6 +13,7 @@ import {
 import { deliveryTo, hasAccess, type Project, type SyncDelivery } from '#fleet/project';
 import { type Arguments, didYouMean } from '../arguments.ts';
 import { PROJECT_FLAG, readUsableProject } from '../project-flag.ts';
+import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { isForOnePolicy, POLICY_FLAGS, suspendOnePolicy } from './suspend-policy.ts';
 
@@ -124,8 +125,7 @@ function chosen({ clusters }: Project, args: Arguments<'all' | 'selector' | 'con
     throw new InputError('give names of clusters, or --selector, or --all');
   if (args.given('context') && args.paths.length !== 1) throw new InputError('--context needs the name of one cluster');
   if (args.paths.length > 0) return args.paths;
-  const selector = args.given('all') ? undefined : parseSelectorText(args.text('selector') ?? '');
-  if (selector && 'error' in selector) throw new InputError(`--selector: ${selector.error}`);
+  const selector = selectorOf(args);
   const names = Object.entries(clusters).flatMap(([name, { labels = {} }]) =>
     !selector || selectorMatches(selector, labels) ? [name] : [],
   );
