@@ -18,6 +18,7 @@ import {
   same,
   select,
   TRUE,
+  unnamed,
 } from './expr.ts';
 import { and, choose, compare, not, or, substitute, termsOf } from './logic.ts';
 import { every, flattened, loop, some } from './loops.ts';
@@ -51,10 +52,6 @@ function isListing({ kind, name, args }: Expr): boolean {
 
 export function hasListing(expr: Expr): boolean {
   return isListing(expr) || expr.args.some(hasListing);
-}
-
-function unnamed(expr: Expr): Expr {
-  return expr.kind === 'named' ? unnamed(arg(expr, 0)) : expr;
 }
 
 /** `lists`: what each variable of the loops around it runs over. */

@@ -67,6 +67,10 @@ export function itemsOf(expr: Expr): readonly Expr[] | undefined {
   return expr.kind === 'list' ? expr.args : undefined;
 }
 
+export function unnamed(expr: Expr): Expr {
+  return expr.kind === 'named' ? unnamed(arg(expr, 0)) : expr;
+}
+
 /** The value of a string literal. */
 export function constant({ value }: Expr): string | undefined {
   return typeof value === 'string' ? value : undefined;

@@ -4,7 +4,7 @@ import { apiVersionOf, BUILTIN_RESOURCES, parseApiVersion } from '#engine/kubern
 import { objectAt, objectsAt, order, stringAt } from '#engine/values';
 import { documentsOf, type Inventory as Given } from '../entry.ts';
 import { type Note, refuse } from '../input.ts';
-import { call, literal, local, named, select, typed } from '../ir/expr.ts';
+import { call, literal, local, named, select, typed, unnamed } from '../ir/expr.ts';
 import { and, compare, concat } from '../ir/logic.ts';
 import { loop } from '../ir/loops.ts';
 import { type Expr, listType, required, STRING, structType, type Type } from '../ir/types.ts';
@@ -24,7 +24,7 @@ import {
   provided,
   when,
 } from './flow/flow.ts';
-import { isOpen, unnamed } from './flow/measure.ts';
+import { isOpen } from './flow/measure.ts';
 import { exists } from './flow/tidy.ts';
 import { asKind } from './values/access.ts';
 import { equal } from './values/equality.ts';

@@ -1,10 +1,9 @@
 /** A look-up of the request's own Namespace becomes `namespaceObject`, which the API server has too. */
 
-import { arg, constant, isOperator, TRUE, typed } from '../ir/expr.ts';
+import { arg, constant, isOperator, TRUE, typed, unnamed } from '../ir/expr.ts';
 import { not, rebuild } from '../ir/logic.ts';
 import type { Expr } from '../ir/types.ts';
 import { NAMESPACE_OBJECT } from '../request.ts';
-import { unnamed } from './flow/measure.ts';
 
 /** `namespaceObject` lacks some fields of the stored object, such as `kind` and `ownerReferences`. */
 const READABLE = ['name', 'labels', 'annotations'];

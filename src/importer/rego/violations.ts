@@ -2,7 +2,7 @@
 
 import { refuse } from '../input.ts';
 import { hasListing } from '../ir/by-value.ts';
-import { arg, call, constant, literal, method, named, same, TRUE } from '../ir/expr.ts';
+import { arg, call, constant, literal, method, named, same, TRUE, unnamed } from '../ir/expr.ts';
 import { and, compare, not, sizeOf } from '../ir/logic.ts';
 import { assuming } from '../ir/simplify.ts';
 import { type Expr, STRING } from '../ir/types.ts';
@@ -11,7 +11,7 @@ import { limitedCall } from './builtins/letter-case.ts';
 import { isApproximate, withConstants } from './builtins/text.ts';
 import { collected, mappedOver, matching, valueIn } from './flow/collect.ts';
 import { all, type Binder, bind, branchesOf, celName, type Flow, one, when } from './flow/flow.ts';
-import { unnamed, weightOf } from './flow/measure.ts';
+import { weightOf } from './flow/measure.ts';
 import { withSharedBodies } from './flow/share.ts';
 import { exists, tidy } from './flow/tidy.ts';
 import { asKind, member } from './values/access.ts';

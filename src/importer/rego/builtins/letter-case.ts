@@ -16,10 +16,11 @@ import {
   method,
   select,
   typed,
+  unnamed,
 } from '../../ir/expr.ts';
 import { not } from '../../ir/logic.ts';
 import { BOOL, type Expr, STRING } from '../../ir/types.ts';
-import { unnamed, usesOf } from '../flow/measure.ts';
+import { usesOf } from '../flow/measure.ts';
 import { CASE_CHANGES } from '../values/equality.ts';
 import { type Builtin, type Builtins, onKinds } from './builtin.ts';
 

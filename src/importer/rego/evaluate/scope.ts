@@ -1,9 +1,9 @@
 /** What the evaluation of terms, bodies and rules shares. They call each other through `Evaluator`. */
 
 import type { Note } from '../../input.ts';
-import { isOperator, local, named } from '../../ir/expr.ts';
+import { isOperator, local, named, unnamed } from '../../ir/expr.ts';
 import { binder, celName, type Flow, one, type Precision } from '../flow/flow.ts';
-import { isOpen, rootOf, unnamed, weightOf } from '../flow/measure.ts';
+import { isOpen, rootOf, weightOf } from '../flow/measure.ts';
 import type { Inventory } from '../inventory.ts';
 import type { Body, RegoLine, Term } from '../syntax/ast.ts';
 import { COMPARED, isWildcard, writtenName } from '../syntax/resolve.ts';

@@ -39,10 +39,6 @@ export const extentOf: (expr: Expr) => number = remembered((expr) =>
   expr.args.reduce((sum, part) => sum + extentOf(part), 1),
 );
 
-export function unnamed(expr: Expr): Expr {
-  return expr.kind === 'named' ? unnamed(arg(expr, 0)) : expr;
-}
-
 /** What a chain of fields and indexes begins with: `object` for `object.spec.containers[0]`. */
 export function rootOf(expr: Expr): Expr {
   return ['select', 'optional', 'named'].includes(expr.kind) ? rootOf(arg(expr, 0)) : expr;

@@ -14,6 +14,7 @@ import {
   same,
   select,
   TRUE,
+  unnamed,
 } from '../../ir/expr.ts';
 import { and, isIn, or, sizeOf, termsOf } from '../../ir/logic.ts';
 import { loop } from '../../ir/loops.ts';
@@ -35,7 +36,7 @@ import {
   when,
   withValue,
 } from './flow.ts';
-import { rootOf, unnamed, usesOf, weightOf } from './measure.ts';
+import { rootOf, usesOf, weightOf } from './measure.ts';
 import { rerolled } from './reroll.ts';
 import { withSharedBodies, withSharedSources } from './share.ts';
 

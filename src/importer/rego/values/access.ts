@@ -1,7 +1,7 @@
 /** `value[key]`: it indexes an array, reads an object or tests a set. Where the type does not say which, the request does. */
 
 import { refuse } from '../../input.ts';
-import { arg, call, constant, local, node, same, select, TRUE, typed } from '../../ir/expr.ts';
+import { arg, call, constant, local, node, same, select, TRUE, typed, unnamed } from '../../ir/expr.ts';
 import { and, compare, not, or, sizeOf } from '../../ir/logic.ts';
 import { keysOf } from '../../ir/loops.ts';
 import { BOOL, DYN, type Expr, INTEGER, listType, STRING } from '../../ir/types.ts';
@@ -22,7 +22,7 @@ import {
   provided,
   when,
 } from '../flow/flow.ts';
-import { rootOf, unnamed } from '../flow/measure.ts';
+import { rootOf } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { equal } from './equality.ts';
 import { candidatesOf, membersAsList, sorted, toCel } from './materialize.ts';

@@ -1,12 +1,11 @@
 /** Truth, equality and order of values. Unlike CEL, Rego compares values of any two types. */
 
 import { refuse } from '../../input.ts';
-import { arg, constant, FALSE, isOperator, literal, TRUE } from '../../ir/expr.ts';
+import { arg, constant, FALSE, isOperator, literal, TRUE, unnamed } from '../../ir/expr.ts';
 import { and, choose, compare, holdsFor, not, or } from '../../ir/logic.ts';
 import type { Expr } from '../../ir/types.ts';
 import { isOneOf } from '../../request.ts';
 import { bind, one, when } from '../flow/flow.ts';
-import { unnamed } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { toCel } from './materialize.ts';
 import { aligned, hasKind, KINDS, kindsOf, narrowed } from './types.ts';

@@ -15,6 +15,7 @@ import {
   select,
   TRUE,
   typed,
+  unnamed,
 } from '../../ir/expr.ts';
 import { and, compare, not, or, substitute, termsOf } from '../../ir/logic.ts';
 import { assuming } from '../../ir/simplify.ts';
@@ -34,7 +35,7 @@ import {
   one,
   when,
 } from '../flow/flow.ts';
-import { isOpen, unnamed, usesOf, weightOf } from '../flow/measure.ts';
+import { isOpen, usesOf, weightOf } from '../flow/measure.ts';
 import { exists } from '../flow/tidy.ts';
 import { isPlain, toCel } from './materialize.ts';
 import { asDouble } from './numbers.ts';
