@@ -22,7 +22,6 @@ import {
   collectParams,
   type EvaluatedCode,
   factsReader,
-  type LoadOptions,
   labelReader,
   languageOf,
   loadPolicies,
@@ -65,12 +64,9 @@ export interface Application {
 }
 
 /** Loads policies to explain them. `error` says why they cannot run. */
-export function createExplainer(
-  compiled: CompiledPolicies,
-  options: Omit<LoadOptions, 'observe'> = {},
-): Explainer | { readonly error: string } {
+export function createExplainer(compiled: CompiledPolicies): Explainer | { readonly error: string } {
   let evaluated: EvaluatedCode[] = [];
-  const set = loadPolicies(compiled, { ...options, observe: (one) => void evaluated.push(one) });
+  const set = loadPolicies(compiled, { observe: (one) => void evaluated.push(one) });
   if ('error' in set) return set;
   const language = { ...languageOf(set.rules), slots: NAMES };
   const expressions = [...compiled.validating, ...compiled.mutating]

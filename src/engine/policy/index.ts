@@ -17,7 +17,7 @@ export type {
   Help,
   PolicyClass,
 } from './compiled/format.ts';
-export { type EvaluatedCode, type LoadOptions, languageOf, loadPolicies } from './compiled/load-policies.ts';
+export { type EvaluatedCode, languageOf, loadPolicies } from './compiled/load-policies.ts';
 export type { PolicySet } from './compiled/policy-set.ts';
 export { withDataOf } from './compiled/policy-set.ts';
 export {

@@ -1,7 +1,7 @@
 /** What an editor shows inside of expressions: the type at a place, and what can be written there. */
 import { type CelType, check, type Env, parse, partsOf, types, typeText } from '#engine/cel';
 import type { Source } from '#engine/diagnostics';
-import { DEFAULT_VERSION, type ExactVersion, type FieldPath, fieldText, linkNative } from '#engine/kubernetes';
+import { DEFAULT_VERSION, type FieldPath, fieldText, linkNative } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { customResource, isDefinition } from '../kinds/custom-resources.ts';
 import { matchedKinds } from '../kinds/matched-kinds.ts';
@@ -51,9 +51,9 @@ interface Spot {
 }
 
 /** Give all documents of a folder together: definitions of custom resources say what fields objects have. */
-export function assistFor(documents: readonly PolicyDocument[], kubernetes: ExactVersion = DEFAULT_VERSION): Assist {
+export function assistFor(documents: readonly PolicyDocument[]): Assist {
   const definitions = documents.filter(isDefinition);
-  const objects = objectTypes(linkNative(builtinNative(kubernetes)), definitions);
+  const objects = objectTypes(linkNative(builtinNative(DEFAULT_VERSION)), definitions);
   const served = servedResources(definitions.flatMap((one) => customResource(one) ?? []));
 
   const spotAt = (file: string, offset: number): Spot | undefined => {
@@ -67,7 +67,7 @@ export function assistFor(documents: readonly PolicyDocument[], kubernetes: Exac
         paramKind && objects.typeOf({ apiVersion: paramKind.apiVersion ?? '', kind: paramKind.kind ?? '' });
       const variables: VariableDeclaration[] = [];
       for (const written of expressionsOf(document)) {
-        const env = typedEnvironment(written, { object, params, kubernetes }, variables, objects);
+        const env = typedEnvironment(written, { object, params, kubernetes: DEFAULT_VERSION }, variables, objects);
         const text = document.text(written.path);
         const at = text && offsetIn(text, offset);
         if (text && at !== undefined) return { text, at, env, variables, policy: document.name, path: written.path };
