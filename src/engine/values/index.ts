@@ -25,7 +25,7 @@ export {
   valueAt,
 } from './json.ts';
 export { countJson, JsonError, parseJson, stringifyJson, withBareNumbers } from './json-text.ts';
-export { memo, memoFor } from './memo.ts';
+export { memo, memoFor, orNew } from './memo.ts';
 export { checkNesting, isNestedWithin, MAX_NESTING } from './nesting.ts';
 export {
   Boxed,

@@ -28,3 +28,12 @@ export function memoFor<T>(size = 64): (owner: object, key: string, make: () => 
     return cache(key, make);
   };
 }
+
+/** The value of a key. If the map has none, it gets a new one. */
+export function orNew<T>(map: Map<string, T>, key: string, make: () => T): T {
+  const known = map.get(key);
+  if (known !== undefined) return known;
+  const made = make();
+  map.set(key, made);
+  return made;
+}

@@ -1,5 +1,5 @@
 /** Sums up the audits of clusters: the standing violations, which are those of objects that exist. */
-import { groupsOf, order } from '#engine/values';
+import { groupsOf, order, orNew } from '#engine/values';
 import type { Audit, AuditFinding, AuditState, ClusterAudit, Gap } from '#fleet/operations';
 import { type ImpactRow, impactRows } from './impact.ts';
 
@@ -96,8 +96,8 @@ export function standingOf(all: readonly Selected[], infos: ReadonlyMap<string, 
     // One pass without allocations: a fleet has hundreds of thousands.
     for (const { namespace, policy, check, result } of findings) {
       results[result]++;
-      entryOf(owners, ownerOf(namespace), noResults)[result]++;
-      entryOf(entryOf(checks, policy, noChecks), check, noResults)[result]++;
+      orNew(owners, ownerOf(namespace), noResults)[result]++;
+      orNew(orNew(checks, policy, noChecks), check, noResults)[result]++;
     }
     return { ...head, time: audit.time, revision: audit.revision, objects: audit.objects, gaps: audit.gaps, results };
   });
@@ -135,7 +135,7 @@ export function standingRows(all: readonly Selected[]): readonly StandingRow[] {
       const { namespace, name, kind, policy, check, result, message } = finding;
       const owner = ownerOf(namespace);
       const key = [namespace, name, kind, policy, check, result, owner, message].join('\0');
-      entryOf(rows, key, () => ({ ...finding, owner, clusters: [] })).clusters.push(cluster);
+      orNew(rows, key, () => ({ ...finding, owner, clusters: [] })).clusters.push(cluster);
     }
   }
   return [...rows].sort(([a], [b]) => order(a, b)).map(([, row]) => row);
@@ -152,14 +152,6 @@ function noResults(): Results {
 
 function noChecks(): Map<string, Results> {
   return new Map();
-}
-
-function entryOf<Value>(map: Map<string, Value>, key: string, create: () => Value): Value {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = create();
-  map.set(key, made);
-  return made;
 }
 
 function summed(counts: readonly ResultCount[]): readonly ResultCount[] {

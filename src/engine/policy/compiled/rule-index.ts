@@ -3,7 +3,7 @@
  * resource. The policies that it finds must still be matched completely.
  */
 import { type GroupVersionResource, type MatchResources, splitResource } from '#engine/kubernetes';
-import { once } from '#engine/values';
+import { once, orNew } from '#engine/values';
 
 export interface RuleIndex<Loaded> {
   /** The policies that can match, in order. `resources` are the names of the request's resource. */
@@ -85,12 +85,4 @@ function add(index: Buckets, operation: string, group: string, resource: string,
   const names = orNew(groups, group, () => new Map<string, number[]>());
   const positions = orNew(names, resource, () => []);
   if (positions.at(-1) !== position) positions.push(position);
-}
-
-function orNew<T>(map: Map<string, T>, key: string, make: () => T): T {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
 }
