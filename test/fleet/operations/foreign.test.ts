@@ -117,6 +117,14 @@ it.each([
   expect([failure, said]).toEqual([undefined, named ? [named, named] : []]);
 });
 
+it('the command that deletes an original names the context', async () => {
+  prod.put(...policy('maps'));
+  const { diagnostics } = await sync([MAPS]);
+  const { findings } = (await diagnose(world.fleet(), 'prod')).clusters[0];
+  const commands = [...diagnostics, ...findings].flatMap(({ message }) => /`kubectl .*?`/.exec(message) ?? []);
+  expect(commands).toEqual(Array(2).fill('`kubectl --context prod delete validatingadmissionpolicy maps`'));
+});
+
 const IN_SYSTEM = {
   matchResources: { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } } },
 };

@@ -232,7 +232,9 @@ describe('it says what it cannot reach:', () => {
   it('a native copy and the prefilter', async () => {
     const { suspend } = await night([denying('guard', NATIVE), denying('strict', NATIVE)], { prefilter: true });
     expect((await suspend()).warnings).toEqual([
-      expect.stringMatching(/^in prod, its native copy.*`kubectl delete validatingadmissionpolicybinding strict`/),
+      expect.stringMatching(
+        /^in prod, its native copy.*`kubectl --context prod delete validatingadmissionpolicybinding strict`/,
+      ),
       expect.stringMatching(/^in prod, the prefilter.*outage/),
     ]);
   });

@@ -103,12 +103,13 @@ function summarized(findings: readonly Finding[]): readonly Finding[] {
 async function clusterChecks(
   fleet: Fleet,
   name: string,
-  context: string | undefined,
+  givenContext: string | undefined,
   functionFailure: string | undefined,
 ): Promise<readonly Check[]> {
   const cluster = await existingCluster(fleet.store, name);
   const { channel } = await existingChannel(fleet.store, cluster.channel);
-  const client = fleet.cluster(context ?? contextOf(fleet.project, name, cluster));
+  const context = givenContext ?? contextOf(fleet.project, name, cluster);
+  const client = fleet.cluster(context);
   const state = await readState(fleet, { name, cluster, channel, client, functionOutage: functionFailure });
   const { reported, copy, version: reportedVersion } = state.observed;
   const version = async (): Promise<string> => {
@@ -146,14 +147,14 @@ async function clusterChecks(
       ...conditions,
       ...(reported.isSilent
         ? []
-        : await originalChecks(fleet, { reported: state.observed.foreign }, name, cluster, channel)),
+        : await originalChecks(fleet, { reported: state.observed.foreign, context }, name, cluster, channel)),
       ...reportedSenderChecks(state),
       ...roots,
     ];
   return [
     ['cluster', version],
     ...conditions,
-    ...(await originalChecks(fleet, { client }, name, cluster, channel)),
+    ...(await originalChecks(fleet, { client, context }, name, cluster, channel)),
     ...senderChecks(state, client),
     ...(await lookupChecks(cluster, client)),
     ...registryChecks(attestors, client),

@@ -20,8 +20,11 @@ export interface Originals {
   readonly unchecked: readonly string[];
 }
 
-/** The cluster itself, or what its sender has reported. */
-export type OriginalSource = { readonly client: ClusterReader } | { readonly reported: ForeignPolicies | undefined };
+/** The cluster itself, or what its sender has reported. The printed commands name the `context`. */
+export type OriginalSource = { readonly context: string } & (
+  | { readonly client: ClusterReader }
+  | { readonly reported: ForeignPolicies | undefined }
+);
 
 const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmissionPolicy' };
 
@@ -57,7 +60,7 @@ export async function findOriginals(
       if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
       else
         found.push(
-          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${imported.name}: ${howToDelete(kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
+          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${imported.name}: ${howToDelete(source.context, kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
         );
     }
   }
@@ -66,12 +69,13 @@ export async function findOriginals(
 
 /** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
 function howToDelete(
+  context: string,
   kind: string,
   { name, hasWildcard }: ForeignPolicy,
   excluded: readonly string[],
   isSkippedInOutage: boolean,
 ): string {
-  const command = shellCommand(['kubectl', 'delete', kind.toLowerCase(), name]);
+  const command = shellCommand(['kubectl', '--context', context, 'delete', kind.toLowerCase(), name]);
   const gaps = [
     ...(excluded.length > 0 ? [`in ${someOf(excluded, 'namespaces')}`] : []),
     ...(hasWildcard

@@ -209,7 +209,8 @@ async function planExport(
 
   const target = renderTarget(input);
   const { foreign: reported } = known.observed;
-  const { found = [], needed = [] } = reported ? await findOriginals({ reported }, fleet.archive, target.served) : {};
+  const source = { reported, context: target.connection.context };
+  const { found = [], needed = [] } = reported ? await findOriginals(source, fleet.archive, target.served) : {};
   const originals = [...found.map((text) => `once its files are applied, ${text}`), ...needed];
 
   return planOf(input, target, { document: before, ...known.given.lastRendered, exported }, [
@@ -267,7 +268,8 @@ async function adviceFor(
   const warning = (code: string, message: string): Diagnostic => ({ severity: 'warning', code, message });
   const unserved = await unservedLookups(client, providedScope(document.routings ?? [], connection.secretParams));
   const isByHand = request.delivery.kind === 'by-hand';
-  const { found = [], needed = [] } = isByHand ? {} : await findOriginals({ client }, fleet.archive, served);
+  const source = { client, context: connection.context };
+  const { found = [], needed = [] } = isByHand ? {} : await findOriginals(source, fleet.archive, served);
   const originals = [...found.map((text) => (isDryRun ? `after this sync, ${text}` : text)), ...needed];
   return [
     ...unserved.map((message) => warning('unserved-look-up', message)),

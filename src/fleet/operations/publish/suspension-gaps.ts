@@ -6,7 +6,7 @@ import { viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
 import { type Cluster, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
-import { connectionOf } from '../documents/connection.ts';
+import { connectionOf, contextOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
@@ -59,7 +59,8 @@ async function nativeCopyGap(
     .map((binding) => stringAt(binding, 'metadata', 'name'));
   if (bindings.length === 0) return undefined;
 
-  const command = shellCommand(['kubectl', 'delete', 'validatingadmissionpolicybinding', ...bindings]);
+  const kubectl = ['kubectl', '--context', contextOf(fleet.project, name, cluster)];
+  const command = shellCommand([...kubectl, 'delete', 'validatingadmissionpolicybinding', ...bindings]);
   return `its native copy still denies. \`${command}\` stops that, until a sync, Flux or Argo CD restores it`;
 }
 
