@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { fleetStatus, policyMatrix, readCluster, resumePolicy, suspendPolicy } from '#fleet/operations';
 import { stateText } from '#fleet/report/status-words.ts';
-import { clusterKey, probeKey, StoreError } from '#runtime/bundle';
+import { bundleKey, clusterKey, probeKey, StoreError } from '#runtime/bundle';
 import { mutation, NATIVE, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
 import { createWorld } from './world.ts';
@@ -165,6 +165,16 @@ it('reaches a canary', async () => {
 
   await suspend();
   expect(await verdict()).toBe('admitted');
+});
+
+it('reaches a function whose bundle the store has lost', async () => {
+  const { world, suspend, resume, verdict } = await night();
+  expect(await verdict()).toBe('denied');
+  world.lost.add(bundleKey((await readCluster(world.store, 'prod')).routings.at(-1).digest));
+
+  expect((await suspend()).warnings).toEqual([expect.stringContaining('the name of the policy is not checked')]);
+  expect([await verdict(), await verdict('guard')]).toEqual(['admitted', 'denied']);
+  expect((await resume('guard')).clusters).toEqual([]);
 });
 
 it('a function does not go back to the signed document of a suspension that was ended', async () => {

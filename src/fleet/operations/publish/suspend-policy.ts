@@ -16,6 +16,8 @@ import { presentPins } from '../rollout/pins.ts';
 import { SUSPENSION_FORMAT, suspensionGaps } from './suspension-gaps.ts';
 
 type Clusters = ReadonlyMap<string, Cluster>;
+/** `undefined` stands for one that the store has lost. */
+type Bundles = readonly (CompiledPolicies | undefined)[];
 
 export interface SuspensionResult {
   readonly policy: string;
@@ -39,7 +41,7 @@ export async function suspendPolicy(
 ): Promise<SuspensionResult> {
   requireSigner(fleet);
   const bundles = await bundlesOf(fleet, clusters);
-  requirePolicy(bundles, policy);
+  const nameWarnings = checkPolicyName(bundles, policy);
   const functionWarnings = await checkFunction(fleet);
 
   const { author } = await fleet.origin();
@@ -50,8 +52,9 @@ export async function suspendPolicy(
     suspension,
   ]);
 
-  const isMutation = bundles.some(({ mutating }) => mutating.some(({ name }) => name === policy));
+  const isMutation = bundles.some((bundle) => bundle?.mutating.some(({ name }) => name === policy));
   const warnings = [
+    ...nameWarnings,
     ...functionWarnings,
     ...(isMutation ? ['objects no longer get its patch, so a validation that relies on that can deny them'] : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
@@ -67,7 +70,7 @@ export async function resumePolicy(fleet: Fleet, clusters: Clusters, policy: str
   const suspendedIn = [...clusters]
     .filter(([, { suspensions }]) => suspensions?.some((suspension) => mayHold(suspension, policy, now)))
     .map(([name]) => name);
-  if (suspendedIn.length === 0) requirePolicy(await bundlesOf(fleet, clusters), policy);
+  if (suspendedIn.length === 0) checkPolicyName(await bundlesOf(fleet, clusters), policy);
 
   const results = await changeEach(fleet, suspendedIn, (stored) => ended(stored, policy, now));
   return { policy, clusters: results, warnings: [] };
@@ -111,7 +114,7 @@ function changeEach(
 }
 
 /** All that the clusters run or are about to: a pending cluster has an older bundle than its channel. */
-async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise<readonly CompiledPolicies[]> {
+async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise<Bundles> {
   const digests = new Set<string>();
 
   for (const channelName of new Set([...clusters.values()].map(({ channel }) => channel))) {
@@ -124,14 +127,16 @@ async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise
     }
   }
 
-  const bundles = await pMap(digests, (digest) => unlessLost(archive.policies(digest)), IN_PARALLEL);
-  return bundles.filter((bundle) => bundle !== undefined);
+  return pMap(digests, (digest) => unlessLost(archive.policies(digest)), IN_PARALLEL);
 }
 
-function requirePolicy(bundles: readonly CompiledPolicies[], name: string): void {
-  const policies = bundles.flatMap(({ validating, mutating }) => [...validating, ...mutating]);
+/** A lost bundle gets only a warning: a running function still denies with it. Throws `InputError`. */
+function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
+  const policies = bundles.flatMap((bundle) => (bundle ? [...bundle.validating, ...bundle.mutating] : []));
   const names = policies.map((policy) => policy.name);
-  if (names.includes(name)) return;
+  if (names.includes(name)) return [];
+  if (bundles.includes(undefined))
+    return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern verify` says more'];
 
   // A denial names the binding too.
   const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
