@@ -249,6 +249,21 @@ describe('it says what it cannot reach:', () => {
     ]);
   });
 
+  it('a native copy that comes back, in status and in the plan', async () => {
+    const policies = [denying('guard'), denying('strict', NATIVE)];
+    const { world, suspend } = await night(policies);
+    await suspend('guard');
+    await suspend();
+    world.cluster('prod').objects.delete('ValidatingAdmissionPolicyBinding strict');
+
+    const { clusters } = await fleetStatus(world.fleet(), true);
+    expect(clusters.find(({ name }) => name === 'prod').reason).toMatch(/sync`\. .* suspended policy denies again$/);
+    expect((await world.sync(policies, { isDryRun: true })).warnings).toEqual([
+      expect.stringMatching(/^the policy guard .* does not end that$/),
+      expect.stringMatching(/^the policy strict .* does not end that, but .* native copy, which denies$/),
+    ]);
+  });
+
   it.each([
     [8, [expect.stringMatching(/^in prod, the local copy is too old/)]],
     [9, []],

@@ -4,12 +4,14 @@ import { shellCommand } from '#authoring/output';
 import { nativeCopiesOf } from '#compiler/native';
 import { viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
-import { type Cluster, StoreError } from '#runtime/bundle';
+import { type Cluster, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
+import { nativePolicies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
+import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
 
 /** The first store format whose functions obey a suspension. */
 export const SUSPENSION_FORMAT = 9;
@@ -35,6 +37,22 @@ export async function suspensionGaps(
   const gaps = (await pMap(clusters, gapsOf, IN_PARALLEL)).flat();
   return groupsOf(gaps, ({ text }) => text).map(
     (group) => `in ${group.map(({ name }) => name).join(', ')}, ${group[0].text}`,
+  );
+}
+
+/** What a sync does to each suspension that is in effect. Rejects with `StoreError`. */
+export function suspensionWarnings(
+  { store, now }: Fleet,
+  clusters: ReadonlyMap<string, Cluster>,
+): Promise<readonly string[]> {
+  const inEffect = suspensionsIn(clusters).filter((suspension) => isInEffect(suspension, now()));
+
+  return Promise.all(
+    inEffect.map(async (suspension) => {
+      const line = `the policy ${describeSuspension(suspension, now())}. A sync does not end that`;
+      const isNative = (await nativePolicies(store, suspension.clusters)).includes(suspension.policy);
+      return isNative ? `${line}, but keeps or restores its native copy, which denies` : line;
+    }),
   );
 }
 

@@ -3,7 +3,7 @@
 import { oneLine, shellCommand } from '#authoring/output';
 import { referenceText } from '#cluster-client';
 import { PROBE_WEBHOOK } from '#compiler/webhook';
-import { pinFor } from '#runtime/bundle';
+import { isInEffect, pinFor } from '#runtime/bundle';
 import type { ProbeReport } from '#runtime/review';
 import { connectionOf, declaredIn } from '../documents/connection.ts';
 import { CHECK_FILES } from '../hints.ts';
@@ -70,10 +70,17 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
   const declared = declaredIn(project, name);
   if (declared && !isSameLabels(declared.labels, wanted.labels))
     return pending(`it has other labels than postern.yaml: ${fix}, or after a rollback revert them in Git`);
-  if (drift?.native) return pending(`${referenceText(drift.native)} is out of date in the cluster: ${fix}`);
+  if (drift?.native)
+    return pending(`${referenceText(drift.native)} is out of date in the cluster: ${nativeCopyFix(state)}`);
   if (state.outage?.outdated && state.lacksFiles)
     return pending(`its webhooks are of an earlier sync, which matters in an outage: ${fix}`);
   return undefined;
+}
+
+/** Somebody may have deleted the copy on purpose, as `suspend --policy` advises. */
+function nativeCopyFix({ cluster, now, fix }: ClusterState): string {
+  const hasSuspension = cluster.suspensions?.some((suspension) => isInEffect(suspension, now));
+  return hasSuspension ? `${fix}. After that, any native copy of a suspended policy denies again` : fix;
 }
 
 function editText(state: ClusterState, { kind, name, fields, additions }: WebhookEdit): string {

@@ -10,12 +10,12 @@ import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
 import { heldText, holdClusters } from '../publish/older-readers.ts';
+import { suspensionWarnings } from '../publish/suspension-gaps.ts';
 import { KEYS_FORMAT } from '../render/credentials.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { Gains } from '../rollout/gains.ts';
 import { type CommitRecorder, requirePublishedCommit } from '../rollout/published-commit.ts';
 import { reserveWarnings } from '../rollout/reserve.ts';
-import { suspensionLines } from '../rollout/suspensions.ts';
 import { type EndingException, endingExceptions } from '../rollout/time-warnings.ts';
 import { refuseConflicts } from '../rollout/views.ts';
 import { withHeldClusters } from './held-clusters.ts';
@@ -141,7 +141,7 @@ async function fleetWarnings(
   { moves, plans }: Publication,
 ): Promise<readonly string[]> {
   return [
-    ...suspensionLines(stored, fleet.now()).map((line) => `${line}. A sync does not end that`),
+    ...(await suspensionWarnings(fleet, stored)),
     ...moves.flatMap(({ held, intent }) => held.map((reader) => heldText(reader, intent.channel))),
     ...(await newChannels(fleet, moves)),
     ...unmatched(compiled, all),
