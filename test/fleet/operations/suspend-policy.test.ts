@@ -249,6 +249,20 @@ describe('it says what it cannot reach:', () => {
     ]);
   });
 
+  const UNFILTERED = policy('strict', 'namespaceObject != null');
+  it.each([
+    ['a policy that warns', denying('strict', { binding: { validationActions: ['Warn'] } }), {}, []],
+    ['a policy that is not filtered', UNFILTERED, {}, []],
+    ['a mutation', mutation('strict'), {}, []],
+    ['a policy that is not filtered', UNFILTERED, { failClosed: true }, ['the webhooks fail closed']],
+    ['a mutation', mutation('strict'), { failClosed: true }, ['the webhooks fail closed']],
+    ['a filtered policy', denying('strict'), { failClosed: true }, ['can refuse its violators']],
+  ])('an outage, as the prefilter has %s (%#)', async (_, strict, settings, texts) => {
+    const { suspend } = await night([denying('guard'), strict], { prefilter: true, ...settings });
+    const warnings = (await suspend()).warnings.filter((warning) => warning.includes('outage'));
+    expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
+  });
+
   it('a native copy that comes back, in status and in the plan', async () => {
     const policies = [denying('guard'), denying('strict', NATIVE)];
     const { world, suspend } = await night(policies);

@@ -2,6 +2,7 @@
 import pMap from 'p-map';
 import { shellCommand } from '#authoring/output';
 import { nativeCopiesOf } from '#compiler/native';
+import { outageOf } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
 import { type Cluster, isInEffect, StoreError } from '#runtime/bundle';
@@ -26,7 +27,7 @@ export async function suspensionGaps(
     const texts = await Promise.all([
       nativeCopyGap(fleet, name, cluster, policy),
       ownServerGap(fleet, name, cluster),
-      outageGap(name, cluster),
+      outageGap(fleet, name, cluster, policy),
     ]).catch((error: unknown) => {
       if (error instanceof StoreError) return [`it is not known what else can block requests: ${error.message}`];
       throw error;
@@ -97,8 +98,33 @@ async function ownServerGap({ store }: Fleet, name: string, cluster: Cluster): P
   return `${server} is too old for a suspension, and still enforces the policy: upgrade it, or use \`postern rollback\``;
 }
 
-function outageGap(name: string, cluster: Cluster): string | undefined {
-  const { prefilter, failClosed } = connectionOf(name, cluster);
-  if (prefilter) return 'the prefilter still has the policy, so an outage of the function can refuse its violators';
-  return failClosed ? 'the webhooks fail closed, so an outage of the function still refuses requests' : undefined;
+const REFUSES_VIOLATORS = 'the prefilter still has the policy, so an outage of the function can refuse its violators';
+const REFUSES_ALL = 'the webhooks fail closed, so an outage of the function still refuses requests';
+
+async function outageGap(
+  { archive }: Fleet,
+  name: string,
+  cluster: Cluster,
+  policy: string,
+): Promise<string | undefined> {
+  const { prefilter, failClosed, record } = connectionOf(name, cluster);
+  if (!prefilter) return failClosed ? REFUSES_ALL : undefined;
+
+  // Flux or Argo CD may not have applied the newest webhooks yet.
+  const { routings = [] } = cluster;
+  for (const pin of routings.filter((one) => one === routings.at(-1) || one.routing === record.applied)) {
+    const routing = await unlessLost(archive.routing(pin.routing));
+    const compiled = await unlessLost(archive.policies(pin.digest));
+    if (!routing || !compiled) return REFUSES_VIOLATORS;
+
+    const view = viewOf(compiled, pin);
+    const bindings = [...view.validating, ...view.mutating].flatMap((one) =>
+      one.name === policy ? one.bindings.map((binding) => binding.name) : [],
+    );
+    const { refusesAll, refusesViolators, outdated } = outageOf(routing, view, []);
+    const refused = [...refusesViolators, ...(outdated?.stillRefused ?? [])];
+    if (bindings.some((binding) => refusesAll.includes(binding))) return REFUSES_ALL;
+    if (bindings.some((binding) => refused.includes(binding))) return REFUSES_VIOLATORS;
+  }
+  return undefined;
 }
