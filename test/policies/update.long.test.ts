@@ -288,6 +288,20 @@ it.each([
   expect(snapshot()).toEqual(before);
 });
 
+it.each([
+  ['a renamed folder', 'replicas', 'mine', /mine is skipped: an update needs the shipped names/],
+  ['a renamed file', 'replicas/policy.yaml', 'replicas/mine.yaml', /replicas is skipped: an update needs/],
+  ['a deeper folder', 'replicas', 'team/replicas', /replicas is skipped: `postern add --update --to \S+team` updates/],
+])('a copy with %s is named', async (_, from, to, line) => {
+  await run(['add', 'probes', 'replicas', '--to', folder]);
+  mkdirSync(join(folder, 'team'));
+  renameSync(join(folder, from), join(folder, to));
+
+  expect(await update()).toMatchObject({ code: 0, out: expect.stringMatching(line) });
+  expect((await update()).out).not.toContain('probes is skipped');
+  expect((await update('probes')).out).not.toContain('skipped');
+});
+
 it('without Git, an edited copy stays as it was', async () => {
   copy('probes');
   append('probes/policy.yaml', '# Reviewed.\n');

@@ -15,4 +15,4 @@ export {
   standardNamed,
 } from './standards.ts';
 export { addTrustedRoots } from './trusted-root.ts';
-export { copiedPolicies, outdatedPolicies, updatePolicies } from './update.ts';
+export { copiedPolicies, misplacedCopies, outdatedPolicies, updatePolicies } from './update.ts';

@@ -1,10 +1,10 @@
 /** The shipped files that a copy came from. An update needs them to tell the team's edits from changes of a release. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import * as v from 'valibot';
-import { writeWhole } from '#authoring/files';
+import { filesAt, writeWhole } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { changesOf } from './changes.ts';
@@ -43,6 +43,12 @@ export async function shippedOrigin(name: string, io: Io): Promise<Origin> {
 export function writeOrigin(folder: string, { files, changes, conflicts }: Origin): Promise<void> {
   const record = { format: 1, changes, files: Object.fromEntries(files), conflicts };
   return writeWhole(join(folder, RECORD_FILE), `${JSON.stringify(record, null, 2)}\n`);
+}
+
+/** The folders below `to` that have a record. Rejects with `InputError`. */
+export async function recordedFolders(to: string): Promise<readonly string[]> {
+  const ignores = (path: string): boolean => ['.git', 'node_modules'].includes(basename(path));
+  return (await filesAt(to, { names: /^\.origin$/, ignores })).map(dirname);
 }
 
 /** For a new copy of the shipped policy that has the name of the folder. Rejects with `InputError`. */

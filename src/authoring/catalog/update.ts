@@ -4,16 +4,16 @@
  */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { type ManifestFile, type Merged, readManifests, withLineEndsOf, writeWhole } from '#authoring/files';
-import type { Io } from '#authoring/output';
+import { type Io, shellCommand } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { requireShipped } from './add.ts';
 import { changesOf, changesText } from './changes.ts';
 import { declinedFiles, withoutOutdatedConflicts } from './conflicts.ts';
 import { BINDING, DENY_OFF, FILES, type Files, filesOf, normalized, OLD_DENY, POLICY } from './copy-files.ts';
 import { mergeFile, type Outdated, outdatedFiles, type Versions } from './merge-copy.ts';
-import { type Origin, originFinder, shippedOrigin, writeOrigin } from './origin.ts';
+import { type Origin, originFinder, recordedFolders, shippedOrigin, writeOrigin } from './origin.ts';
 import { type ProjectEffects, projectEffects } from './project-effects.ts';
 import { readShippedPolicies } from './shipped.ts';
 
@@ -42,7 +42,26 @@ export async function copiedPolicies(to: string, io: Io): Promise<readonly strin
   return (await readShippedPolicies(io)).map(({ name }) => name).filter((name) => existsSync(join(to, name, POLICY)));
 }
 
-/** Those of them that `updatePolicies` would change. Rejects with `InputError`. */
+/** A line for each copy below `to` that `copiedPolicies` lacks, because it was moved or renamed. Rejects with `InputError`. */
+export async function misplacedCopies(to: string, io: Io): Promise<readonly string[]> {
+  const names = (await readShippedPolicies(io)).map(({ name }) => name);
+  // A folder that cannot be read must not stop the update of the others.
+  const folders = await recordedFolders(to).catch((error: unknown) => {
+    if (error instanceof InputError) return [];
+    throw error;
+  });
+
+  return folders.flatMap((folder) => {
+    if (!names.includes(basename(folder)) || !existsSync(join(folder, POLICY)))
+      return `${folder} is skipped: an update needs the shipped names of the folder and of its ${POLICY}`;
+    if (folder === join(to, basename(folder))) return [];
+
+    const command = shellCommand(['postern', 'add', '--update', '--to', dirname(folder)]);
+    return `${folder} is skipped: \`${command}\` updates it`;
+  });
+}
+
+/** Those of `copiedPolicies` that `updatePolicies` would change. Rejects with `InputError`. */
 export async function outdatedPolicies(to: string, io: Io): Promise<readonly string[]> {
   const copies = await readCopies(await copiedPolicies(to, io), to, io);
   const isOutdated = (copy: Copy): boolean =>

@@ -6,6 +6,7 @@ import {
   addTrustedRoots,
   copiedPolicies,
   enforcePolicies,
+  misplacedCopies,
   policiesFor,
   readShippedPolicies,
   STANDARDS,
@@ -113,6 +114,7 @@ async function enforce(
 
 async function update(named: readonly string[], standard: string | undefined, to: string, io: Io): Promise<ExitCode> {
   const names = [...named, ...(named.length === 0 || standard !== undefined ? await copiedFor(standard, to, io) : [])];
+  if (named.length === 0) for (const line of await misplacedCopies(to, io)) io.out(`${line}\n`);
   if (names.length === 0)
     throw new InputError(`\`${to}\` has no copy to update; --to names the folder that has a folder for each policy`);
 
