@@ -1,7 +1,8 @@
 /** The commands of somebody on call: `suspend --policy`, `history` and `rollback`. */
 import { describe, expect, it } from 'vitest';
+import { writeFiles } from '#apps/cli/connect/write-files.ts';
 import { runMove } from '#apps/cli/fleet/run-move.ts';
-import { fleetStatus, makeMove, readHistory } from '#fleet/operations';
+import { fleetStatus, makeMove, readHistory, rotateToken } from '#fleet/operations';
 import { createWorld } from '../../fleet/operations/world.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { build, exception, NOT_BAD, object, policy, withParam } from '../../support/fixtures/manifests.ts';
@@ -58,6 +59,20 @@ describe('suspend --policy', () => {
     expect(await run('suspend', ...line.split(' '))).toMatchObject({ code: 2, err: expect.stringContaining(text) });
     expect((await send(BAD)).response.allowed).toBe(false);
   });
+});
+
+it.each([
+  [{}, 'failing open'],
+  [{ failClosed: true }, 'failing closed'],
+  [{ prefilter: true }, 'with a prefilter'],
+  [{ prefilter: true, failClosed: true }, 'failing closed'],
+])('`rotate` describes a cluster with %j as %s', async (settings, mode) => {
+  const world = await createWorld({ prod: settings });
+  await world.sync([POLICIES]);
+
+  const io = testIo();
+  await writeFiles(await rotateToken(world.fleet(), 'prod', {}), '-', io);
+  expect(io.errors()).toContain(`of stable, ${mode};`);
 });
 
 describe('history', () => {

@@ -39,9 +39,10 @@ export async function writeFiles(
   const text = `${HEADER}${manifestText(plan.configurations)}`;
   if (out === '-') io.out(text);
   else await write(out ?? `${name}-webhooks.yaml`, text);
-  const mode = connection.failClosed ? 'closed' : 'open';
+  const openMode = connection.prefilter ? 'with a prefilter' : 'failing open';
+  const mode = connection.failClosed ? 'failing closed' : openMode;
   io.err(
-    `then ${name} runs revision ${served.revision} of ${cluster.channel}, failing ${mode}; \`postern doctor ${name}\` proves it\n`,
+    `then ${name} runs revision ${served.revision} of ${cluster.channel}, ${mode}; \`postern doctor ${name}\` proves it\n`,
   );
   return 0;
 }
