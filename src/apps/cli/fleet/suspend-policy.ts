@@ -57,7 +57,10 @@ export async function suspendOnePolicy(args: SuspendArguments, io: Io): Promise<
 /** `durationMs` is `undefined` for --resume. */
 function readRequest(args: SuspendArguments): { readonly policy: string; readonly durationMs: number | undefined } {
   const policy = args.text('policy')?.trim();
-  if (!policy) throw new InputError('give the name of a policy with --policy');
+  if (!policy) {
+    const hint = args.given('resume') ? '; `postern sync` ends the suspension of a whole cluster' : '';
+    throw new InputError(`give the name of a policy with --policy${hint}`);
+  }
   if (args.given('context') || args.given('out'))
     throw new InputError('--policy changes only the store, so it takes neither --context nor --out');
   if (args.given('for') === args.given('resume'))
