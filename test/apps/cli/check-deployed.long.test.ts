@@ -163,6 +163,14 @@ describe.skipIf(tools.includes(undefined))('a repository', { timeout: 60_000 }, 
     expect(await check(files, { mode: 'fail' })).toMatchObject(says(3, 'fails the check:'));
   });
 
+  it.each([
+    ['`lookup`', `{{- if (lookup "v1" "Secret" "a" "b") }}\n${HOST_POD}{{- end }}`, true],
+    ['nothing for the word in a text', '# A lookup of names\n{{ .Values.lookup }}', false],
+  ])('names %s in a template, and passes even a strict check', async (_, template, isNamed) => {
+    const { code, text } = await check(withTemplate(template), { mode: 'fail' });
+    expect([code, text.includes('web/templates/more.yaml:1 `lookup` finds nothing')], text).toEqual([0, isNamed]);
+  });
+
   it('with only templates does not pass', async () => {
     const { code, out } = await check({ 'a.yaml.j2': HOST_POD }, { flags: ['-o', 'github'] });
     expect(code).toBe(2);

@@ -18,6 +18,7 @@ import {
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { isSkipped, type ObjectToJudge, type Role, type Skipped, skipped } from '../results.ts';
+import { chartLookups } from './chart-lookups.ts';
 import {
   delivered,
   deliveriesByFile,
@@ -188,8 +189,15 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   const isExcluded = excluding(options.exclude);
   const reported = all.filter(({ by: { place } }) => !(place?.kustomization && isExcluded(place.file)));
   const templates = candidates.filter((file) => isTemplate(file) && !packages.ownerOf(file.path));
+  const lookups: Skipped[] = [];
+  for (const { path } of files) {
+    if (packages.definedBy(path)?.kind === 'chart' && rendered.has(resolve(path)))
+      lookups.push(...(await chartLookups(path, io)));
+  }
+
   return [
     ...inputs.filter((input) => input !== undefined),
+    ...lookups,
     ...(await unrenderedCharts(reported, rendered)),
     ...unappliedChanges(reported),
     ...(await unrenderedTemplates(

@@ -1,0 +1,34 @@
+/** Without a cluster, Helm's `lookup` finds nothing. So a chart can deploy objects that its output lacks. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { filesAt, openText } from '#authoring/files';
+import type { Io } from '#authoring/output';
+import { InputError } from '#engine/diagnostics';
+import { type Skipped, skipped } from '../results.ts';
+import { occursIn } from './documents.ts';
+
+const CALLS_LOOKUP = /(?:\{\{-?|[(=]|\b(?:if|with|range))\s*lookup\s+["`$.(]/;
+
+const REASON =
+  '`lookup` finds nothing without a cluster, so what the chart renders only if it finds an object was not checked: ' +
+  'pipe `helm template --dry-run=server` into `postern check -`';
+
+/**
+ * A skip for each of the chart's own templates that calls `lookup`. It fails no check, because most such calls only keep a password.
+ * `chart` is the path of Chart.yaml.
+ */
+export async function chartLookups(chart: string, io: Io): Promise<readonly Skipped[]> {
+  const templates = join(dirname(chart), 'templates');
+  if (!existsSync(templates)) return [];
+
+  const skips: Skipped[] = [];
+  try {
+    for (const file of await filesAt(templates, { names: /./, ignores: () => false })) {
+      if (occursIn(await openText(file, io), CALLS_LOOKUP)) skips.push(skipped('harmless', REASON, { file, line: 1 }));
+    }
+  } catch (error) {
+    // Helm has rendered the chart, so it does not need a file that cannot be read.
+    if (!(error instanceof InputError)) throw error;
+  }
+  return skips;
+}
