@@ -206,6 +206,10 @@ describe.skipIf(tools.includes(undefined))('a repository', { timeout: 60_000 }, 
       '`namespace` to the one that they name (blog)',
       { 'a.yaml': pod('a, namespace: blog'), 'b.yaml': pod('b, namespace: blog') },
     ],
+    [
+      '`kubectl kustomize --enable-helm',
+      { ...PLAIN, 'web/kustomization.yaml': 'resources: [pod.yaml]\nhelmCharts: [{name: a}]' },
+    ],
     ['its `values`', withTemplate('{{ required "a host" .Values.host }}')],
     [
       '`build-dependencies`',

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { resolve as absolute } from 'node:path';
 import { MAX_INPUT_BYTES, type Package, renderArguments, renderCommand, textChunks } from '#authoring/files';
-import type { Io } from '#authoring/output';
+import { type Io, shellCommand } from '#authoring/output';
 import { toolEnvironment } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
@@ -68,13 +68,19 @@ export function render(
     execFile(program, [...args, ...flags], options, (error, stdout, stderr) => {
       if (!error) return resolve(textChunks(stdout, one.file));
       const said = error.killed ? `no result in ${TIMEOUT_MS / 1000} s` : stderr.toString().trim() || error.message;
-      reject(
-        new InputError(
-          `\`${renderCommand(one)}\` failed: ${error.code === 'ENOENT' ? `${program} is not installed` : said}`,
-        ),
-      );
+      const cause = error.code === 'ENOENT' ? `${program} is not installed` : said;
+      reject(new InputError(`\`${renderCommand(one)}\` failed: ${cause}${helmAdvice(one, said)}`));
     }).stdin?.end();
   });
+}
+
+/** For `helmCharts`, kustomize asks for a flag that `check` does not have. */
+function helmAdvice(one: Package, said: string): string {
+  if (one.kind !== 'kustomization' || !said.includes('--enable-helm')) return '';
+
+  const [program, ...args] = renderArguments(one);
+  const command = shellCommand([program, ...args.toSpliced(1, 0, '--enable-helm')]);
+  return `. Pipe \`${command}\` into \`postern check -\``;
 }
 
 /** Helm reads the flag as a line of CSV, and would fetch a path that looks like a URL. */
