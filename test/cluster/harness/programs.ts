@@ -23,6 +23,9 @@ const STORE_SERVERS: Readonly<Record<string, string>> = {
   'fake-gcs-server': 'github.com/fsouza/fake-gcs-server@v1.56.1',
 };
 
+/** With this tag, Google's storage client leaves out xDS and the metrics of gRPC: a fifth of the packages of fake-gcs-server. */
+const STORE_FLAGS = ['-tags=disable_grpc_modules', '-ldflags', '-s -w'];
+
 /**
  * `npm run test:cluster` builds without inlining, except in Go's own library: that saves about a third of the compiler's time. The
  * benchmarks measure the API server, so they get programs with the usual optimizations, in another folder.
@@ -91,8 +94,7 @@ export async function clusterPrograms(
       if (path && existsSync(join(folder, path, 'go.mod')))
         await go([...build, '-ldflags', '-s -w', '-o', program], {}, join(folder, path));
       else if (path) await go([...build, '-ldflags', MODULES[name] ? '-s -w' : flags, '-o', program, path]);
-      else
-        await go(['install', ...BUILD_FLAGS, '-ldflags', '-s -w', STORE_SERVERS[name]], { GOBIN: target, GOFLAGS: '' });
+      else await go(['install', ...BUILD_FLAGS, ...STORE_FLAGS, STORE_SERVERS[name]], { GOBIN: target, GOFLAGS: '' });
       if (!isThere) record('build', name);
     } catch (error) {
       if (!lacksGo(error)) throw error;
