@@ -11,7 +11,7 @@ import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
 import { bytesOf, shrinkTo } from './budget.ts';
 import type { Draft } from './document.ts';
 import { draftSealer } from './secrets.ts';
-import { sourceStates } from './source-states.ts';
+import { inOlderForm, sourceStates } from './source-states.ts';
 import type { Target, Written } from './target.ts';
 import { changesWriter } from './write-changes.ts';
 import { writeOlder, writeWhole } from './write-whole.ts';
@@ -34,7 +34,10 @@ export function snapshotWriter(): WriteSnapshot {
     const readers = isUsual || target.isFirstFormat ? undefined : await target.readers();
     const limits = { ...target.limits, read: readers?.maxBytes ?? MAX_BUNDLE_BYTES };
     if (readers?.knowFormat8) shrinkTo(tables, limits.read);
-    const sealed = await sealDraft(draft, target.sealingKey);
+
+    // A last state that the older form drops must not supply the sealed text: the other Secrets in it would pass for current.
+    const { contents } = readers?.knowFormat8 ? draft : inOlderForm(draft.contents);
+    const sealed = await sealDraft({ ...draft, contents }, target.sealingKey);
 
     if (readers?.knowFormat8 && isLarge && target.mayHaveBase) return changes.write(sealed, target, limits);
 

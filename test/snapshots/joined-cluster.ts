@@ -60,12 +60,14 @@ export async function joinedCluster(objects, settings = {}, policies = POLICIES)
     await fleet.deliver();
   }
 
-  /** The error of each resource whose list fails. */
+  /** The error of each list that fails, by `<resource>` or `<resource>/<name>`. */
   const failing = new Map();
 
   function mirrorsOf(maxBytes) {
-    const list = (query) =>
-      failing.has(query.resource) ? Promise.reject(failing.get(query.resource)) : prod.client.list(query);
+    const list = (query) => {
+      const error = failing.get(query.resource) ?? failing.get(`${query.resource}/${query.name}`);
+      return error ? Promise.reject(error) : prod.client.list(query);
+    };
     const states = new Map();
     const read = async (lists) => {
       const own = lists.map((one) => states.get(one.id)?.list ?? one);
@@ -107,6 +109,9 @@ export async function joinedCluster(objects, settings = {}, policies = POLICIES)
     },
   };
 }
+
+/** `changes` for a sender whose function is older than 0.7.0. It writes the same form while it does not know its local copies. */
+export const withOlderFunction = () => ({ call: async () => ({ status: 200, text: '{"documents":7}' }) });
 
 export const READERS = ['label', 'param', 'lookup', 'right'];
 
