@@ -8,6 +8,8 @@ import { type Content, isLasting, StillListing } from './contents.ts';
 export const MAX_CAUSE = 1_000;
 /** A watch is confirmed every ten seconds. A list that is so much further behind gets a time of its own. */
 const BEHIND_MS = 30_000;
+/** Readers take facts for old after this time. */
+const OLD_MS = 300_000;
 
 /** The time of the sources that have none of their own, in milliseconds since the epoch. */
 export function commonTime(contents: readonly Content[], now: number): number {
@@ -69,20 +71,24 @@ export interface OlderForm {
   readonly contents: readonly Content[];
   /** Another source is incomplete, so no snapshot can be stored. */
   readonly isTooLarge: boolean;
-  /** A list fails for now, so all sources must count as old. */
+  /** A list fails for now, or its last state is old, so all sources must count as old. */
   readonly failure: Error | undefined;
 }
 
-export function inOlderForm(all: readonly Content[]): OlderForm {
+export function inOlderForm(all: readonly Content[], now: number): OlderForm {
   const contents = all.map((content): Content => {
     const { part, error, confirmedAt } = content;
     const lasting = error && isLasting(error) ? error : part.subject.kind === 'lookup' && gapIn(content);
     return lasting || content.narrowing ? { part, error: lasting || error, confirmedAt } : content;
   });
 
-  const passing = contents.flatMap(({ error }) =>
-    error && !isLasting(error) && !(error instanceof StillListing) ? [error.message] : [],
-  );
+  const passing = contents.flatMap(({ part, table, error, confirmedAt }) => {
+    if (error && !isLasting(error) && !(error instanceof StillListing)) return [error.message];
+
+    // A snapshot is dated after the one before, so its time may not show that a last state is old.
+    const isOld = table !== undefined && now - confirmedAt > OLD_MS;
+    return isOld ? [error?.message ?? `the API server has not confirmed the source "${part.source}"`] : [];
+  });
   return {
     contents,
     isTooLarge: contents.some((content) => gapIn(content) !== undefined),

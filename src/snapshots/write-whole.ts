@@ -30,7 +30,7 @@ export async function writeOlder(draft: SealedDraft, target: Target, limits: Lim
   const { store, name, head, now, delayMs, isFirstFormat } = target;
 
   // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
-  const { contents, isTooLarge, failure } = inOlderForm(draft.contents);
+  const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
   const layout = layoutOf({ ...draft, contents });
   const time = timeText(Math.min(now, ...contents.map((one) => (one.table ? one.confirmedAt : now))), target);
   const note = failure ? { failure: failure.message.slice(0, MAX_CAUSE) } : delayMs === undefined ? {} : { delayMs };

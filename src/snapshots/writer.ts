@@ -36,7 +36,7 @@ export function snapshotWriter(): WriteSnapshot {
     if (readers?.knowFormat8) shrinkTo(tables, limits.read);
 
     // A last state that the older form drops must not supply the sealed text: the other Secrets in it would pass for current.
-    const { contents } = readers?.knowFormat8 ? draft : inOlderForm(draft.contents);
+    const { contents } = readers?.knowFormat8 ? draft : inOlderForm(draft.contents, target.now);
     const sealed = await sealDraft({ ...draft, contents }, target.sealingKey);
 
     if (readers?.knowFormat8 && isLarge && target.mayHaveBase) return changes.write(sealed, target, limits);

@@ -1,7 +1,10 @@
 /** What a new sender may take from the stored snapshot while a list fails. */
 import { expect, it } from 'vitest';
+import { ClusterError } from '#cluster-client';
+import { StillListing } from '#snapshots/contents.ts';
 import { lastStateOf } from '#snapshots/last-state.ts';
 import { object } from '../support/fixtures/manifests.ts';
+import { joinedCluster, tenant, withOlderFunction } from './joined-cluster.ts';
 
 const paramOf = (more) => ({ apiVersion: 'v1', kind: 'ConfigMap', ...more });
 const scopeWith = (...params) => ({ namespaces: false, access: false, params });
@@ -42,4 +45,22 @@ it.each([
 
 it('a param that the snapshot was not made for is unknown, and not absent', () => {
   expect(lastKeysOf(paramOf({ name: 'new' }))).toBeUndefined();
+});
+
+it.each([
+  [60, false],
+  [3_600, true],
+])('in the older form, a last state of %i seconds that is listed again counts as old: %s', async (seconds, isOld) => {
+  const cluster = await joinedCluster(tenant('shop'));
+  const send = await cluster.startSender();
+  await send();
+  cluster.failing.set('configmaps', new ClusterError('other', 'the list fails'));
+  cluster.world.tick(seconds);
+  await send();
+
+  cluster.failing.set('configmaps', new StillListing('configmaps are still being listed'));
+  await (await cluster.startSender({ changes: withOlderFunction }))();
+
+  const { allowed, warnings = [] } = await cluster.ask('param', 'shop');
+  expect([allowed, warnings.length > 0]).toEqual([true, isOld]);
 });
