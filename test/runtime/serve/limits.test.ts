@@ -8,6 +8,7 @@ import { createObjectCache } from '#runtime/serve/decide/object-cache.ts';
 import { readBody } from '#runtime/serve/http/body.ts';
 import { createMemoryBudget } from '#runtime/serve/http/memory-budget.ts';
 import { createTokenCheck } from '#runtime/serve/http/token.ts';
+import { withSuspendedWarnings } from '#runtime/serve/review/suspended-warnings.ts';
 import { createViolationLog } from '#runtime/serve/telemetry/violation-log.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 
@@ -50,6 +51,27 @@ it('an object waits 30 seconds at most to be decoded', async () => {
   const [, second] = ['a', 'b'].map((id) => add(id, gzip(new Uint8Array(100))).catch(String));
   time = 30_000;
   expect(await second).toContain('too much is being decoded');
+});
+
+it('suspended policies decode a review one at a time, and a slow one leaves time for the others', async () => {
+  let [time, running] = [0, 0];
+  const runs = [];
+  const decide = async ({ onlyPolicy, budgetMs }) => {
+    runs.push([onlyPolicy, ++running, budgetMs]);
+    await undefined;
+    running--;
+    if (onlyPolicy === 'slow') time += budgetMs;
+    return {};
+  };
+  const task = { phase: 'validate', suspensions: ['slow', 'b', 'c', 'd'].map((policy) => ({ policy })) };
+
+  await withSuspendedWarnings({ decider: { decide }, now: () => time }, task, { body: '{}', subject: {} }, 10_000);
+  expect(runs).toEqual([
+    ['slow', 1, 500],
+    ['b', 1, 500],
+    ['c', 1, 750],
+    ['d', 1, 1_500],
+  ]);
 });
 
 it('a bundle keeps 256 engines at most', () => {

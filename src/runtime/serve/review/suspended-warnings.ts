@@ -20,16 +20,12 @@ export async function withSuspendedWarnings(
   answer: ReviewAnswer,
   deadline: number,
 ): Promise<ReviewAnswer> {
-  const { suspensions = [], phase, probe } = task;
+  const { phase, probe } = task;
   const { body, subject, matched } = answer;
   const budgetMs = Math.min(LONGEST_WAIT_MS, (deadline - now()) / 2);
   if (phase !== 'validate' || probe || body === undefined || !subject || budgetMs <= 0) return answer;
 
-  const decideAlone = async (suspension: PolicySuspension) => {
-    const alone = await decider.decide({ ...task, onlyPolicy: suspension.policy, budgetMs });
-    return { ...alone, decisions: softenedDecisions(alone, suspension) };
-  };
-  const results = await Promise.all(suspensions.map(decideAlone)).catch((error: unknown) => {
+  const results = await decideInTurn({ decider, now }, task, budgetMs).catch((error: unknown) => {
     log({ event: 'error', message: stackOf(error) });
     return [];
   });
@@ -48,6 +44,30 @@ export async function withSuspendedWarnings(
       ...(decisions.length > 0 && { decisions: [...(subject.decisions ?? []), ...decisions] }),
     },
   };
+}
+
+interface SuspendedAnswer extends ReviewAnswer {
+  readonly decisions: readonly Decision[];
+}
+
+/** Each run decodes the review again, and its memory was reserved only once. So they take turns, and share the time. */
+async function decideInTurn(
+  { decider, now }: Pick<Instance, 'decider' | 'now'>,
+  task: ReviewTask,
+  totalMs: number,
+): Promise<readonly SuspendedAnswer[]> {
+  const { suspensions = [] } = task;
+  const end = now() + totalMs;
+
+  const answers: SuspendedAnswer[] = [];
+  for (const suspension of suspensions) {
+    const budgetMs = (end - now()) / (suspensions.length - answers.length);
+    if (budgetMs <= 0) break;
+
+    const alone = await decider.decide({ ...task, onlyPolicy: suspension.policy, budgetMs });
+    answers.push({ ...alone, decisions: softenedDecisions(alone, suspension) });
+  }
+  return answers;
 }
 
 /** The note comes first, because the API server cuts the end of a long warning. */
