@@ -22,6 +22,7 @@ import {
   tooOldForPrefilter,
   unreachable,
 } from './generation-warnings.ts';
+import { footprintOf } from './order/footprint.ts';
 import { dependenciesIn, inversionsIn } from './order/inversions.ts';
 import { sortEntries } from './order/sort-entries.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
@@ -96,12 +97,14 @@ export function planRouting(
   const provider = PROVIDERS[options.provider ?? 'self-managed'];
   const phases = PHASES.map((phase) => {
     const bound = sets.map((set) => boundIn(set, phase, settings));
-    const reachable = distinct(bound.flat().filter(({ terms }) => terms.length > 0));
+    const isSorted = phase === 'mutate' && options.mutateFirst === true;
+    const matching = bound.flat().filter(({ terms }) => terms.length > 0);
+    const reachable = distinct(matching, isSorted ? keyWithFootprint : keyOf);
     const isMixed = sets.some((set) => mixedVersions(reachable, set).length > 0);
     const plan = (some: readonly Bound[]): readonly EntryPlan[] =>
       options.splitsVersions ? planByConversions(some, main.customResources, isMixed) : planEntries(some);
     const grouped = options.carriesAccess ? planByAccess(reachable, settings.lacks, plan) : plan(reachable);
-    const plans = phase === 'mutate' && options.mutateFirst ? sortEntries(grouped, !options.lacksNameRanges) : grouped;
+    const plans = isSorted ? sortEntries(grouped, !options.lacksNameRanges) : grouped;
     return { phase, own: bound[0] ?? [], plans };
   });
   const plain = phases.map(({ phase, plans }) =>
@@ -191,8 +194,8 @@ function accepts(kubernetes: string | undefined, expression: string): boolean {
 }
 
 /** A binding that is the same in several sets counts once. */
-function distinct(bound: readonly Bound[]): readonly Bound[] {
-  const byKey = new Map(bound.map((member) => [keyOf(member), member]));
+function distinct(bound: readonly Bound[], identify: (member: Bound) => string): readonly Bound[] {
+  const byKey = new Map(bound.map((member) => [identify(member), member]));
   return [...byKey].sort(([a], [b]) => order(a, b)).map(([, member]) => member);
 }
 
@@ -204,6 +207,11 @@ function keyOf(bound: Bound): string {
     const [versions, ...finer] = CONVERSION_WORDS.map(([, digestOf]) => digestOf(policy));
     return `${policy.name} ${binding.name} ${versions} ${JSON.stringify(rest)} ${asksOf(policy, undefined)} ${finer}`;
   });
+}
+
+/** Two revisions of a mutation can match the same requests, and still need different places in the order. */
+function keyWithFootprint(bound: Bound): string {
+  return `${keyOf(bound)} ${JSON.stringify(footprintOf(bound.policy))}`;
 }
 
 /**

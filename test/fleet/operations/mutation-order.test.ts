@@ -172,6 +172,16 @@ describe("postern's own order", () => {
     expect(await run()).toBe('abc');
   });
 
+  it('follows an edit that changes only what a policy reads', async () => {
+    const first = patching('a', add('/data/pool', "'new'"), inEnv('prod'));
+    const { world, prod } = await running([first, patching('b', add('/data/copy', "'x'"))], { mutateFirst: true });
+    prod.put(namespace('shop', { env: 'prod' }));
+
+    await world.sync([first, patching('b', add('/data/copy', 'object.data.pool'))]);
+    const created = await prod.create(object('ConfigMap', 'x', 'shop', { data: { pool: 'old' } }));
+    expect(created.object.data.copy).toBe('new');
+  });
+
   it('a function of 0.7.0 gets no ranges of names, which it would run twice', async () => {
     const { world, prod } = await running(STEPS);
     world.project.mutateFirst = true;
