@@ -1,6 +1,6 @@
 /** No format is published that a cluster's sender or local copy cannot read. */
 import { expect, it } from 'vitest';
-import { fleetStatus, syncFleet } from '#fleet/operations';
+import { connectCluster, fleetStatus, syncFleet } from '#fleet/operations';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
 import { build, exception, mutation, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
@@ -134,4 +134,17 @@ it('a held cluster does not lose a Deny binding by a selector that has changed m
   await expect(sync(mistyped)).rejects.toThrow('prod would lose the Deny binding maps');
   await sync(mistyped, { allowRemoval: true });
   expect((await document()).channel).toBe('stable');
+});
+
+it('`connect` leaves a held cluster what it can read, and moves it back once it has reported', async () => {
+  const { world, sync, formats, reportFormats } = await fleetWith({ sender: 7 });
+  world.tick(3_600);
+  await sync(NEWER);
+
+  await connectCluster(world.fleet(), 'prod', {});
+  expect(await formats()).toEqual([8, 3]);
+
+  await reportFormats({});
+  await connectCluster(world.fleet(), 'prod', {});
+  expect(await formats()).toEqual([8, 8]);
 });

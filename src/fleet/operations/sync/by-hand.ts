@@ -18,6 +18,7 @@ import { applyMove } from '../publish/move.ts';
 import { planRelabel } from '../publish/relabel.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import { requirePublishedCommit } from '../rollout/published-commit.ts';
+import { withReadableChannel } from './held-clusters.ts';
 import { requireSourceAddress } from './source-address.ts';
 
 /** What `changes` does not say is as in postern.yaml, or else as it was. Throws `InputError`. */
@@ -34,10 +35,11 @@ type Options = Pick<ClusterRequest, 'rotates' | 'forgets'>;
 
 async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, options: Options): Promise<Preparation> {
   const before = await readCluster(fleet.store, name);
-  const settings = {
+  const wanted = {
     ...(declaredIn(fleet.project, name) ?? (before && declarationOf(fleet.project, name, before))),
     ...changes,
   };
+  const settings = before ? await withReadableChannel(fleet, name, before, wanted) : wanted;
 
   await requireSourceAddress(fleet, [[name, settings]]);
   const isNewContext = changes.context !== undefined;

@@ -1,5 +1,7 @@
 /** A cluster joins its declared channel only when its sender and its local copy can read that. */
+import type { DeclaredCluster } from '#fleet/project';
 import { bundleFormatOf, type Cluster, channelFormatOf, readChannel } from '#runtime/bundle';
+import { isHoldingChannel } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
 import { heldText, olderReaderIn } from '../publish/older-readers.ts';
 import type { SyncJob } from './plan-channels.ts';
@@ -33,6 +35,24 @@ export async function withHeldClusters(
   }
 
   return { fleet: warnings.length > 0 ? { ...fleet, project: { ...project, clusters } } : fleet, warnings };
+}
+
+/** For `connect` and `rotate`: a cluster stays in its holding channel while it cannot read the other. Rejects with `StoreError`. */
+export async function withReadableChannel(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  settings: DeclaredCluster,
+): Promise<DeclaredCluster> {
+  if (!isHoldingChannel(cluster.channel)) return settings;
+
+  const wanted = settings.channel ?? fleet.project.channel;
+  const found = await readChannel(fleet.store, wanted);
+  const reader = found && (await olderReaderIn(fleet, name, cluster, channelFormatOf(found.channel)));
+  if (!reader) return settings;
+
+  fleet.notify(heldText(reader, wanted));
+  return { ...settings, channel: cluster.channel };
 }
 
 /** The newest format that a channel can have after the sync. */
