@@ -1,6 +1,6 @@
 /** No format is published that a cluster's sender or local copy cannot read. */
 import { expect, it } from 'vitest';
-import { connectCluster, fleetStatus, syncFleet } from '#fleet/operations';
+import { connectCluster, fleetStatus, syncFleet, undeclaredClusters } from '#fleet/operations';
 import { bundleFormatOf, channelFormatOf, pinFor, readChannel } from '#runtime/bundle';
 import { build, exception, mutation, policy } from '../../support/fixtures/manifests.ts';
 import { exportedFleet } from './exported-fleet.ts';
@@ -147,4 +147,13 @@ it('`connect` leaves a held cluster what it can read, and moves it back once it 
   await reportFormats({});
   await connectCluster(world.fleet(), 'prod', {});
   expect(await formats()).toEqual([8, 8]);
+});
+
+it('a held cluster is adopted for its own channel, not for the one that holds it', async () => {
+  const { world, sync, ci } = await fleetWith({ sender: 7 });
+  world.tick(3_600);
+  await sync(NEWER);
+  delete world.project.clusters.prod;
+
+  expect((await undeclaredClusters(ci())).prod).not.toHaveProperty('channel');
 });

@@ -55,13 +55,22 @@ export async function channelNames(store: BundleStore): Promise<readonly string[
   return namesIn(store, FOLDERS.channels);
 }
 
+/** So much of a channel's name is in those of its holding channels. */
+const KEPT_OF_NAME = 44;
+
 /** The channel that keeps a revision for clusters which cannot read the next one. A name has at most 63 characters. */
 export function holdingChannelName(name: string, revision: number): string {
-  return `${name.slice(0, 44)}.held-at-${revision}`;
+  return `${name.slice(0, KEPT_OF_NAME)}.held-at-${revision}`;
 }
 
 export function isHoldingChannel(name: string): boolean {
   return /\.held-at-\d+$/.test(name);
+}
+
+/** The channel that the clusters of a holding channel have left. Any other name stays, as does one that may have been cut. */
+export function channelBeforeHolding(name: string): string {
+  const start = isHoldingChannel(name) ? name.slice(0, name.lastIndexOf('.')) : name;
+  return start.length < KEPT_OF_NAME ? start : name;
 }
 
 /** The names of the documents in a folder of the store. */

@@ -18,6 +18,7 @@ import {
   type SyncDelivery,
 } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
+import { channelBeforeHolding } from './channels.ts';
 
 /** The namespace of everything that postern runs in a cluster. */
 export const OWN_NAMESPACE = 'postern';
@@ -140,11 +141,12 @@ export function declaredIn({ clusters }: Project, name: string): DeclaredCluster
 export function declarationOf(project: Project, name: string, cluster: Cluster): DeclaredCluster {
   const { isRotating: _, record: __, provider, facts, ...rest } = connectionOf(name, cluster);
   const celCosts = EXACT_VERSIONS.find((version) => version === cluster.celCosts);
+  const channel = channelBeforeHolding(cluster.channel);
   return {
     ...rest,
     ...(provider === 'self-managed' ? {} : { provider }),
     ...(facts === 'live' ? {} : { facts }),
-    ...(cluster.channel === project.channel ? {} : { channel: cluster.channel }),
+    ...(channel === project.channel ? {} : { channel }),
     ...(celCosts ? { celCosts } : {}),
   };
 }
