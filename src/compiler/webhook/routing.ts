@@ -104,7 +104,7 @@ export function planRouting(
     const plan = (some: readonly Bound[]): readonly EntryPlan[] =>
       options.splitsVersions ? planByConversions(some, main.customResources, isMixed) : planEntries(some);
     const grouped = options.carriesAccess ? planByAccess(reachable, settings.lacks, plan) : plan(reachable);
-    const plans = isSorted ? sortEntries(grouped, !options.lacksNameRanges) : grouped;
+    const plans = isSorted ? sortEntries(grouped, main.activeExceptions ?? [], !options.lacksNameRanges) : grouped;
     return { phase, own: bound[0] ?? [], plans };
   });
   const plain = phases.map(({ phase, plans }) =>

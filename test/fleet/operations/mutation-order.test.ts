@@ -20,6 +20,7 @@ import {
   add,
   build,
   compile,
+  exception,
   inEnv,
   mutation,
   NATIVE,
@@ -181,6 +182,23 @@ describe("postern's own order", () => {
     const created = await prod.create(object('ConfigMap', 'x', 'shop', { data: { pool: 'old' } }));
     expect(created.object.data.copy).toBe('new');
   });
+
+  it.each([false, true])(
+    'lets an exception see the patches of earlier mutations (prefilter: %s)',
+    async (prefilter) => {
+      const matchConditions = [{ name: 'pooled', expression: 'has(object.data.pool)' }];
+      const manifests = [
+        patching('a', add('/data/pool', "'x'"), inEnv('prod')),
+        patching('b', add('/data/disk', "'x'")),
+        exception('pooled', { mutations: ['b'], matchConditions, expires: '2099-01-01' }),
+      ];
+      const { prod } = await running(manifests, { mutateFirst: true, prefilter });
+      prod.put(namespace('shop', { env: 'prod' }));
+
+      const created = await prod.create(object('ConfigMap', 'x', 'shop', { data: { own: 'x' } }));
+      expect(created.object.data).toEqual({ own: 'x', pool: 'x' });
+    },
+  );
 
   it('a function of 0.7.0 gets no ranges of names, which it would run twice', async () => {
     const { world, prod } = await running(STEPS);

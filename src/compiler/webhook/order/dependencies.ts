@@ -1,14 +1,15 @@
 /** Between which mutations the order matters. */
 import type { LabelSelectorRequirement } from '#engine/kubernetes';
+import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
 import { footprintOf, overlap } from './footprint.ts';
 
 /** Whether `first` has the earlier name, both can match one request, and one writes what the other reads or writes. */
-export function mustPrecede(first: Bound, second: Bound): boolean {
+export function mustPrecede(first: Bound, second: Bound, exceptions: readonly CompiledException[]): boolean {
   if (first.policy.name >= second.policy.name || !canMeet(first, second)) return false;
 
-  const [early, late] = [footprintOf(first.policy), footprintOf(second.policy)];
+  const [early, late] = [footprintOf(first.policy, exceptions), footprintOf(second.policy, exceptions)];
   return overlap(early.writes, [...late.reads, ...late.writes]) || overlap(early.reads, late.writes);
 }
 

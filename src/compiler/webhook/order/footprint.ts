@@ -3,7 +3,7 @@ import { FieldsRead } from '#compiler/compile/lookups/fields-read.ts';
 import { PossibleKeys } from '#compiler/compile/lookups/possible-keys.ts';
 import { children, type Expr, parse } from '#engine/cel';
 import { unescapeToken } from '#engine/jsonpatch';
-import { type CompiledExpression, expressionsOf } from '#engine/policy';
+import { type CompiledException, type CompiledExpression, expressionsOf, namesPolicy } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 
@@ -22,9 +22,15 @@ const ANY_STEPS = '**';
 const MAX_POINTERS = 16;
 
 const footprints = memoFor<Footprint>();
+const exceptionReads = memoFor<readonly Path[]>();
 
-export function footprintOf(policy: BoundPolicy): Footprint {
-  return footprints(policy, '', () => findFootprint(policy));
+/** An exception is one more match condition, so a policy also reads what those of `exceptions` read that name it. */
+export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledException[] = []): Footprint {
+  const own = footprints(policy, '', () => findFootprint(policy));
+  const further = exceptions
+    .filter((exception) => namesPolicy(exception, policy))
+    .flatMap((exception) => exceptionReads(exception, '', () => findExceptionReads(exception)));
+  return { ...own, reads: [...own.reads, ...further] };
 }
 
 /** Whether a field of one list is, contains or is part of a field of the other. */
@@ -61,6 +67,18 @@ function findFootprint(policy: BoundPolicy): Footprint {
     reads: deepestReads(read.roots.get('object') ?? [], parents),
     writes: [...applied, ...patched].flatMap(withDefaults),
   };
+}
+
+function findExceptionReads({ objects, matchConditions = [] }: CompiledException): readonly Path[] {
+  const read = new FieldsRead(['object']);
+  for (const { expression } of matchConditions) {
+    const tree = treeOf(expression);
+    if (!tree) return WHOLE_OBJECT.reads;
+    read.add(tree);
+  }
+
+  const naming = objects ? ['generateName', 'ownerReferences'].map((field) => ['metadata', field]) : [];
+  return [...deepestReads(read.roots.get('object') ?? [], []), ...naming];
 }
 
 function treeOf({ source }: CompiledExpression): Expr | undefined {

@@ -29,9 +29,12 @@ export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): re
       .map((bound) => ({ bound, position }));
   });
 
+  const { activeExceptions = [] } = compiled;
   return placed.flatMap((first) =>
     placed
-      .filter((second) => first.position !== second.position && mustPrecede(first.bound, second.bound))
+      .filter(
+        (second) => first.position !== second.position && mustPrecede(first.bound, second.bound, activeExceptions),
+      )
       .map((second) => ({ first: first.bound, second: second.bound, isInverted: second.position < first.position })),
   );
 }

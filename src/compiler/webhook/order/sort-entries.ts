@@ -3,6 +3,7 @@
  * must run between them in another, the first entry is split into two ranges of names. That costs a call, so it is
  * done only where no order of whole entries is right.
  */
+import type { CompiledException } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
 import { entryName } from '#engine/webhook';
 import type { Bound, EntryPlan } from '../entries.ts';
@@ -20,24 +21,32 @@ interface Slice {
 const LONGEST_ENTRY_NAME = 150;
 
 /** Without `maySplit`, or if the names of ranges get too long, some policies can stay out of order. */
-export function sortEntries(plans: readonly EntryPlan[], maySplit: boolean): readonly EntryPlan[] {
+export function sortEntries(
+  plans: readonly EntryPlan[],
+  exceptions: readonly CompiledException[],
+  maySplit: boolean,
+): readonly EntryPlan[] {
   if (plans.length < 2) return plans;
 
-  const slices = slicesOf(plans, maySplit);
+  const slices = slicesOf(plans, exceptions, maySplit);
   const sorted = topologicalOrder(slices).map((slice) => planOf(slice, slices));
   const isTooLong = sorted.some(({ scope }) => scope.range && entryName(scope).length > LONGEST_ENTRY_NAME);
-  return isTooLong ? sortEntries(plans, false) : sorted;
+  return isTooLong ? sortEntries(plans, exceptions, false) : sorted;
 }
 
 /** Each policy joins the last slice of its entry, unless that makes a cycle. The result has the order of `plans`. */
-function slicesOf(plans: readonly EntryPlan[], maySplit: boolean): readonly Slice[] {
+function slicesOf(
+  plans: readonly EntryPlan[],
+  exceptions: readonly CompiledException[],
+  maySplit: boolean,
+): readonly Slice[] {
   const policies = plans
     .flatMap((plan) => groupsOf(plan.bound, ({ policy }) => policy.name).map((bindings) => ({ plan, bindings })))
     .sort((a, b) => order(a.bindings[0].policy.name, b.bindings[0].policy.name));
   const slices: Slice[] = [];
 
   for (const { plan, bindings } of policies) {
-    const { earlier, later } = placeAmong(slices, bindings);
+    const { earlier, later } = placeAmong(slices, bindings, exceptions);
     const last = slices.findLast((slice) => slice.plan === plan);
     const makesCycle = (joined: Slice): boolean =>
       earlier.some((slice) => slice !== joined && follows(slice, joined)) ||
@@ -63,15 +72,17 @@ function slicesOf(plans: readonly EntryPlan[], maySplit: boolean): readonly Slic
 function placeAmong(
   slices: readonly Slice[],
   bindings: readonly Bound[],
+  exceptions: readonly CompiledException[],
 ): Readonly<Record<'earlier' | 'later', readonly Slice[]>> {
+  const precedes = (first: Bound, second: Bound): boolean => mustPrecede(first, second, exceptions);
   const earlier = slices.filter(
-    ({ bound }) => somePair(bound, bindings, mustPrecede) || somePair(bound, bindings, selectsByLabelOf),
+    ({ bound }) => somePair(bound, bindings, precedes) || somePair(bound, bindings, selectsByLabelOf),
   );
   const labelling = slices.filter(({ bound }) => somePair(bindings, bound, selectsByLabelOf));
   return { earlier, later: labelling.filter((slice) => !earlier.some((other) => follows(other, slice))) };
 }
 
-function somePair(firsts: readonly Bound[], seconds: readonly Bound[], holds: typeof mustPrecede): boolean {
+function somePair(firsts: readonly Bound[], seconds: readonly Bound[], holds: typeof selectsByLabelOf): boolean {
   return firsts.some((first) => seconds.some((second) => holds(first, second)));
 }
 

@@ -29,7 +29,7 @@ export interface FleetRouting extends Routing {
 
 export interface RoutingRequest extends RoutingOptions {
   readonly labels: Labels;
-  /** The names of the exceptions that hold in the cluster now. Only a prefilter needs them. */
+  /** The names of the exceptions that hold in the cluster now. Only a prefilter and the order of mutations need them. */
   readonly exceptions?: readonly string[];
   /** For the routing that a cluster of store format 1 is assumed to have: whether it was connected without facts. */
   readonly lacksFacts?: boolean;

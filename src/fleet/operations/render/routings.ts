@@ -87,8 +87,9 @@ function routingCovering(
     if (connection.secretParams || !scopeOf(viewOf(view.compiled, view)).params.some(isSecret)) others.push(view);
   }
 
-  const active = connection.prefilter ? activeExceptions(wanted.compiled, { cluster: name, labels, now }) : [];
-  const exceptions = active.map((exception) => exception.name);
+  const exceptions = activeExceptions(wanted.compiled, { cluster: name, labels, now })
+    .filter(({ mutations }) => connection.prefilter || (connection.mutateFirst && mutations))
+    .map((exception) => exception.name);
   const request = {
     ...routingOptionsOf(connection),
     kubernetes,
