@@ -30,6 +30,16 @@ describe('whether the order of two mutations matters', () => {
     ['other keys of a map', POOL, add('/data/disk', "'x'"), false],
     ['both create the missing parent', label('a'), label('b'), false],
     ['one empties the parent', add('/metadata/labels', '{}'), label('b'), true],
+    ['one empties a parent that exists', `has(object.data) ? ${add('/data', '{}')} : []`, POOL, true],
+    ['one may empty it', `has(object.data) && !request.dryRun ? [] : ${add('/data', '{}')}`, POOL, true],
+    ['the second needs the parent that the first creates', label('a'), add('/metadata/labels/b', "'x'"), true],
+    ['the first only creates the parent', `!has(object.data) ? ${add('/data', '{}')} : []`, POOL, true],
+    [
+      'one empties the parent before it fills it',
+      `(has(object.metadata.labels) ? ${add('/metadata/labels', '{}')} : []) + ${label('a')}`,
+      label('b'),
+      true,
+    ],
     ['the second reads', POOL, add('/data/copy', 'object.data.pool'), true],
     ['the first reads', add('/data/copy', "object.?data[?'pool'].orValue('')"), POOL, true],
     ['a test of the parent', POOL, add('/immutable', 'has(object.data)'), true],
@@ -75,6 +85,11 @@ describe('whether the order of two mutations matters', () => {
       ['a | b', 'a | b'],
       ['b | a', 'b | a'],
     ]);
+  });
+
+  it('an ApplyConfiguration creates the parent that a patch needs', () => {
+    const after = (path) => callsOf([mutation('a', "'x'", inEnv('prod')), patching('b', add(path, "'x'"))]);
+    expect(['/metadata/annotations/b', '/metadata/generateName'].map(after)).toEqual(['a | b', 'b | a']);
   });
 
   it.each([

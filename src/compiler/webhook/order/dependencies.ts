@@ -3,14 +3,18 @@ import type { LabelSelectorRequirement } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
-import { footprintOf, overlap } from './footprint.ts';
+import { type Footprint, footprintOf, overlap } from './footprint.ts';
 
 /** Whether `first` has the earlier name, both can match one request, and one writes what the other reads or writes. */
 export function mustPrecede(first: Bound, second: Bound, exceptions: readonly CompiledException[]): boolean {
   if (first.policy.name >= second.policy.name || !canMeet(first, second)) return false;
 
   const [early, late] = [footprintOf(first.policy, exceptions), footprintOf(second.policy, exceptions)];
-  return overlap(early.writes, [...late.reads, ...late.writes]) || overlap(early.reads, late.writes);
+  return affects(early, late) || affects(late, early);
+}
+
+function affects({ writes, creates }: Footprint, other: Footprint): boolean {
+  return overlap(writes, [...other.reads, ...other.writes]) || overlap(creates, other.needs);
 }
 
 /** Whether `writer` can change a label that an object selector of `selecting` tests. */

@@ -13,9 +13,15 @@ export type Path = readonly string[];
 export interface Footprint {
   readonly reads: readonly Path[];
   readonly writes: readonly Path[];
+  /** The maps on the way to these are made if they are missing. */
+  readonly creates: readonly Path[];
+  /** The maps without which a JSON patch fails, and which the policy does not make itself. */
+  readonly needs: readonly Path[];
 }
 
-const WHOLE_OBJECT: Footprint = { reads: [[]], writes: [[]] };
+const WHOLE_OBJECT: Footprint = { reads: [[]], writes: [[]], creates: [], needs: [] };
+/** The last steps of parents that no mutation has to make: every object has them, or they are items of a list. */
+const GIVEN_PARENTS: readonly (string | undefined)[] = [undefined, 'metadata', 'spec', '*'];
 /** In a pointer or a path that is read: any number of further steps. */
 const ANY_STEPS = '**';
 /** Each conditional in a pointer can double its values. */
@@ -62,10 +68,15 @@ function findFootprint(policy: BoundPolicy): Footprint {
   });
   const parents = patches.filter(({ createsParent }) => createsParent).map(({ path }) => path);
   const patched = patches.filter(({ createsParent }) => !createsParent).map(({ path }) => path);
+  const leftEmpty = parents.filter((parent) => !overlap([parent], patched));
+  const isNeeded = (parent: Path): boolean =>
+    !GIVEN_PARENTS.includes(parent.at(-1)) && !parents.map(String).includes(String(parent));
 
   return {
     reads: deepestReads(read.roots.get('object') ?? [], parents),
-    writes: [...applied, ...patched].flatMap(withDefaults),
+    writes: [...applied, ...patched, ...leftEmpty].flatMap(withDefaults),
+    creates: [...applied, ...parents],
+    needs: patches.map(({ path }) => path.slice(0, -1)).filter(isNeeded),
   };
 }
 
@@ -115,11 +126,14 @@ interface PatchTarget {
   readonly createsParent: boolean;
 }
 
-/** Of each `JSONPatch{…}`. `tested` are the fields that the conditions around `expr` test with `has`. */
-function patchTargets(expr: Expr, strings: PossibleKeys, tested: readonly string[]): readonly PatchTarget[] {
+/** Of each `JSONPatch{…}`. `absent` are the fields that are missing by the conditions around `expr`. */
+function patchTargets(expr: Expr, strings: PossibleKeys, absent: readonly string[]): readonly PatchTarget[] {
   if (expr.kind !== 'struct' || expr.type !== 'JSONPatch') {
-    const guard = expr.kind === 'call' && expr.name === '_?_:_' ? expr.args.slice(0, 1).flatMap(testedFields) : [];
-    return children(expr).flatMap((child) => patchTargets(child, strings, [...tested, ...guard]));
+    const condition = expr.kind === 'call' && expr.name === '_?_:_' ? expr.args[0] : undefined;
+    return children(expr).flatMap((child, index) => {
+      const guard = condition && index > 0 ? absentFields(condition, index === 1) : [];
+      return patchTargets(child, strings, [...absent, ...guard]);
+    });
   }
 
   const value = expr.fields.find(({ name }) => name === 'value')?.value;
@@ -128,11 +142,20 @@ function patchTargets(expr: Expr, strings: PossibleKeys, tested: readonly string
     .filter(({ name }) => name === 'path' || name === 'from')
     .flatMap((field) => pointersOf(field.value, strings))
     .map(pathOfPointer)
-    .map((path) => ({ path, createsParent: isEmptyMap && tested.includes(path.at(-1) ?? '') }));
+    .map((path) => ({ path, createsParent: isEmptyMap && absent.includes(path.at(-1) ?? '') }));
 }
 
-function testedFields(expr: Expr): readonly string[] {
-  return expr.kind === 'select' && expr.test ? [expr.field] : children(expr).flatMap(testedFields);
+/** The fields that `has` has found missing, if the condition has this result. */
+function absentFields(condition: Expr, result: boolean): readonly string[] {
+  if (condition.kind === 'select') return condition.test && !result ? [condition.field] : [];
+  if (condition.kind !== 'call') return [];
+  if (condition.name === '!_') return condition.args.flatMap((operand) => absentFields(operand, !result));
+  if (condition.name !== '_&&_' && condition.name !== '_||_') return [];
+
+  // If one operand is enough for the result, each must be such a test, as in `has(a.b) && has(a.b.c)`.
+  const found = condition.args.map((operand) => absentFields(operand, result));
+  const isOneEnough = result === (condition.name === '_||_');
+  return isOneEnough && found.some((fields) => fields.length === 0) ? [] : found.flat();
 }
 
 /** The strings that an expression can be: `'/spec/containers/' + string(i)` gives `/spec/containers/*`. */
