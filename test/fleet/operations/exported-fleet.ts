@@ -112,7 +112,7 @@ export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
       report.sender.format = sender;
       report.proof.probed = {
         kind: 'answered',
-        report: { cluster: 'prod', routing, revision, digest, format: server },
+        report: { cluster: 'prod', routing, revision, digest, ...(server !== 'unstated' && { format: server }) },
       };
 
       const { etag } = await world.bucket.get(probeKey('prod'));

@@ -228,6 +228,15 @@ describe("postern's own order", () => {
     await fleet.sync(STEPS);
     expect(await fleet.textOf('webhooks.yaml')).toContain('from-c');
   });
+
+  it('nor does a local copy that is too old to state its format', async () => {
+    const fleet = await joined(STEPS, { wantsLocalCopy: true });
+    fleet.declare({ mutateFirst: true });
+    await fleet.reportFormats({ server: 'unstated' });
+
+    await fleet.sync(STEPS);
+    expect(await fleet.textOf('webhooks.yaml')).not.toContain('from-c');
+  });
 });
 
 describe.each([

@@ -40,7 +40,8 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
 
 /** A server in the cluster can be older than the function. The sync that upgrades it must not wait for that. */
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
-  const formats = [sender?.format, probed?.kind === 'answered' ? probed.report.format : undefined];
+  // Before format 8, the answer to a probe does not state one.
+  const formats = [sender?.format, probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined];
   return service === undefined || formats.every((format = NAME_RANGES_FORMAT) => format >= NAME_RANGES_FORMAT);
 }
 
