@@ -11,6 +11,6 @@ export { findNamespaces, mayBeAbsent, namedNamespaces } from './named-namespaces
 export { cutterFor, listsNamespaces, queriesOf, RBAC_GROUP } from './queries.ts';
 export { readFacts } from './read.ts';
 export { createSendSnapshot, ListFailure, type SendSnapshot } from './send.ts';
-export { MAX_CAUSE } from './source-states.ts';
+export { FACTS_MAX_AGE_SECONDS, MAX_CAUSE } from './source-states.ts';
 export { putFacts, readHead, readStored } from './stored.ts';
 export type { Readers } from './target.ts';

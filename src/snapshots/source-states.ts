@@ -8,8 +8,8 @@ import { type Content, isLasting, StillListing } from './contents.ts';
 export const MAX_CAUSE = 1_000;
 /** A watch is confirmed every ten seconds. A list that is so much further behind gets a time of its own. */
 const BEHIND_MS = 30_000;
-/** Readers take facts for old after this time. */
-const OLD_MS = 300_000;
+/** Facts count as old after this time. */
+export const FACTS_MAX_AGE_SECONDS = 300;
 
 /** The time of the sources that have none of their own, in milliseconds since the epoch. */
 export function commonTime(contents: readonly Content[], now: number): number {
@@ -86,7 +86,7 @@ export function inOlderForm(all: readonly Content[], now: number): OlderForm {
     if (error && !isLasting(error) && !(error instanceof StillListing)) return [error.message];
 
     // A snapshot is dated after the one before, so its time may not show that a last state is old.
-    const isOld = table !== undefined && now - confirmedAt > OLD_MS;
+    const isOld = table !== undefined && now - confirmedAt > FACTS_MAX_AGE_SECONDS * 1000;
     return isOld ? [error?.message ?? `the API server has not confirmed the source "${part.source}"`] : [];
   });
   return {

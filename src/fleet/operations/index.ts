@@ -23,7 +23,7 @@ export {
 export { contextOf, declaredIn, labelsOf } from './documents/connection.ts';
 export { connectionSummary } from './documents/connection-summary.ts';
 export { withLease } from './documents/lease.ts';
-export { FACTS_MAX_AGE_SECONDS, type Sent, sendFacts } from './facts/send.ts';
+export { type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
 export type { Finding } from './health/checks.ts';

@@ -2,9 +2,9 @@
 
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Audit, FACTS_MAX_AGE_SECONDS, isComplete, type Sent } from '#fleet/operations';
+import { type Audit, isComplete, type Sent } from '#fleet/operations';
 import { createAuditor, pushSnapshot, readSenderSettings, runSender, type SentProbe, sendProbe } from '#sender';
-import { queriesOf } from '#snapshots';
+import { FACTS_MAX_AGE_SECONDS, queriesOf } from '#snapshots';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { clusterName } from './cluster-name.ts';

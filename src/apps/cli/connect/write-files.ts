@@ -1,8 +1,9 @@
 /** Writes the files that the user applies after `connect` or `rotate`. They hold secrets, so only the user may read them. */
 import { writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, printDiagnostics, shellCommand } from '#authoring/output';
-import { FACTS_MAX_AGE_SECONDS, manifestText, namespacesOf, type Preparation } from '#fleet/operations';
+import { manifestText, namespacesOf, type Preparation } from '#fleet/operations';
 import { isAddable } from '#fleet/project';
+import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 
 const HEADER = `# Made by postern. The addresses hold the secret token of the cluster: whoever has it can ask in the cluster's name.\n`;
 

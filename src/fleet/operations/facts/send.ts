@@ -23,9 +23,6 @@ import type { Fleet } from '../fleet.ts';
 import { assumedRoutings, withWholeParams } from './older-snapshot.ts';
 import { askFunction } from './readers.ts';
 
-/** Facts count as old after this time. */
-export const FACTS_MAX_AGE_SECONDS = 300;
-
 export interface Sent {
   /** Empty when the cluster needs no snapshot. */
   readonly scope: FactsScope;
