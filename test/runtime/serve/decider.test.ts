@@ -3,6 +3,7 @@ import type { ClusterVersion } from '#engine/kubernetes';
 import { encodeBundle } from '#runtime/bundle';
 import { loadEngine } from '#runtime/review';
 import { createDecider } from '#runtime/serve';
+import { snapshotSource } from '#runtime/serve/decide/snapshot-source.ts';
 import { policies, validating } from '../../support/fixtures/policies.ts';
 import { outcome, review } from '../../support/fixtures/served.ts';
 
@@ -133,4 +134,15 @@ describe('a probe', () => {
   ])('is answered without running the policies if %s', async (_, task, validating) => {
     expect(await evaluatedBy([task], validating)).toEqual([]);
   });
+});
+
+it('a snapshot that is kept for its params knows that a namespace in creation has none', async () => {
+  const snapshot = { time: 0, created: new Map(), params: new Map([['v1/ConfigMap', []]]) };
+  const kept = new Map([['ConfigMap params (v1)', snapshot]]);
+  const source = snapshotSource({ reference: { id: 'prod' }, snapshot, kept, now: 0 }, () => true);
+  const need = { key: 'rules', apiVersion: 'v1', kind: 'ConfigMap', namespace: 'new', name: 'rules' };
+  const request = { operation: 'CREATE', resource: { group: '', resource: 'namespaces' }, namespace: 'new' };
+
+  const facts = await source.answer({ namespaces: [], params: [need], access: [] }, request);
+  expect(facts.params.get('rules')).toEqual({ kind: 'absent' });
 });

@@ -91,7 +91,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
 
       try {
         const current = withNewNamespace(withAssumedNamespaces(snapshot, needs), request);
-        const facts = kept ? answerWithKept(current, kept, needs) : answerFrom(current, needs);
+        const facts = kept ? answerWithKept(current, kept, needs, request) : answerFrom(current, needs);
         reads.old ??= states.find((old) => old !== undefined);
         return reads.old ? withOldAbsences(facts, needs, oldOf) : facts;
       } catch (error) {
@@ -117,10 +117,16 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
 }
 
 /** A snapshot that is kept for a source answers for it, unless it was made for policies that did not read the fact. */
-function answerWithKept(snapshot: Snapshot, kept: NonNullable<StoredFacts['kept']>, needs: Needs): Facts {
+function answerWithKept(
+  snapshot: Snapshot,
+  kept: NonNullable<StoredFacts['kept']>,
+  needs: Needs,
+  request: AdmissionRequest | undefined,
+): Facts {
   const answers = separateNeeds(needs).map((need) => {
+    const earlier = kept.get(sourcesOf(need)[0] ?? '');
     try {
-      return answerFrom(kept.get(sourcesOf(need)[0] ?? '') ?? snapshot, need);
+      return answerFrom(earlier ? withNewNamespace(earlier, request) : snapshot, need);
     } catch (error) {
       if (!(error instanceof FactError && error.code === 'not-covered') || error instanceof NotInSnapshot) throw error;
       return answerFrom(snapshot, need);
