@@ -43,6 +43,11 @@ describe('whether the order of two mutations matters', () => {
     ['the second reads', POOL, add('/data/copy', 'object.data.pool'), true],
     ['the first reads', add('/data/copy', "object.?data[?'pool'].orValue('')"), POOL, true],
     ['a test of the parent', POOL, add('/immutable', 'has(object.data)'), true],
+    ...[
+      'has(object.metadata.labels) && !has(object.metadata.labels.b)',
+      "!has(object.metadata.labels) || 'b' in object.metadata.labels",
+      "object.metadata.?labels.hasValue() && !('b' in object.metadata.labels)",
+    ].map((test) => [`the first creates the parent in ${test}`, label('a'), add('/immutable', test), true]),
     ['a loop over the parent', POOL, add('/immutable', "object.data.exists(key, key != '')"), true],
     ['the old object', POOL, add('/data/copy', 'oldObject.data.pool'), false],
     ['a copy', POOL, "[JSONPatch{op: 'copy', from: '/data/pool', path: '/data/copy'}]", true],

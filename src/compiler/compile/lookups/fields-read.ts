@@ -33,6 +33,8 @@ export class FieldsRead {
   readonly calls: { readonly call: Call; readonly paths: (readonly string[])[] }[] = [];
   /** The same for the variables of the environment that the constructor names, such as `params`. */
   readonly roots: ReadonlyMap<string, (readonly string[])[]>;
+  /** Those of all these paths whose presence is tested. */
+  readonly tested: (readonly string[])[] = [];
   readonly #variables = new Map<string, Origins>();
   readonly #keysOf: KeysOf;
 
@@ -61,7 +63,7 @@ export class FieldsRead {
       case 'select': {
         const isVariable = qualifiedName(expr.operand) === 'variables' && !locals.has('variables');
         const origins = isVariable ? (this.#variables.get(expr.field) ?? []) : this.#step(inner(), expr.field);
-        return expr.test ? [] : origins;
+        return expr.test ? this.#test(origins) : origins;
       }
       case 'list':
         return inList(inner());
@@ -106,8 +108,9 @@ export class FieldsRead {
     if (isSelecting(name)) return (right ?? ['*']).flatMap((key) => this.#step(operands[0] ?? [], key));
     if (name === 'flatten' && args.length === 0) return this.#flattened(all);
     if (name === 'size') this.#step(all, '*');
-    else if (name === '@in' && left) for (const key of left) this.#step(all, key);
-    else if (!SHALLOW.has(name) && !(/^_[=!]=_$/.test(name) && args.some(isShallowOperand))) this.#whole(all);
+    else if (name === '@in' && left) for (const key of left) this.#test(this.#step(all, key));
+    else if (SHALLOW.has(name) || (/^_[=!]=_$/.test(name) && args.some(isShallowOperand))) this.#test(all);
+    else this.#whole(all);
     return [];
   }
 
@@ -124,6 +127,11 @@ export class FieldsRead {
       origin.paths.push(path);
       return { ...origin, path };
     });
+  }
+
+  #test(origins: Origins): Origins {
+    this.tested.push(...origins.map(({ path }) => path));
+    return [];
   }
 
   #whole(origins: Origins): Origins {

@@ -15,7 +15,7 @@ export interface Footprint {
   readonly writes: readonly Path[];
   /** The maps on the way to these are made if they are missing. */
   readonly creates: readonly Path[];
-  /** The maps without which a JSON patch fails, and which the policy does not make itself. */
+  /** The maps whose presence is tested or without which a JSON patch fails, and which the policy does not make itself. */
   readonly needs: readonly Path[];
 }
 
@@ -28,15 +28,16 @@ const ANY_STEPS = '**';
 const MAX_POINTERS = 16;
 
 const footprints = memoFor<Footprint>();
-const exceptionReads = memoFor<readonly Path[]>();
+const exceptionReads = memoFor<Pick<Footprint, 'reads' | 'needs'>>();
 
 /** An exception is one more match condition, so a policy also reads what those of `exceptions` read that name it. */
 export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledException[] = []): Footprint {
   const own = footprints(policy, '', () => findFootprint(policy));
   const further = exceptions
     .filter((exception) => namesPolicy(exception, policy))
-    .flatMap((exception) => exceptionReads(exception, '', () => findExceptionReads(exception)));
-  return { ...own, reads: [...own.reads, ...further] };
+    .map((exception) => exceptionReads(exception, '', () => findExceptionReads(exception)));
+  const all = [own, ...further];
+  return { ...own, reads: all.flatMap(({ reads }) => reads), needs: all.flatMap(({ needs }) => needs) };
 }
 
 /** Whether a field of one list is, contains or is part of a field of the other. */
@@ -76,20 +77,20 @@ function findFootprint(policy: BoundPolicy): Footprint {
     reads: deepestReads(read.roots.get('object') ?? [], parents),
     writes: [...applied, ...patched, ...leftEmpty].flatMap(withDefaults),
     creates: [...applied, ...parents],
-    needs: patches.map(({ path }) => path.slice(0, -1)).filter(isNeeded),
+    needs: [...patches.map(({ path }) => path.slice(0, -1)), ...testedParents(read)].filter(isNeeded),
   };
 }
 
-function findExceptionReads({ objects, matchConditions = [] }: CompiledException): readonly Path[] {
+function findExceptionReads({ objects, matchConditions = [] }: CompiledException): Pick<Footprint, 'reads' | 'needs'> {
   const read = new FieldsRead(['object']);
   for (const { expression } of matchConditions) {
     const tree = treeOf(expression);
-    if (!tree) return WHOLE_OBJECT.reads;
+    if (!tree) return WHOLE_OBJECT;
     read.add(tree);
   }
 
   const naming = objects ? ['generateName', 'ownerReferences'].map((field) => ['metadata', field]) : [];
-  return [...deepestReads(read.roots.get('object') ?? [], []), ...naming];
+  return { reads: [...deepestReads(read.roots.get('object') ?? [], []), ...naming], needs: testedParents(read) };
 }
 
 function treeOf({ source }: CompiledExpression): Expr | undefined {
@@ -101,6 +102,12 @@ function treeOf({ source }: CompiledExpression): Expr | undefined {
 function deepestReads(paths: readonly Path[], parents: readonly Path[]): readonly Path[] {
   const passed = new Set([...paths.map((path) => path.slice(0, -1)), ...parents].map(String));
   return paths.filter((path) => !passed.has(String(path))).map(knownPart);
+}
+
+/** The tests that `deepestReads` leaves out. Creating such a parent can change `has(a.b) && !has(a.b.c)`. */
+function testedParents({ roots, tested }: FieldsRead): readonly Path[] {
+  const passed = new Set(roots.get('object')?.map((path) => String(path.slice(0, -1))));
+  return tested.filter((path) => passed.has(String(path)) && !GIVEN_PARENTS.includes(path.at(-1)));
 }
 
 /** k8s: after each mutation of a Pod, the API server copies a limit to a request that is missing. */
