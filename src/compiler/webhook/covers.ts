@@ -3,7 +3,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
 import { type Bound, boundIn } from './entries.ts';
-import { inversionsIn } from './order/inversions.ts';
+import { misplacedIn } from './order/inversions.ts';
 import { PHASES, type Routing } from './routing.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { subjectsOf } from './subjects.ts';
@@ -17,7 +17,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
   const entries = entriesByBinding(routing, compiled);
   const exact = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(textOf))]));
   const filteredOut = new Map(routing.entries.map((entry) => [entry, withoutFilter(entry, compiled, routing)]));
-  const tooEarly = new Set(routing.keepsOrder && inversionsIn(routing, compiled).map(({ second }) => second));
+  const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
   return PHASES.flatMap((phase) =>
     boundIn(compiled, phase, routing).flatMap((bound) => {
@@ -26,7 +26,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
       const isCovered =
         entry &&
         !second &&
-        !tooEarly.has(bound) &&
+        !misplaced.has(bound) &&
         !filteredOut.get(entry)?.has(bound.binding.name) &&
         fits(entry, bound) &&
         bound.terms.every((term) => exact.get(entry)?.has(textOf(term)) || sendsAsItsOwn(entry, term, compiled));

@@ -23,7 +23,7 @@ import {
   unreachable,
 } from './generation-warnings.ts';
 import { footprintOf } from './order/footprint.ts';
-import { dependenciesIn, inversionsIn } from './order/inversions.ts';
+import { dependenciesIn, misplacedIn } from './order/inversions.ts';
 import { sortEntries } from './order/sort-entries.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
 import { sparingApiServer } from './parts.ts';
@@ -39,7 +39,7 @@ export interface Routing extends EntrySettings {
   readonly prefilter?: true;
   /** Its mutating configuration has the name that sorts first. */
   readonly mutateFirst?: true;
-  /** Its mutations run by name wherever that matters. It covers no policies for which they would not. */
+  /** Its mutations run at the right time, by `misplacedIn`. It covers no policies for which they would not. */
   readonly keepsOrder?: true;
 }
 
@@ -131,7 +131,7 @@ export function planRouting(
 
   const { prefilter, mutateFirst, kubernetes } = options;
   const unfiltered = { ...settings, entries: plain.flat() };
-  const keepsOrder = mutateFirst && sets.every((set) => inversionsIn(unfiltered, set).length === 0);
+  const keepsOrder = mutateFirst && sets.every((set) => misplacedIn(unfiltered, set).length === 0);
   const dependencies = mutateFirst ? sets.flatMap((set) => dependenciesIn(unfiltered, set)) : [];
 
   const isTooOld = kubernetes !== undefined && minorOf(kubernetes) < PREFILTER_SINCE;

@@ -165,6 +165,20 @@ describe('the entries', () => {
     expect([FIRST, {}].map((options) => uncoveredBindings(routingOf(before, options), after))).toEqual([['c'], []]);
   });
 
+  it('do not cover a revision that writes a label before an object selector tests it', () => {
+    const binding = { matchResources: { objectSelector: { matchLabels: { mesh: 'x' } } } };
+    const [disk, label] = [add('/data/disk', "'x'"), add('/metadata/labels/mesh', "'y'")];
+    const revision = (patch) => compile([patching('a', patch), patching('b', POOL, { ...AGAIN, binding })]);
+    const uncovered = (before, after, options) =>
+      uncoveredBindings(routingOf(revision(before), options), revision(after));
+
+    expect([FIRST, {}].map((options) => uncovered(disk, label, options))).toEqual([['b'], []]);
+    expect(uncovered(label, label)).toEqual([]);
+    // `b` must follow `a` for the field that both write, so a sync would change nothing.
+    expect(uncovered(POOL, `${POOL} + ${label}`)).toEqual([]);
+    expect(routingOf(revision(`${POOL} + ${label}`)).keepsOrder).toBe(true);
+  });
+
   it('give a prediction their order', () => {
     const namesBy = (options) =>
       inWebhookOrder(compile(around('')), options)

@@ -3,7 +3,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { policiesOfEntry } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from '../entries.ts';
 import type { RoutingEntry } from '../routing-entry.ts';
-import { mustPrecede } from './dependencies.ts';
+import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
 interface Entries extends EntrySettings {
   readonly entries: readonly Pick<RoutingEntry, 'phase' | 'name'>[];
@@ -17,18 +17,14 @@ export interface Dependency {
   readonly isInverted: boolean;
 }
 
+interface Placed {
+  readonly bound: Bound;
+  /** Of its entry. */
+  readonly position: number;
+}
+
 export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
-  const entries = routing.entries.filter(({ phase }) => phase === 'mutate');
-  if (entries.length < 2) return [];
-
-  const placed = entries.flatMap(({ name }, position) => {
-    const bindings = policiesOfEntry(compiled, 'mutate', name).mutating.flatMap((policy) => policy.bindings);
-    const names = new Set(bindings.map((binding) => binding.name));
-    return boundIn(compiled, 'mutate', routing)
-      .filter(({ binding }) => names.has(binding.name))
-      .map((bound) => ({ bound, position }));
-  });
-
+  const placed = placedIn(routing, compiled);
   const { activeExceptions = [] } = compiled;
   return placed.flatMap((first) =>
     placed
@@ -41,4 +37,43 @@ export function dependenciesIn(routing: Entries, compiled: CompiledPolicies): re
 
 export function inversionsIn(routing: Entries, compiled: CompiledPolicies): readonly Dependency[] {
   return dependenciesIn(routing, compiled).filter(({ isInverted }) => isInverted);
+}
+
+/** The mutations that run at the wrong time, against the order of names or for their object selectors. */
+export function misplacedIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
+  return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
+}
+
+/** Those whose object selector is matched after a write to its label, though their entry need not follow the writer's. */
+function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
+  const placed = placedIn(routing, compiled);
+  const { activeExceptions = [] } = compiled;
+  const precedes = (first: Bound, second: Bound): boolean =>
+    mustPrecede(first, second, activeExceptions) || selectsByLabelOf(first, second);
+
+  return placed.flatMap((writer) => {
+    const later = placed.filter(({ position }) => position > writer.position);
+    const selecting = later.filter(({ bound }) => selectsByLabelOf(bound, writer.bound));
+    if (selecting.length === 0) return [];
+
+    const following = new Set([writer.position]);
+    for (const next of later)
+      if (placed.some(({ bound, position }) => following.has(position) && precedes(bound, next.bound)))
+        following.add(next.position);
+    return selecting.filter(({ position }) => !following.has(position)).map(({ bound }) => bound);
+  });
+}
+
+/** In the order of the calls. Empty for a single entry. */
+function placedIn(routing: Entries, compiled: CompiledPolicies): readonly Placed[] {
+  const entries = routing.entries.filter(({ phase }) => phase === 'mutate');
+  if (entries.length < 2) return [];
+
+  return entries.flatMap(({ name }, position) => {
+    const bindings = policiesOfEntry(compiled, 'mutate', name).mutating.flatMap((policy) => policy.bindings);
+    const names = new Set(bindings.map((binding) => binding.name));
+    return boundIn(compiled, 'mutate', routing)
+      .filter(({ binding }) => names.has(binding.name))
+      .map((bound) => ({ bound, position }));
+  });
 }
