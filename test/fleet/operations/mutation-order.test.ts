@@ -211,6 +211,24 @@ describe("postern's own order", () => {
     expect([clusters[0].failure, activeIn(prod)]).toEqual([expect.stringContaining('deploy first'), ['postern']]);
   });
 
+  it('nor does a server of 0.7.0 behind a Service, which only the probe of a direct sync meets', async () => {
+    const world = await createWorld({ prod: { service: 'system/postern', mutateFirst: true } });
+    const prod = world.cluster('prod');
+    const serveFormat = (format) => {
+      prod.callService = async ({ path }, body) => {
+        const { status, text } = await world.fleet().call(path, { body });
+        return { status, text: text.replace(/probe: format=\d+/, `probe: format=${format}`) };
+      };
+    };
+
+    serveFormat(8);
+    const { clusters } = await world.sync(STEPS);
+    expect([clusters[0].failure, activeIn(prod)]).toEqual([expect.stringContaining('older than 0.8.0'), []]);
+
+    serveFormat(9);
+    expect([(await world.sync(STEPS)).clusters[0].failure, activeIn(prod)]).toEqual([undefined, ['0-postern']]);
+  });
+
   it('nor does a local copy of 0.7.0, but its files are written', async () => {
     const fleet = await joined(STEPS, { wantsLocalCopy: true });
     fleet.declare({ mutateFirst: true });

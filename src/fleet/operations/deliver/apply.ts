@@ -7,7 +7,10 @@
 import type { ObjectReference } from '#cluster-client';
 import { referenceOf } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
+import { hasRange } from '#engine/webhook';
 import type { Cluster } from '#runtime/bundle';
+import { PROBE_FORMAT } from '#runtime/review';
+import { NAME_RANGES_FORMAT } from '../bundles/routings.ts';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
@@ -15,7 +18,7 @@ import type { Fleet } from '../fleet.ts';
 import { asObject, installedIn, isVacated, PREFLIGHT_REFERENCE } from '../objects/installed.ts';
 import { changesFor, joinReferences, refuseForeign } from '../objects/objects.ts';
 import { whenUnbound } from '../objects/suspend.ts';
-import type { ProbeFailure } from '../observe/probe.ts';
+import type { ProbeFailure, ProbeResult } from '../observe/probe.ts';
 import { awaitServing, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainFailure } from '../observe/probe-cause.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
@@ -150,6 +153,12 @@ function nativeReferences({ nativeCopies }: Plan): readonly ObjectReference[] {
   return nativeCopies.objects.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
+const OLDER_SERVER: ProbeResult = {
+  kind: 'failed',
+  reason:
+    'the server in the cluster is older than 0.8.0, and would run some mutations twice with `mutateFirst`: sync again once the Pods of this release run',
+};
+
 /**
  * Proves that the API server reaches the function with the new address, token and routing, before any real request
  * depends on them.
@@ -161,7 +170,16 @@ const preflight: Verify = async (fleet, { connection, address, served }) => {
   refuseForeign(foreign);
   await client.apply(apply);
   if (connection.sourceRanges) await fleet.sleep(SETTLE_MS);
-  const failure = await awaitServing(fleet, () => probeCluster(client, 'preflight'), served);
+
+  const { entries } = await fleet.archive.routing(served.routing);
+  const sendsRangesToServer = connection.service !== undefined && entries.some(({ name }) => hasRange(name));
+  const probe = async (): Promise<ProbeResult> => {
+    const probed = await probeCluster(client, 'preflight', sendsRangesToServer ? PROBE_FORMAT : undefined);
+    const isOlder = probed.kind === 'answered' && (probed.report.format ?? 0) < NAME_RANGES_FORMAT;
+    return sendsRangesToServer && isOlder ? OLDER_SERVER : probed;
+  };
+
+  const failure = await awaitServing(fleet, probe, served);
   await client.delete([PREFLIGHT_REFERENCE]);
   return failure;
 };
