@@ -22,7 +22,7 @@ describe('suspend --policy', () => {
     expect((await run('why', 'cm/bad')).out).toMatch(/warned in prod.*strict: \(suspended until.*strict is suspended/s);
 
     const [, resume] = /run `postern (.*)`/.exec(out);
-    expect((await run(...resume.split(' '))).out).toContain('prod: strict is enforced again');
+    expect((await run(...resume.split(' '))).out).toContain('prod: the suspension of strict has ended');
     expect((await send(BAD)).response.allowed).toBe(false);
     expect((await run('history')).out).toContain('from 2027-01-08T09:00:00Z to 2027-01-08T09:01:00Z');
     expect(await run(...resume.split(' '))).toMatchObject({ code: 0, out: expect.stringContaining('nothing to do') });

@@ -95,7 +95,7 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
 function resultLines({ policy, until, clusters, warnings }: SuspensionResult, args: SuspendArguments): string[] {
   if (clusters.length === 0) return [`${policy} is not suspended in these clusters; nothing to do`];
 
-  const done = until === undefined ? `${policy} is enforced again` : `${policy} is suspended until ${until}`;
+  const done = until === undefined ? `the suspension of ${policy} has ended` : `${policy} is suspended until ${until}`;
   const lines = clusters.map(({ name, failure }) => `${name}: ${failure === undefined ? done : `failed: ${failure}`}`);
   if (until === undefined || clusters.every(({ failure }) => failure !== undefined)) return lines;
 
