@@ -37,6 +37,12 @@ describe('suspend --policy', () => {
     expect(notes.at(-1)).toContain('a suspended validation does. The policy strict is suspended in prod');
   });
 
+  it('names all policies that begin with an unknown name, as the rules of an imported policy do', async () => {
+    const { run } = await recordingProject(['labels-1-team', 'labels-2-app', 'other'].map((name) => policy(name)));
+    const { code, err } = await run('suspend', 'prod', '--policy', 'labels', '--for', '2h');
+    expect([code, err]).toEqual([2, expect.stringContaining('`labels-1-team`, `labels-2-app`')]);
+  });
+
   it.each([
     ['--all --policy= --for 2h', 'give the name of a policy'],
     ['--all --policy=', 'give the name of a policy'],

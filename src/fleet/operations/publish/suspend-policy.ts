@@ -140,9 +140,19 @@ function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
 
   // A denial names the binding too.
   const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
-  const meant = ofBinding?.name ?? nearest(name, names);
-  const hint = meant === undefined ? 'a denial and `postern why` name the policy' : `did you mean \`${meant}\`?`;
-  throw new InputError(`no policy \`${name}\` is published for these clusters; ${hint}`);
+  throw new InputError(
+    `no policy \`${name}\` is published for these clusters; ${nameHint(name, names, ofBinding?.name)}`,
+  );
+}
+
+function nameHint(name: string, names: readonly string[], ofBinding: string | undefined): string {
+  // An imported Kyverno policy has one policy for each rule.
+  const longer = [...new Set(names)].filter((other) => other.startsWith(name)).map((other) => `\`${other}\``);
+  if (ofBinding === undefined && longer.length > 1)
+    return `these begin with that name, and each needs its own command: ${longer.join(', ')}`;
+
+  const meant = ofBinding ?? nearest(name, names);
+  return meant === undefined ? 'a denial and `postern why` name the policy' : `did you mean \`${meant}\`?`;
 }
 
 /** A function that this machine cannot reach gets only a warning: one that is too old ignores the suspension. */
