@@ -274,12 +274,16 @@ describe('--old, with a mutation of new objects', () => {
   const policies = both(mutating({ name: 'm', rule: onCreation, spec }), needsLabels);
   const map = (metadata = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', ...metadata } });
   const labelled = { uid: '1', labels: { team: 'a' } };
+  const ofArgo = { 'argocd.argoproj.io/tracking-id': 'a:/ConfigMap:shop/a' };
 
   it.each([
     ['a manifest gets the mutation', map(), 0],
     ['an object of a cluster does not', map({ uid: '1' }), 1],
     ['an object of a cluster keeps its fields', map(labelled), 0],
     ['an object of Helm is replaced', map({ ...labelled, annotations: { 'meta.helm.sh/release-name': 'a' } }), 1],
+    ['an object that Argo CD has applied on the server is replaced', map({ ...labelled, annotations: ofArgo }), 1],
+    ['an object of a server-side apply is replaced', map({ ...labelled, managedFields: [{ operation: 'Apply' }] }), 1],
+    ['an object that was only updated is not', map({ ...labelled, managedFields: [{ operation: 'Update' }] }), 0],
   ])('%s', async (_, old, code) => {
     expect(await check(policies, [map()], { old: [old] })).toMatchObject({ code });
   });

@@ -1,6 +1,6 @@
 /** The update that the API server gets when a manifest is applied to an object that exists. */
 import { appliedOver, lastAppliedTo } from '#authoring/simulate/apply.ts';
-import { type JsonObject, stringAt } from '#engine/values';
+import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import type { Previous } from '../results.ts';
 
 export interface Update {
@@ -14,14 +14,17 @@ export function appliedUpdate(manifest: JsonObject, previous: Previous, mutated?
   if (!stored) return { object: manifest, oldObject: previous.manifest ?? manifest };
 
   const lastApplied = previous.manifest ?? lastAppliedTo(stored);
-  // Helm and Flux also remove the fields that a manifest has dropped, but do not record that manifest in the object.
-  const isReplaced = !lastApplied && isOfHelmOrFlux(stored) && manifest['kind'] !== 'Namespace';
+  // Helm and a server-side apply also remove the fields that a manifest has dropped, but do not record that manifest in the object.
+  const isReplaced = !lastApplied && isAppliedWithoutRecord(stored) && manifest['kind'] !== 'Namespace';
   return { object: isReplaced ? manifest : appliedOver(stored, manifest, lastApplied), oldObject: stored };
 }
 
-function isOfHelmOrFlux(stored: JsonObject): boolean {
+/** For an object without kubectl's annotation. Argo CD writes that, unless it applies on the server or replaces. */
+function isAppliedWithoutRecord(stored: JsonObject): boolean {
   return (
     stringAt(stored, 'metadata', 'annotations', 'meta.helm.sh/release-name') !== '' ||
-    stringAt(stored, 'metadata', 'labels', 'kustomize.toolkit.fluxcd.io/name') !== ''
+    stringAt(stored, 'metadata', 'labels', 'kustomize.toolkit.fluxcd.io/name') !== '' ||
+    stringAt(stored, 'metadata', 'annotations', 'argocd.argoproj.io/tracking-id') !== '' ||
+    objectsAt(stored, 'metadata', 'managedFields').some(({ operation }) => operation === 'Apply')
   );
 }
