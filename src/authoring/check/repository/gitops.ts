@@ -125,6 +125,10 @@ function fluxSource(
 }
 
 function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly Delivery[] {
+  // The cluster gets what the hydrator has committed to another branch.
+  if (objectAt(spec, 'sourceHydrator'))
+    return [{ by, url: '', path: undefined, chart: undefined, namespace: undefined, unapplied: ['sourceHydrator'] }];
+
   const several = objectsAt(spec, 'sources');
   return (several.length > 0 ? several : [objectAt(spec, 'source')]).flatMap((source) => {
     const [chart, path] = [stringAt(source, 'chart'), stringAt(source, 'path')];
