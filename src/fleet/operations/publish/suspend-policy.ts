@@ -136,7 +136,7 @@ function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
   const names = policies.map((policy) => policy.name);
   if (names.includes(name)) return [];
   if (bundles.includes(undefined))
-    return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern verify` says more'];
+    return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern doctor` says more'];
 
   // A denial names the binding too.
   const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
