@@ -33,7 +33,12 @@ const ENV = {
   POSTERN_STORE_SECRET_ACCESS_KEY: 'b',
   POSTERN_SIGNING_KEY: pem,
 };
-const PROJECT = { store: 'r2://a1/postern-bundles', publicKeys: [signer.publicKey], signingKey: 'gone.pem' };
+const PROJECT = {
+  store: 'r2://a1/postern-bundles',
+  publicKeys: [signer.publicKey],
+  signingKey: 'gone.pem',
+  clusters: {},
+};
 const LAMBDA = { isLambda: true };
 
 async function dryRun(replies, { env = ENV, ...request } = {}) {
