@@ -50,8 +50,8 @@ export function firstCommit({ pick, chance }) {
   });
 }
 
-export function nextCommit({ number, policies, bundled, clusters }, random) {
-  const commit = structuredClone({ number: number + 1, policies, bundled, clusters });
+export function nextCommit({ number, policies, bundled, clusters }, random, raisesFormat = false) {
+  const commit = structuredClone({ number: number + 1, policies, bundled, clusters, raisesFormat });
   for (let left = random.int(4); left >= 0; left--) weighted(EDITS, random)(commit, random);
   return built(commit);
 }
@@ -68,11 +68,14 @@ async function built(commit) {
   return { ...commit, ...(await build([...manifests, ...newerFormat(commit), paramOf(commit.bundled)])) };
 }
 
-/** Three commits in eight need store format 8, by an exception from a mutation. It covers none of the requests. */
-function newerFormat({ number, policies }) {
+/**
+ * Three commits in eight, and those with `raisesFormat`, need store format 8, by an exception from a mutation. It covers none of the
+ * requests.
+ */
+function newerFormat({ number, policies, raisesFormat }) {
   const index = policies.findLastIndex(({ isBound }) => isBound);
   const spec = { mutations: [`p${index}`], namespaces: ['unused'], expires: '2099-01-01' };
-  return index > 2 && [3, 4, 5].includes(number % 8) ? [exception('newer', spec)] : [];
+  return index > 2 && (raisesFormat || [3, 4, 5].includes(number % 8)) ? [exception('newer', spec)] : [];
 }
 
 function change(fields, table, pick) {

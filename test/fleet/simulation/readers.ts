@@ -77,6 +77,9 @@ export function createReaders(site, random, count, hidesFormat) {
       await putDocument(store, probeKey(name), new Uint8Array(gzipSync(JSON.stringify(report))));
     },
 
+    /** Whether a bundle can be too new for one of them. */
+    hasOldest: () => releases.one === '0.6.0',
+
     upgrade() {
       releases.one = '0.7.0';
     },

@@ -38,7 +38,7 @@ const COMMANDS = [
 const WRITE = /^\w+ (put\w+ (?!notes|head)|apply|delete|writeFile)/;
 
 /**
- * Runs one seed after the other until there were so many steps, or up to four times as many until each of `expected` has happened. Rejects at
+ * Runs one seed after the other until there were so many steps, or up to eight times as many until each of `expected` has happened. Rejects at
  * the first fault; returns how often each thing happened.
  */
 export async function simulate({ steps, seed, expected = [], broken = {} }) {
@@ -46,7 +46,7 @@ export async function simulate({ steps, seed, expected = [], broken = {} }) {
   const count = (what) => {
     counts[what] = (counts[what] ?? 0) + 1;
   };
-  for (let next = seed; counts.steps < steps * (expected.every((what) => counts[what]) ? 1 : 4); next++) {
+  for (let next = seed; counts.steps < steps * (expected.every((what) => counts[what]) ? 1 : 8); next++) {
     const trace = [];
     await run(next, broken, count, trace).catch((cause) => {
       throw new Error(`seed ${next}: ${cause.message}\n${trace.slice(-60).join('\n')}`, { cause });
@@ -344,7 +344,7 @@ async function run(seed, broken, count, trace) {
     const commands = [];
     for (let left = int(3); left >= 0; left--) {
       const operator = pick(operators);
-      if (chance(0.6)) commits.push(await nextCommit(commits.at(-1), random));
+      if (chance(0.6)) commits.push(await nextCommit(commits.at(-1), random, readers.hasOldest()));
       if (chance(0.8)) operator.commit = commits.at(-1);
       commands.push([{ ...operator }, { ...weighted(COMMANDS, random), allowRemoval: chance(0.7) }]);
     }

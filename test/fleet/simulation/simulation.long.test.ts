@@ -14,7 +14,7 @@ const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
 beforeAll(controlThreads);
 beforeEach(({ skip }) => skip(!hasOldReaders));
 
-it('the rule holds, exit 0 and status are true, and a sync converges', { timeout: 120_000 + 30 * steps }, async () => {
+it('the rule holds, exit 0 and status are true, and a sync converges', { timeout: 120_000 + 90 * steps }, async () => {
   const expected = [
     'sync exits 0',
     'rollback exits 0',
