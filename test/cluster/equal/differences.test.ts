@@ -15,6 +15,7 @@ async function rowOf(native, joined, snapshot, fault) {
   const difference = await differenceOf(native, joined, fault, {
     wasThrottled: () => false,
     readsFact: () => true,
+    mayBeSkipped: () => false,
     snapshotsOf: async () => [{ facts, time: NOW, failing: [], replacedAt: Number.POSITIVE_INFINITY, ...snapshot }],
     nativeUnder: async ({ label }) => (label === '3' ? ADMITTED : DENIED),
   });
@@ -37,4 +38,16 @@ it.each([
   expect(await rowOf(ADMITTED, warned, snapshot, fault)).toBe('old source');
   expect(await rowOf(ADMITTED, ADMITTED, snapshot, fault)).toBe('none');
   expect(await rowOf(ADMITTED, ADMITTED, {}, fault)).toBeUndefined();
+});
+
+it('an expired snapshot excuses a request only if the store had a newer one, and the instance has waited for that', async () => {
+  const warning =
+    "postern: policy 'validate-label' was not decided: the cluster's facts are older than the 300 seconds allowed";
+  const undecided = { ...ADMITTED, tookMs: 3_500, warnings: [warning] };
+  const expired = { facts: undefined, time: NOW - 3_600_000, replacedAt: NOW - 60_000 };
+
+  expect(await rowOf(ADMITTED, undecided, expired)).toBe('unconfirmed');
+  expect(await rowOf(ADMITTED, { ...undecided, tookMs: 20 }, expired)).toBe('none');
+  expect(await rowOf(ADMITTED, undecided, { ...expired, time: NOW - 70_000 })).toBe('none');
+  expect(await rowOf(ADMITTED, undecided, { ...expired, replacedAt: Number.POSITIVE_INFINITY })).toBe('none');
 });

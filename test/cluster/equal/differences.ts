@@ -105,6 +105,8 @@ async function excuseFor(difference, cluster) {
   if (isLate(joined)) return { row: 'late answer', isLoad: true };
 
   const snapshots = await cluster.snapshotsOf(joined);
+  if (isByExpiredSnapshot(difference, snapshots)) return { row: UNCONFIRMED, isLoad: true };
+
   const isOfFault = (remark) =>
     OLD_SOURCES[fault]?.test(/last state of the source \\?"(.+?)\\?"/.exec(remark)?.[1] ?? '');
   if (snapshots.some(({ facts }) => !facts) && isForLackOfNamespace(difference, cluster))
@@ -131,6 +133,18 @@ async function excuseFor(difference, cluster) {
     return rowForDelay(difference, behind, Math.min(...old.map((fact) => lastChangeOf(joined, fact))));
   }
   return undefined;
+}
+
+/**
+ * A frozen instance can still have the hour-old snapshot of an earlier story. If the store then answers too late, that snapshot
+ * decides nothing about a new namespace, and the request gets a warning.
+ */
+function isByExpiredSnapshot({ joined, remarks }, snapshots) {
+  const isExpired = ({ facts, time, replacedAt }) =>
+    !facts && joined.sentAt - time > MAX_AGE_MS && replacedAt < joined.sentAt;
+  const isUndecided = remarks.length > 0 && remarks.every((remark) => /not decided: .* are older than/.test(remark));
+
+  return isUndecided && joined.tookMs >= LEAST_WAIT_MS && snapshots.some(isExpired);
 }
 
 /** Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. */
