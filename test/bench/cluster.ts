@@ -164,7 +164,8 @@ export async function measureCluster(programs: string, options: Options): Promis
       .filter(({ mode }) => !options.isFloorOnly || ['no policies', FLOOR, 'prefilter'].includes(mode))
       .map((setting) => ({ ...setting, runs: [] as Run[] }));
     const warm = new Set<number>();
-    for (let round = 0; round <= options.rounds; round++) {
+    // Round 0 only warms up.
+    for (let round = sized(0, 1); round <= options.rounds; round++) {
       for (const { mode, pid, start, end, runs } of modes) {
         options.progress(`${round === 0 ? 'warming up' : `round ${round} of ${options.rounds}`}: ${mode}`);
         await start();

@@ -46,15 +46,16 @@ async function* steps(command: string, fleet: 'equal' | 'different') {
 
 const [own, other] = ['dist/postern.mjs', ...process.argv.slice(2)].map((path) => resolve(path));
 const columns = {
-  'equal clusters': steps(own, 'equal'),
+  // The second fleet takes all steps of the first.
+  ...sized({ 'equal clusters': steps(own, 'equal') }, {}),
   'own exceptions and params': steps(own, 'different'),
   ...(other && { 'the same with the other build': steps(other, 'different') }),
 };
-const [equal, ...others] = Object.values(columns);
+const [leading, ...others] = Object.values(columns);
 
 const rows = [];
 try {
-  for await (const [step, first] of equal) {
+  for await (const [step, first] of leading) {
     const figures = [first];
     for (const fleet of others) figures.push((await fleet.next()).value[1]);
     if (step) rows.push({ step, figures });
