@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { DECLARED_CLUSTER, PROJECT_SCHEMA } from '#fleet/project/schema.ts';
 import { commandBlocks } from './support/documentation.ts';
@@ -188,6 +189,15 @@ it('docs/reference/lint.md has a row for each code of a warning, and no other', 
     'denied-before-mutation',
   ];
   expect(rows.filter((code) => !source.includes(`'${code}'`) && !elsewhere.includes(code))).toEqual([]);
+});
+
+it.each(['docs/guides/recipes.md', 'docs/guides/policies.md'])('in %s, a denied update has the status 403', (page) => {
+  const blocks = [...textOf(page).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, block]) => block);
+  const validations = blocks
+    .filter((block) => /operations: \[.*UPDATE/.test(block))
+    .flatMap((block) => parseAllDocuments(block).flatMap((document) => document.toJS().spec?.validations ?? []));
+
+  expect(new Set(validations.map(({ reason }) => reason))).toEqual(new Set(['Forbidden']));
 });
 
 /** Limits that the code cannot remove, and that a shorter page must not lose. */

@@ -358,4 +358,5 @@ spec:
     message: the Pod fails the check writable-cgroups of the level restricted
     reason: Forbidden
   - expression: "variables.minor >= 23 // check: version"
+    reason: Forbidden
     message: the version in the params of pod-security-restricted must be latest, or v1.23 or newer

@@ -39,6 +39,7 @@ spec:
         (oldObject == null || oldObject.metadata.?labels[?l].orValue('') != ''))
   validations:
   - expression: size(variables.missing) == 0
+    reason: Forbidden
     messageExpression: >-
       object.kind + ' ' + object.metadata.name + ' lacks the labels ' + variables.missing.join(', ') +
       ', write them into metadata.labels'

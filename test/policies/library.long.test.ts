@@ -58,6 +58,11 @@ describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
     }
   });
 
+  it('denies with 403, because a forced apply deletes the object after 422', () => {
+    const { spec } = readDocument('policy.yaml', readFileSync(join(folder, 'policy.yaml'), 'utf8'));
+    expect((spec.validations ?? []).filter(({ reason }) => reason !== 'Forbidden')).toEqual([]);
+  });
+
   it('compiles without a warning', async () => {
     const io = testIo();
     expect(await postern(['compile', folder], io)).toBe(0);

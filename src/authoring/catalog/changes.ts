@@ -5,7 +5,7 @@ export interface Change {
   readonly stricter?: string;
   /** What passes now, or is only warned about. */
   readonly looser?: string;
-  /** For a mutation. */
+  /** Any other change, such as that of a patch. */
   readonly changed?: string;
 }
 
@@ -22,6 +22,7 @@ const SPARES_PLACEHOLDER = 'a container with `image: auto` stays as it is';
 const SPARES_SIDECARS: Change = {
   changed: `${SPARES_PLACEHOLDER}, and an annotation marks the default \`runAsNonRoot\`, so that an injected root container can start`,
 };
+const FORBIDS: Change = { changed: 'it denies with 403, because `kubectl apply --force` deletes an object after 422' };
 
 /**
  * By the release after which the change came, the oldest first. A copy records how many changes of its policy it has. So
@@ -99,6 +100,12 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
     'rbac-wildcards': OWN_AGGREGATION,
     'pod-security-baseline': { stricter: '`hostCgroupNamespace` of Kubernetes 1.38' },
     'pod-security-restricted': { stricter: '`hostCgroupNamespace` and writable cgroups of Kubernetes 1.38' },
+  },
+  '0.8.0': {
+    'latest-tag': FORBIDS,
+    'pod-security-baseline': FORBIDS,
+    'pod-security-restricted': FORBIDS,
+    'required-labels': FORBIDS,
   },
 };
 
