@@ -253,7 +253,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
     answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
   }
-  const findings = await findingsIn(answers, creation, context);
+  const findings = findingsIn(answers, creation, context);
   const { name = '', namespace = '', uid = '' } = objectAt(given.object, 'metadata') ?? {};
   const reference = {
     apiVersion: stringAt(object, 'apiVersion'),
@@ -300,19 +300,18 @@ async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: C
  * The findings of an object and its dependents. An owner's answer comes first. A mutation of the owner reaches its dependents too, and
  * one of the earlier `creation` reaches all.
  */
-async function findingsIn(
+function findingsIn(
   answers: readonly Answer[],
   creation: Answer | undefined,
   { missingFacts, compiled }: Context,
-): Promise<readonly Finding[]> {
+): readonly Finding[] {
   if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
 
   const certain: Finding[] = [];
   const skippedMutations = [...(creation?.partial?.skippedMutations ?? [])];
   for (const { findings, partial } of answers) {
     skippedMutations.push(...(partial?.skippedMutations ?? []));
-    for (const finding of strongest(findings))
-      certain.push(await withoutGuess(finding, partial, skippedMutations, compiled));
+    for (const finding of strongest(findings)) certain.push(withoutGuess(finding, partial, skippedMutations, compiled));
   }
 
   const isDenied = ({ policy, check }: Finding): boolean =>

@@ -5,7 +5,6 @@ import type { CompiledPolicies, Decision, Phase, Skipped, Undecided } from '#eng
 import { memo } from '#engine/values';
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
-import type { Revalidate } from '../drafts/failing-containers.ts';
 import type { Finding } from '../results.ts';
 import { labelSensitiveRules } from './assumed-namespace.ts';
 import { admission } from './checked-admission.ts';
@@ -42,20 +41,12 @@ export function partialAdmitter(
     const result = await admission(lenient, request, facts, submission);
 
     const object = result.kind === 'undecided' ? null : (result.validated ?? null);
-    const validatorOf =
-      (validator: Engine): Revalidate =>
-      async (change) => {
-        const answer = await admission(validator, { ...request, object: change(object) }, facts, {
-          phases: ['validate'],
-        });
-        return answer.kind === 'undecided' ? undefined : answer.outcome;
-      };
     const partial: PartialAdmission = {
       result,
       gaps: skipped.mutate.map((binding) => gapOf(binding.policy, binding.cause.message)),
       skippedMutations: skipped.mutate.map(({ policy }) => policy),
       isCreation: request.operation === 'CREATE',
-      revalidate: validatorOf(skippingUndecided(engine).lenient),
+      object,
     };
 
     const partlyKnown = readsLabels && object ? namespaces.get(request.namespace ?? '') : undefined;
@@ -63,7 +54,8 @@ export function partialAdmitter(
 
     // Most bindings read a namespace's labels only to select it. An object that passes where they apply needs no finding.
     const trial = skippingUndecided(engineSelectingBy(partlyKnown?.labels ?? [NAMESPACE_NAME]));
-    const ifSelected = await validatorOf(trial.lenient)((unchanged) => unchanged);
+    const trialAnswer = await admission(trial.lenient, { ...request, object }, facts, { phases: ['validate'] });
+    const ifSelected = trialAnswer.kind === 'undecided' ? undefined : trialAnswer.outcome;
     const objections = ifSelected?.decisions.filter(({ ignored }) => !ignored) ?? [];
 
     const ofSkipped = skipped.validate.flatMap((binding) => {
@@ -125,19 +117,19 @@ function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies):
 }
 
 /** Turns an objection that a missing fact could remove into `NotChecked`. */
-export async function withoutGuess(
+export function withoutGuess(
   finding: Finding,
   request: ValidatedRequest | undefined,
   skippedMutations: readonly string[],
   compiled: CompiledPolicies,
-): Promise<Finding> {
+): Finding {
   const { action, message } = finding;
   const notChecked = (reason: string): Finding => ({ ...finding, ...gapOf(finding.policy, reason) });
   if (action === 'DependsOnWriter') return notChecked(`give --as the user who applies the object. It ${message}`);
   if (action !== 'Deny' || !request) return finding;
 
   for (const mutation of skippedMutations) {
-    if (await couldSatisfy(compiled, mutation, finding, request))
+    if (couldSatisfy(compiled, mutation, finding, request))
       return notChecked(`the mutation ${mutation} has not run, and could change the result. Without it: ${message}`);
   }
   return finding;

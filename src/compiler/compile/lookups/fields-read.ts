@@ -2,7 +2,7 @@
  * Finds the fields of looked-up objects that a policy can read, by following values through its expressions. A value that goes where it is
  * not followed counts as read whole, so the result may be too large but never too small.
  */
-import { children, type Expr, isSelecting, qualifiedName } from '#engine/cel';
+import { children, constantString, type Expr, isSelecting, qualifiedName } from '#engine/cel';
 
 export type Call = Extract<Expr, { readonly kind: 'call' }>;
 
@@ -12,9 +12,11 @@ interface Origin {
   readonly paths: (readonly string[])[];
   /** From the result to the value. `*` stands for every item of a list or map. */
   readonly path: readonly string[];
-  /** The number of lists that expressions have put around it. */
-  readonly depth: number;
+  /** What expressions have put around it, the outermost first: `IN_LIST`, or its key in a map literal. */
+  readonly wrappers: readonly (string | typeof IN_LIST)[];
 }
+
+const IN_LIST = null;
 
 type Origins = readonly Origin[];
 /** The strings that the key in `map[key]` or `key in map` can be; `undefined` for any. */
@@ -36,9 +38,14 @@ export class FieldsRead {
   /** Those of all these paths whose presence is tested. */
   readonly tested: (readonly string[])[] = [];
   readonly #variables = new Map<string, Origins>();
+  readonly #found = new Map<Expr, Origins>();
+  readonly #readWhole = new Map<Expr, Origins>();
   readonly #keysOf: KeysOf;
+  readonly #followsMaps: boolean;
 
-  constructor(roots: readonly string[] = [], keysOf: KeysOf = literalKey) {
+  /** Without `followsMaps`, a value in a map literal counts as read whole. Bundles record that result for their facts. */
+  constructor(roots: readonly string[] = [], keysOf: KeysOf = literalKey, { followsMaps = false } = {}) {
+    this.#followsMaps = followsMaps;
     this.roots = new Map(roots.map((name) => [name, []]));
     this.#keysOf = keysOf;
   }
@@ -46,20 +53,36 @@ export class FieldsRead {
   /** Takes the expressions of one policy, its variables first and with their names. */
   add(expr: Expr, variable?: string): void {
     const origins = this.#follow(expr, new Map());
-    if (variable === undefined) this.#whole(origins);
+    if (variable === undefined) this.#whole(origins, expr);
     else this.#variables.set(variable, [...(this.#variables.get(variable) ?? []), ...origins]);
+  }
+
+  /** The fields of a root that a part of an added expression can be. */
+  fieldsAt(expr: Expr, root: string): readonly (readonly string[])[] {
+    const origins = this.#found.get(expr) ?? [];
+    return origins
+      .filter(({ paths, wrappers }) => paths === this.roots.get(root) && wrappers.length === 0)
+      .map(({ path }) => path);
+  }
+
+  /** The fields of a root that this very node reads as a whole, such as the operands of `a == b`. */
+  wholeFieldsAt(expr: Expr, root: string): readonly (readonly string[])[] {
+    return (this.#readWhole.get(expr) ?? [])
+      .filter(({ paths }) => paths === this.roots.get(root))
+      .map(({ path }) => path);
   }
 
   #follow(expr: Expr, locals: Locals): Origins {
     const origins = this.#originsOf(expr, locals);
-    return origins.length > MAX_ORIGINS ? this.#whole(origins) : origins;
+    this.#found.set(expr, origins);
+    return origins.length > MAX_ORIGINS ? this.#whole(origins, expr) : origins;
   }
 
   #originsOf(expr: Expr, locals: Locals): Origins {
     const inner = (): Origins => children(expr).flatMap((child) => this.#follow(child, locals));
     switch (expr.kind) {
       case 'ident':
-        return locals.get(expr.name) ?? this.#global(expr.name.replace(/^\./, ''));
+        return locals.get(expr.name) ?? this.#global(expr.name.replace(/^\./, ''), expr);
       case 'select': {
         const isVariable = qualifiedName(expr.operand) === 'variables' && !locals.has('variables');
         const origins = isVariable ? (this.#variables.get(expr.field) ?? []) : this.#step(inner(), expr.field);
@@ -67,6 +90,13 @@ export class FieldsRead {
       }
       case 'list':
         return inList(inner());
+      case 'map':
+        return expr.entries.flatMap((entry) => {
+          const key = this.#followsMaps ? constantString(entry.key) : undefined;
+          this.#whole(this.#follow(entry.key, locals), expr);
+          const origins = this.#follow(entry.value, locals);
+          return key === undefined ? this.#whole(origins, expr) : wrapped(origins, key);
+        });
       case 'call':
         return this.#call(
           expr,
@@ -84,14 +114,14 @@ export class FieldsRead {
         return this.#follow(expr.result, new Map(locals).set(expr.accumulator, last));
       }
       default:
-        return this.#whole(inner());
+        return this.#whole(inner(), expr);
     }
   }
 
-  #global(name: string): Origins {
-    if (name === 'variables') return this.#whole([...this.#variables.values()].flat());
+  #global(name: string, node: Expr): Origins {
+    if (name === 'variables') return this.#whole([...this.#variables.values()].flat(), node);
     const paths = this.roots.get(name);
-    return paths ? [{ paths, path: [], depth: 0 }] : [];
+    return paths ? [{ paths, path: [], wrappers: [] }] : [];
   }
 
   #call(call: Call, operands: readonly Origins[]): Origins {
@@ -99,10 +129,10 @@ export class FieldsRead {
     const all = operands.flat();
     const [left, right] = args.map(this.#keysOf);
     if (isLookup(call)) {
-      this.#whole(all);
+      this.#whole(all, call);
       const paths: Origin['paths'] = [];
       this.calls.push({ call, paths });
-      return [{ paths, path: [], depth: 0 }];
+      return [{ paths, path: [], wrappers: [] }];
     }
     if (PASSING.has(name)) return all;
     if (isSelecting(name)) return (right ?? ['*']).flatMap((key) => this.#step(operands[0] ?? [], key));
@@ -110,19 +140,22 @@ export class FieldsRead {
     if (name === 'size') this.#step(all, '*');
     else if (name === '@in' && left) for (const key of left) this.#test(this.#step(all, key));
     else if (SHALLOW.has(name) || (/^_[=!]=_$/.test(name) && args.some(isShallowOperand))) this.#test(all);
-    else this.#whole(all);
+    else this.#whole(all, call);
     return [];
   }
 
   /** An item that is no list stays as it is. */
   #flattened(lists: Origins): Origins {
     const items = this.#step(lists, '*');
-    return inList([...items.filter(({ depth }) => depth === 0), ...this.#step(items, '*')]);
+    const maps = items.filter(({ wrappers: [outer] }) => typeof outer === 'string');
+    const others = items.filter((item) => !maps.includes(item));
+    return inList([...maps, ...others.filter(({ wrappers }) => wrappers.length === 0), ...this.#step(others, '*')]);
   }
 
   #step(origins: Origins, key: string): Origins {
-    return origins.map((origin) => {
-      if (origin.depth > 0) return { ...origin, depth: origin.depth - 1 };
+    return origins.flatMap((origin) => {
+      const [outer, ...wrappers] = origin.wrappers;
+      if (outer !== undefined) return outer === IN_LIST || key === '*' || key === outer ? { ...origin, wrappers } : [];
       const path = [...origin.path, key];
       origin.paths.push(path);
       return { ...origin, path };
@@ -134,7 +167,8 @@ export class FieldsRead {
     return [];
   }
 
-  #whole(origins: Origins): Origins {
+  #whole(origins: Origins, node: Expr): Origins {
+    if (origins.length > 0) this.#readWhole.set(node, [...(this.#readWhole.get(node) ?? []), ...origins]);
     for (const { paths, path } of origins) paths.push([...path, '**']);
     return [];
   }
@@ -157,5 +191,9 @@ function isShallowOperand(expr: Expr): boolean {
 }
 
 function inList(origins: Origins): Origins {
-  return origins.map((origin) => ({ ...origin, depth: origin.depth + 1 }));
+  return wrapped(origins, IN_LIST);
+}
+
+function wrapped(origins: Origins, wrapper: Origin['wrappers'][number]): Origins {
+  return origins.map((origin) => ({ ...origin, wrappers: [wrapper, ...origin.wrappers] }));
 }

@@ -1,0 +1,212 @@
+/** Whether a mutation can make an object pass a validation that it would fail without it. */
+
+import { constantString, partsOf } from '#engine/cel';
+import type { NamedRule } from '#engine/kubernetes';
+import { type CompiledMutatingPolicy, type CompiledValidatingPolicy, checkOf, expressionsOf } from '#engine/policy';
+import { isList, isObject, type Json, type JsonObject, memoFor, own } from '#engine/values';
+import { commonRule, EVERYTHING } from '#engine/webhook';
+import { ANY_STEPS, deepestReads, knownPart, overlap, type Path } from './paths.ts';
+import { type Reads, readsOf } from './reads.ts';
+import { canPassAfter, type Edit } from './trends.ts';
+import { type FieldWrite, type NamedItem, pathOfSteps, withDefaults, writesOf } from './writes.ts';
+
+/** What is known of one denial. */
+export interface KnownDenial {
+  /** The name of the check that has failed. Without it, all checks of the validation count. */
+  readonly check?: string | undefined;
+  readonly isCreation: boolean;
+  /** The denied object. A write into the container `app` changes nothing in a Pod that has none of that name. */
+  readonly object?: JsonObject | null | undefined;
+}
+
+/** A field that a write changes, and how. */
+interface Change extends Pick<FieldWrite, 'path' | 'effect' | 'namedItems' | 'missing'> {
+  readonly canRemove: boolean;
+  /** Whether the maps on the way to the field can be new. `replace` needs the field itself. */
+  readonly makesParents: boolean;
+}
+
+/** What controllers create from the template in a workload. */
+const FROM_TEMPLATES: NamedRule = { ...EVERYTHING, operations: ['CREATE'], resources: ['pods', 'replicasets', 'jobs'] };
+
+const METADATA_MAPS: readonly string[] = ['labels', 'annotations'];
+
+const cachedReads = memoFor<Reads>();
+
+/**
+ * The fields through which `mutation` can repair a violation of `validation`; empty if there is none. For a mirror of
+ * images and a list of allowed registries, that is `[['spec', 'containers', '*', 'image'], …]`.
+ *
+ * A field counts if the mutation can write it, and a check, a match condition or an object selector of the validation
+ * reads it. Messages do not count, nor does a new item in a list whose items must all comply. What cannot be followed
+ * counts as a whole, so a field can be named in vain. The paths are those in the object that the mutation gets.
+ *
+ * The policies' resource rules must meet, if only in the Pods of a mutated workload. Their bindings' rules, namespace
+ * selectors and actions are left to the caller. Without `denial`, the answer is for creations if the validation gets
+ * any, and otherwise for updates.
+ */
+export function repairableFields(
+  mutation: CompiledMutatingPolicy,
+  validation: CompiledValidatingPolicy,
+  denial?: KnownDenial,
+): readonly Path[] {
+  const validated = validation.matchConstraints?.resourceRules ?? [];
+  const { check, isCreation, object } = denial ?? {
+    isCreation: meet(validated, [{ ...EVERYTHING, operations: ['CREATE'] }]),
+  };
+
+  // An update also has what the mutation did to the object when it was created.
+  const mutated = (mutation.matchConstraints?.resourceRules ?? []).map((rule) => ({ ...rule, operations: ['*'] }));
+  const [isSameObject, isDependent] = [meet(mutated, validated), meet(validated, [FROM_TEMPLATES])];
+  const formsOf = (change: Change): readonly Change[] => [
+    ...(isSameObject ? [change] : []),
+    ...(isDependent ? inDependents(change) : []),
+  ];
+
+  const checks = validation.validations.filter((candidate) => check === undefined || checkOf(candidate) === check);
+  const checkReads = checks.map(({ expression }) => policyReads(validation, [expression.source], isCreation));
+  const matchPaths = deepestPaths(matchReadsOf(validation, isCreation));
+
+  // A check such as `false` leaves the decision to the match conditions. Otherwise a label exempts only if the
+  // mutation names it.
+  const isDecidedByMatch = checkReads.some(({ paths }) => paths.length === 0);
+  const repairs = (change: Change): boolean =>
+    checkReads.some((reads) => canSatisfy(change, reads, object)) ||
+    ((isDecidedByMatch || isNamedField(change)) && overlap([change.path], matchPaths));
+
+  const paths = changesOf(mutation)
+    .filter((change) => formsOf(change).some(repairs))
+    .map(({ path }) => path);
+  return [...new Map(paths.map((path) => [String(path), path])).values()];
+}
+
+/** Whether `reader` can act otherwise after `writer` has changed a field that the object had, or could have had. */
+export function canTrigger(
+  writer: CompiledMutatingPolicy,
+  reader: CompiledMutatingPolicy,
+  isCreation: boolean,
+): boolean {
+  const sources = expressionsOf({ ...reader, variables: [] }).map(({ source }) => source);
+  const allPaths = deepestPaths(policyReads(reader, sources, isCreation));
+  const matchPaths = deepestPaths(matchReadsOf(reader, isCreation));
+
+  return changesOf(writer)
+    .flatMap((change) => [change, ...inDependents(change)])
+    .filter(({ effect }) => effect !== 'append')
+    .some((change) => overlap([change.path], isNamedField(change) ? [...matchPaths, ...allPaths] : matchPaths));
+}
+
+function meet(rules: readonly NamedRule[], others: readonly NamedRule[]): boolean {
+  return rules.some((rule) => others.some((other) => commonRule(rule, other) !== undefined));
+}
+
+function changesOf(mutation: CompiledMutatingPolicy): readonly Change[] {
+  return writesOf(mutation).flatMap(({ path, effect, leaves, namedItems, missing, patch }): readonly Change[] => {
+    const canRemove = ['remove', 'move', '*'].includes(patch?.op ?? '');
+    const change: Change = { path, effect, namedItems, missing, canRemove, makesParents: patch?.op !== 'replace' };
+    if (effect === 'read') return [];
+    if (effect === 'append') return [change];
+
+    const members = (effect === 'create' ? leaves.map(pathOfSteps) : [])
+      .filter((leaf) => leaf.length > path.length)
+      .map((leaf): Change => ({ ...change, path: leaf, effect: 'set', makesParents: true }));
+    const defaulted = [change, ...members]
+      .flatMap((written) => withDefaults(written.path).slice(1))
+      .map((field): Change => ({ ...change, path: field, effect: 'set', missing: undefined, makesParents: true }));
+    return [change, ...members, ...defaulted];
+  });
+}
+
+/** A change of a workload's template as it shows in the Job and the Pods that are made from it. */
+function inDependents(change: Change): readonly Change[] {
+  const { path, namedItems, missing } = change;
+  const isInTemplate = ['template', 'jobTemplate'].some((template) => overlap([path], [['spec', template]]));
+  if (!isInTemplate) return [];
+
+  const inner = {
+    ...change,
+    path: path.slice(2),
+    missing: missing && missing.length > 2 ? missing.slice(2) : undefined,
+    namedItems: namedItems.map((item) => ({ ...item, path: item.path.slice(2) })),
+  };
+  return inner.path.length > 0 ? [inner, ...inDependents(inner)] : [inner];
+}
+
+function canSatisfy(change: Change, reads: Reads, object: KnownDenial['object']): boolean {
+  if (!deepestReads(reads.paths).some((read) => isChanged(read, change))) return false;
+
+  // Then the item is new, and the `append` of the same mutation stands for it.
+  if (object && !change.namedItems.every((item) => hasItem(object, item.path, item.names))) return false;
+
+  return change.canRemove || canPassAfter(reads, editOf(change, reads));
+}
+
+function editOf(change: Change, reads: Reads): Edit {
+  const { path, effect, missing, makesParents } = change;
+  if (effect === 'append') return { kind: 'item', path: path.slice(0, path.lastIndexOf('*') + 1), makesParents };
+  if (missing) return { kind: 'field', path: missing, makesParents };
+  return { kind: isUnmentionedKey(path, reads) ? 'field' : 'value', path, makesParents };
+}
+
+/** A `read` that does not end with `**` only asks whether the field is there, or for a scalar. */
+function isChanged(read: Path, { path, effect, makesParents }: Change): boolean {
+  if (!overlap([path], [knownPart(read)])) return false;
+
+  // An empty map has none of the fields below it.
+  if (knownPart(read).length > path.length) return effect !== 'create';
+  return makesParents || read.at(-1) === ANY_STEPS || read.length === path.length;
+}
+
+/**
+ * Whether a path is that of a label or an annotation that the check does not name. It then counts as a new one: a loop
+ * over all annotations that forbids some of them is not about this one.
+ */
+function isUnmentionedKey(path: Path, { trees, variables }: Reads): boolean {
+  if (!METADATA_MAPS.includes(path.at(-2) ?? '')) return false;
+
+  const [key = '*'] = path.slice(-1);
+  const strings = [...trees, ...variables.values()].flatMap(partsOf).flatMap((node) => constantString(node) || []);
+  return !strings.some((string) => key.startsWith(string));
+}
+
+function hasItem(value: Json | undefined, [step, ...rest]: Path, names: NamedItem['names']): boolean {
+  if (step === undefined) return isObject(value) && names.some((name) => own(value, 'name') === name);
+  if (isList(value)) return value.some((item) => hasItem(item, rest, names));
+  if (!isObject(value)) return false;
+
+  const members = step === '*' ? Object.values(value) : [own(value, step)];
+  return members.some((member) => hasItem(member, rest, names));
+}
+
+/** Whether it is more than some label or annotation whose key is computed. */
+function isNamedField({ path, effect }: Change): boolean {
+  const [last = ''] = path.filter((step) => step !== '*').slice(-1);
+  return effect !== 'create' && !METADATA_MAPS.includes(last);
+}
+
+function deepestPaths({ paths }: Reads): readonly Path[] {
+  return deepestReads(paths).map(knownPart);
+}
+
+/** What the match conditions and the object selectors of a policy read. */
+function matchReadsOf(policy: CompiledValidatingPolicy | CompiledMutatingPolicy, isCreation: boolean): Reads {
+  const matches = [policy.matchConstraints, ...policy.bindings.map(({ matchResources }) => matchResources)];
+  const labels = matches.flatMap((match) => {
+    const { matchLabels = {}, matchExpressions = [] } = match?.objectSelector ?? {};
+    return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
+  });
+
+  const selectors = labels.map((label) => `object.metadata.labels['${label}']`);
+  const conditions = policy.matchConditions.map(({ expression }) => expression.source);
+  return policyReads(policy, [...conditions, ...selectors], isCreation);
+}
+
+function policyReads(
+  policy: CompiledValidatingPolicy | CompiledMutatingPolicy,
+  sources: readonly string[],
+  isCreation: boolean,
+): Reads {
+  return cachedReads(policy, JSON.stringify([sources, isCreation]), () =>
+    readsOf(sources, policy.variables, { isCreation }),
+  );
+}
