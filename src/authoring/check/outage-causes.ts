@@ -1,8 +1,8 @@
 /** Why an outage refuses an object that the function admits, and what to do about it. */
 import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
-import { outageOf, type Routing } from '#compiler/webhook';
-import type { CompiledPolicies } from '#engine/policy';
+import { outageInPhase, outageOf, type Routing } from '#compiler/webhook';
+import type { CompiledPolicies, Phase } from '#engine/policy';
 import type { Finding } from './results.ts';
 
 export interface Cause {
@@ -22,10 +22,7 @@ export const OLD_WEBHOOKS: Cause = {
 };
 
 export function closingForAll(routing: Routing, compiled: CompiledPolicies): Closing {
-  const namesIn = (phase: string): readonly string[] => {
-    const entries = routing.entries.filter((entry) => entry.phase === phase);
-    return outageOf({ ...routing, entries }, compiled, []).refusesAll;
-  };
+  const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
   return { mutating: namesIn('mutate'), validating: namesIn('validate') };
 }
 

@@ -2,14 +2,16 @@
 import { type Diagnostic, position, renderDiagnostic, type Span } from '#engine/diagnostics';
 import { type Io, paint } from './io.ts';
 import { plural } from './plural.ts';
+import { shortMessage } from './short-lists.ts';
 
 /** Prints each diagnostic with its place in the source, then their number. With `showCodes` they begin `warning[no-binding]`. */
 export function printDiagnostics(diagnostics: readonly Diagnostic[], io: Io, showCodes = false): void {
   for (const diagnostic of diagnostics) {
     const colour = diagnostic.severity === 'error' ? 'red' : 'yellow';
     const word = showCodes ? `${diagnostic.severity}[${diagnostic.code}]:` : `${diagnostic.severity}:`;
-    const text = renderDiagnostic(diagnostic).replace(/\b(error|warning):/, () =>
-      paint({ colours: io.errorColours }, colour, word),
+    const text = renderDiagnostic({ ...diagnostic, message: shortMessage(diagnostic) }).replace(
+      /\b(error|warning):/,
+      () => paint({ colours: io.errorColours }, colour, word),
     );
     io.err(`${text}\n\n`);
   }
@@ -41,7 +43,7 @@ export function printWithoutEffect(diagnostics: readonly Diagnostic[], io: Io, m
 }
 
 /** A diagnostic for reports in JSON. */
-export function plain({ span, fix, ...rest }: Diagnostic): object {
+export function plain({ span, fix, lists: _, ...rest }: Diagnostic): object {
   return { ...rest, ...(span ? { place: placeOf(span) } : {}), ...(fix ? { fixable: true } : {}) };
 }
 

@@ -7,6 +7,7 @@ export { COLUMNS, wrap } from './layout.ts';
 export { patchLines } from './patch-text.ts';
 export { plainStory } from './plain-story.ts';
 export { plural, someOf } from './plural.ts';
+export { allNamesHint, warningText } from './short-lists.ts';
 export { titleOf } from './step-text.ts';
 export { storyLines } from './story-text.ts';
 export { age, shortDigest, table } from './table.ts';

@@ -116,10 +116,13 @@ function mostThatFit<M extends Member>(
       // Denials first, then warnings. What cannot be filtered anyway only saves calls.
       const tier = closedEffects(member).includes('actions') ? 0 : member.filter.obstacle ? 2 : 1;
       const rank = size + tier * bytes;
-      return { rank, kept: alone ? member : without(member, 'its filter would be too large, or does not compile') };
+      return {
+        rank,
+        kept: alone ? member : withoutFilter(member, 'its filter would be too large, or does not compile'),
+      };
     })
     .sort((a, b) => a.rank - b.rank)
-    .map(({ kept }) => ({ kept, dropped: without(kept, NO_ROOM) }));
+    .map(({ kept }) => ({ kept, dropped: withoutFilter(kept, NO_ROOM) }));
   const first = (count: number): readonly M[] =>
     ranked.map(({ kept, dropped }, index) => (index < count ? kept : dropped));
   let [low, high] = [0, ranked.length];
@@ -135,7 +138,7 @@ function mostThatFit<M extends Member>(
  * binding's selectors. A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
  * `resources: ['*']` would send each lease that a kubelet renews.
  */
-function without<M extends Member>(member: M, reason: string): M {
+export function withoutFilter<M extends Member>(member: M, reason: string): M {
   // A binding that needs facts, for example, would not be filtered with more room either.
   const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
   return {

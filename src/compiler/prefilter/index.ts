@@ -13,10 +13,11 @@ export {
   type Room,
   type ShardFilter,
   splitFilter,
+  withoutFilter,
 } from './entry-filter.ts';
 export { IS_API_SERVER } from './own-writes.ts';
 export { singleRules } from './shards.ts';
-export { type Subject, subjectOf } from './subject.ts';
+export { type Subject, subjectOf, TOO_MANY_SELECTORS } from './subject.ts';
 export { closedEffects, type Member } from './tests.ts';
 export { fieldPathOf } from './tree/field-path.ts';
 export { versionObstacle } from './versions.ts';

@@ -33,6 +33,9 @@ export interface Subject {
   readonly mayFail: boolean;
 }
 
+/** Completes "it is not filtered, because …". INVARIANT: stored routings have this text in the digests of bindings. */
+export const TOO_MANY_SELECTORS = 'too many different `namespaceSelector`s are in use';
+
 /** Each cluster with exceptions or params of its own has its own view, in which most bindings are the same. */
 const subjects = memoFor<Subject>();
 
@@ -57,7 +60,7 @@ function newSubject(inputs: Omit<Subject, 'digest' | 'obstacle' | 'mayFail'>): S
     params.length === 0
       ? unknown('its params are not in the bundle', { path: ['spec', 'paramKind'] })
       : checksOf(policy, binding).namespace.length > 0
-        ? unknown('too many different `namespaceSelector`s are in use', { path: ['spec', 'matchConstraints'] })
+        ? unknown(TOO_MANY_SELECTORS, { path: ['spec', 'matchConstraints'] })
         : undefined;
   const mayFail = params.length === 0 || ('auditAnnotations' in policy && policy.auditAnnotations.length > 0);
 

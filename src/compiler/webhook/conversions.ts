@@ -3,7 +3,7 @@ import { BUILTIN_RESOURCES, hasGoTypes, PRERELEASES, splitResource } from '#engi
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, groupsOf } from '#engine/values';
 import { CONVERSION_WORDS, commonRule, coversRule, EVENT_GROUPS, type Rule } from '#engine/webhook';
-import { type Bound, type EntryPlan, planEntries } from './entries.ts';
+import type { Bound, EntryPlan } from './entries.ts';
 import type { Term } from './terms.ts';
 
 type CustomResources = CompiledPolicies['customResources'];
@@ -48,12 +48,13 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
 
 /**
  * Divides the policies by each of `words` that separates two with other conversions, so that a project without such an
- * overlap keeps its webhooks. With `mustDivide`, the first word is used anyway.
+ * overlap keeps its webhooks. With `mustDivide`, the first word is used anyway. `planEntries` divides each part further.
  */
 export function planByConversions(
   bound: readonly Bound[],
   customResources: CustomResources,
   mustDivide: boolean,
+  planEntries: (bound: readonly Bound[]) => readonly EntryPlan[],
   words: typeof CONVERSION_WORDS = CONVERSION_WORDS,
 ): readonly EntryPlan[] {
   const [first, ...finer] = words;
@@ -64,10 +65,11 @@ export function planByConversions(
   const [word, digestOf] = first;
   const isSeparated = ([one, other]: Overlap): boolean =>
     new Set([...one, ...other].map(({ policy }) => digestOf(policy))).size > 1;
-  if (!mustDivide && !overlaps.some(isSeparated)) return planByConversions(bound, customResources, false, finer);
+  if (!mustDivide && !overlaps.some(isSeparated))
+    return planByConversions(bound, customResources, false, planEntries, finer);
 
   return [...groupBy(bound, ({ policy }) => digestOf(policy))].flatMap(([digest, own]) =>
-    planByConversions(own, customResources, false, finer).map((plan) => ({
+    planByConversions(own, customResources, false, planEntries, finer).map((plan) => ({
       ...plan,
       scope: { ...plan.scope, [word]: digest },
     })),

@@ -1,37 +1,47 @@
 /** Whether policies can be served through a routing that was made for others. In doubt the answer is no. */
-import type { CompiledPolicies } from '#engine/policy';
+import type { CompiledPolicies, Phase } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
 import { type Bound, boundIn } from './entries.ts';
+import { isCoveredBySelectors } from './label-sets.ts';
 import { misplacedIn } from './order/inversions.ts';
+import { termsOfShare } from './order/split-requests.ts';
 import { PHASES, type Routing } from './routing.ts';
-import type { RoutingEntry } from './routing-entry.ts';
+import type { RoutingEntry, Share } from './routing-entry.ts';
+import { mayMatchNamespaces } from './scopes.ts';
 import { subjectsOf } from './subjects.ts';
 import type { Term } from './terms.ts';
 
 /**
- * The names of the bindings that a routing does not cover. It covers a binding if every request that the binding matches reaches
- * exactly one entry that evaluates it, with the right failure policy and reinvocation policy, and with `keepsOrder` at the right time.
+ * The names of the bindings that a routing does not cover. It covers a binding if every request that the binding
+ * matches reaches exactly one call that evaluates it, with the right failure policy and reinvocation policy, and with
+ * `keepsOrder` at the right time.
  */
 export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies): readonly string[] {
-  const entries = entriesByBinding(routing, compiled);
+  const byBinding = entriesByBinding(routing, compiled);
   const exact = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(textOf))]));
   const filteredOut = new Map(routing.entries.map((entry) => [entry, withoutFilter(entry, compiled, routing)]));
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
+  const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean =>
+    !filteredOut.get(entry)?.has(binding.name) &&
+    (entry.share ? termsOfShare(terms, entry.share) : terms).every(
+      (term) => exact.get(entry)?.has(textOf(term)) || sendsAsItsOwn(entry, term, compiled),
+    );
+
+  const isCovered = (phase: Phase, bound: Bound): boolean => {
+    const entries = byBinding.get(`${phase} ${bound.binding.name}`) ?? [];
+    const [first, second] = entries;
+    if (!first || misplaced.has(bound)) return false;
+
+    const isOneCall = first.share ? fitsShares(entries, bound) : !second && fits(first, bound);
+    return isOneCall && entries.every((entry) => getsRequests(entry, bound));
+  };
+
   return PHASES.flatMap((phase) =>
-    boundIn(compiled, phase, routing).flatMap((bound) => {
-      if (bound.terms.length === 0) return [];
-      const [entry, second] = entries.get(`${phase} ${bound.binding.name}`) ?? [];
-      const isCovered =
-        entry &&
-        !second &&
-        !misplaced.has(bound) &&
-        !filteredOut.get(entry)?.has(bound.binding.name) &&
-        fits(entry, bound) &&
-        bound.terms.every((term) => exact.get(entry)?.has(textOf(term)) || sendsAsItsOwn(entry, term, compiled));
-      return isCovered ? [] : [bound.binding.name];
-    }),
+    boundIn(compiled, phase, routing)
+      .filter((bound) => bound.terms.length > 0 && !isCovered(phase, bound))
+      .map(({ binding }) => binding.name),
   );
 }
 
@@ -64,6 +74,36 @@ function fits({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
   const { failurePolicy, reinvocationPolicy = 'Never' } = webhook;
   if (failurePolicy !== bound.failurePolicy || reinvocationPolicy !== bound.reinvocationPolicy) return false;
   return digestOf(checks) === '' || textOf(checks) === textOf(bound.checks);
+}
+
+/** The same for the entries of a binding, if they share the requests of one call. */
+function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
+  const call = entries[0]?.share?.call;
+  const isAlike = ({ share, webhook }: RoutingEntry): boolean =>
+    share?.call === call && webhook.failurePolicy === bound.failurePolicy;
+
+  const first = entries.filter(({ share }) => !share?.repeats);
+  const reinvoked = entries.filter(({ webhook }) => webhook.reinvocationPolicy === 'IfNeeded');
+  const isReinvokedRightly =
+    bound.reinvocationPolicy === 'IfNeeded' ? reachAllRequests(reinvoked, bound) : reinvoked.length === 0;
+
+  return entries.every(isAlike) && reachAllRequests(first, bound) && isReinvokedRightly;
+}
+
+/** Whether the entries leave out no namespace of the binding, nor its objects without a namespace. */
+function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: Bound): boolean {
+  const entriesFor = (scope: Share['scope']): readonly RoutingEntry[] =>
+    entries.filter(({ share }) => (share?.scope ?? scope) === scope);
+  const hasTerms = (scope: 'Namespaced' | 'Cluster'): boolean => termsOfShare(terms, { scope }).length > 0;
+
+  const selectors = entriesFor('Namespaced').map((entry) => entry.checks.namespace);
+  if (hasTerms('Namespaced') && !isCoveredBySelectors(checks.namespace, selectors)) return false;
+  if (!hasTerms('Cluster')) return true;
+
+  // That entry takes its selectors as true. For a Namespace, they depend on its labels.
+  const [entry] = entriesFor('Cluster');
+  const isTakenAsTrue = entry?.name.split('.').includes(`checked-${digestOf(checks)}`);
+  return entry !== undefined && !(isTakenAsTrue && terms.some(({ rule }) => mayMatchNamespaces(rule)));
 }
 
 /** A rule for `v1` of all groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events. */

@@ -4,7 +4,7 @@
  * would have to ask the cluster for what an entry of its own can check.
  */
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
-import { memoFor } from '#engine/values';
+import { groupBy, memoFor } from '#engine/values';
 import {
   type BoundPolicy,
   type Checks,
@@ -14,6 +14,7 @@ import {
   type EntryScope,
   type Lacking,
 } from '#engine/webhook';
+import type { Share } from './routing-entry.ts';
 import { type Term, termsOf } from './terms.ts';
 
 export interface EntryPlan {
@@ -23,6 +24,9 @@ export interface EntryPlan {
   /** What the entry checks for all its policies. */
   readonly checks: Checks;
   readonly bound: readonly Bound[];
+  /** Set for a joined entry: the namespace selectors by which its requests are still to be split. */
+  readonly splitBy?: readonly Checks[];
+  readonly share?: Share;
 }
 
 /** A policy with one of its bindings. */
@@ -45,10 +49,10 @@ export interface EntrySettings {
   readonly lacks?: Lacking;
 }
 
-/** More selectors than this do not get entries of their own: their policies need facts about namespaces. */
-const MOST_CHECKED = 8;
+/** Further selectors get no entries of their own, unless they are preferred. Their policies need facts about namespaces. */
+export const MOST_CHECKED = 8;
 
-const NOTHING: Checks = { namespace: [], access: [] };
+export const UNCHECKED: Checks = { namespace: [], access: [] };
 
 /** The values in the order of their entries: what runs again after other webhooks comes last, so that it runs less often. */
 const FAILURE_POLICIES = ['Fail', 'Ignore'] as const;
@@ -80,8 +84,8 @@ function boundPolicies(
   );
 }
 
-/** The entries for bound policies of one kind. */
-export function planEntries(bound: readonly Bound[]): readonly EntryPlan[] {
+/** The entries for bound policies of one kind. The API server makes all checks whose digests are `preferred`. */
+export function planEntries(bound: readonly Bound[], preferred: readonly string[] = []): readonly EntryPlan[] {
   const classes = REINVOCATION_POLICIES.flatMap((reinvocationPolicy) =>
     FAILURE_POLICIES.map((failurePolicy) => ({ reinvocationPolicy, failurePolicy })),
   );
@@ -94,7 +98,7 @@ export function planEntries(bound: readonly Bound[]): readonly EntryPlan[] {
   }));
   const used = groups.filter(({ own }) => own.length > 0);
   return used.flatMap(({ own, failurePolicy, reinvocationPolicy }) =>
-    byChecks(own).map(({ scope, ...part }) => ({
+    byChecks(own, preferred).map(({ scope, ...part }) => ({
       ...part,
       failurePolicy,
       reinvocationPolicy,
@@ -109,33 +113,50 @@ export function planEntries(bound: readonly Bound[]): readonly EntryPlan[] {
 
 type Part = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
 
-/** One entry for what needs no checks, or for the most frequent ones; and one for each of the others. */
-function byChecks(bound: readonly Bound[]): readonly Part[] {
-  const digests = bound.map(({ checks }) => digestOf(checks));
-  const groups = [...new Set(digests)]
-    .map((digest) => ({ digest, own: bound.filter((_, index) => digests[index] === digest) }))
-    .sort((a, b) => Number(b.digest === '') - Number(a.digest === '') || b.own.length - a.own.length || order(a, b));
-  const separate = groups.slice(1, MOST_CHECKED).sort(order);
+/** Bindings with the same checks. */
+interface CheckGroup {
+  readonly digest: string;
+  readonly own: readonly Bound[];
+}
+
+/** One entry for each group that `separateGroups` chooses, and before them one for the rest. */
+function byChecks(bound: readonly Bound[], preferred: readonly string[]): readonly Part[] {
+  const groups = [...groupBy(bound, ({ checks }) => digestOf(checks))]
+    .map(([digest, own]): CheckGroup => ({ digest, own }))
+    .sort((a, b) => Number(b.digest === '') - Number(a.digest === '') || b.own.length - a.own.length || byDigest(a, b));
+  const separate = separateGroups(groups, preferred).toSorted(byDigest);
   const rest = groups.filter((group) => !separate.includes(group));
+
   const [first] = rest;
   const isChecked = first !== undefined && first.digest !== '' && rest.length === 1;
-  return [
-    {
-      scope: {
-        ...(separate.length > 0 ? { not: separate.map(({ digest }) => digest) } : {}),
-        ...(isChecked ? { checked: first.digest } : {}),
-      },
-      checks: isChecked ? sharedChecks(first.own) : NOTHING,
-      bound: rest.flatMap(({ own }) => own),
+  const ofRest = {
+    scope: {
+      ...(separate.length > 0 && { not: separate.map(({ digest }) => digest) }),
+      ...(isChecked && { checked: [first.digest] }),
     },
+    checks: isChecked ? sharedChecks(first.own) : UNCHECKED,
+    bound: rest.flatMap(({ own }) => own),
+  };
+
+  return [
+    ...(first ? [ofRest] : []),
     ...separate.map(({ digest, own }) => ({ scope: { only: digest }, checks: sharedChecks(own), bound: own })),
   ];
 }
 
-function order(a: { readonly digest: string }, b: { readonly digest: string }): number {
+/** `groups` begin with the one without checks, if there is one, and go on by their size. */
+function separateGroups(groups: readonly CheckGroup[], preferred: readonly string[]): readonly CheckGroup[] {
+  if (groups.length <= MOST_CHECKED) return groups.slice(1);
+
+  const chosen = groups.filter(({ digest }) => preferred.includes(digest));
+  const others = groups.filter((group) => !chosen.includes(group));
+  return [...chosen, ...others.slice(1, Math.max(1, MOST_CHECKED - chosen.length))];
+}
+
+function byDigest(a: CheckGroup, b: CheckGroup): number {
   return a.digest < b.digest ? -1 : 1;
 }
 
 function sharedChecks([first]: readonly Bound[]): Checks {
-  return first?.checks ?? NOTHING;
+  return first?.checks ?? UNCHECKED;
 }

@@ -4,10 +4,11 @@ import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { encodeBase64, encodeUtf8, memo, memoFor } from '#engine/values';
 import type { ClientConfig, ServiceReference, WebhookConfiguration } from '#engine/webhook';
-import { type Caller, callerText, policiesOfEntry } from '#engine/webhook';
+import { CACHED_ENTRIES, type Caller, callerText, policiesOfEntry } from '#engine/webhook';
 import { accessVariants } from './access-variants.ts';
 import { nameWith } from './parts.ts';
 import { NO_AKS_EXEMPTIONS } from './providers.ts';
+import { caBundleLengthOf } from './room.ts';
 import { planRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { type RoutingEntry, webhooksOf } from './routing-entry.ts';
 
@@ -44,7 +45,10 @@ const KINDS = { mutate: 'MutatingWebhookConfiguration', validate: 'ValidatingWeb
 
 /** One configuration for each kind of policies that is bound, in an order that only depends on the policies. */
 export function webhookConfigurations(compiled: CompiledPolicies, options: WebhookOptions): GeneratedWebhooks {
-  const { routing, diagnostics } = planRouting([compiled], options);
+  const { routing, diagnostics } = planRouting([compiled], {
+    ...options,
+    caBundleLength: caBundleLengthOf(options.caBundle),
+  });
   return {
     documents: configurationsOf(routing, options, compiled).filter(({ object }) => object.webhooks?.length),
     diagnostics,
@@ -128,7 +132,7 @@ export function clientConfig(address: WebhookAddress, phase: Phase, caller: Call
   return { service: { ...service, path: `${(service.path ?? '').replace(/\/$/, '')}/${path}` }, ...trust };
 }
 
-const policiesByEntry = memoFor<CompiledPolicies>();
+const policiesByEntry = memoFor<CompiledPolicies>(CACHED_ENTRIES);
 
 function commentOf({ phase, name, webhook, parts }: RoutingEntry, compiled: CompiledPolicies): string {
   const { validating, mutating } = policiesByEntry(compiled, `${phase} ${name}`, () =>

@@ -1,7 +1,9 @@
 /** What a cluster admits and refuses while the function does not answer. */
-import { NEEDS_PATCH, NO_ROOM, type Subject } from '#compiler/prefilter';
+import { NEEDS_PATCH, NO_ROOM, type Subject, TOO_MANY_SELECTORS } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type CompiledPolicies, exceptionsInPhase } from '#engine/policy';
+import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
+import { orNew } from '#engine/values';
+import { digestOf } from '#engine/webhook';
 import { exceptionDigests } from './prefilter.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
@@ -71,10 +73,49 @@ export function outageOf(
   };
   const widened = WIDEST_FIRST.find((level) => entries.some(({ prefilter }) => prefilter?.exact?.widened === level));
   return {
-    ...lists,
+    refusesViolators: [...new Set(lists.refusesViolators)],
+    refusesAll: [...new Set(lists.refusesAll)],
+    skips: [...new Set(lists.skips)],
     ...(Object.values(joined).some((names) => names.length > 0) && { outdated: joined }),
     ...(widened && { widened }),
   };
+}
+
+/** The same for one phase. A mutating and a validating binding can have the same name. */
+export function outageInPhase(
+  phase: Phase,
+  { entries, excluded }: Routing,
+  compiled: CompiledPolicies,
+  native: readonly string[],
+): Outage {
+  return outageOf({ entries: entries.filter((entry) => entry.phase === phase), excluded }, compiled, native);
+}
+
+export interface DenyCount {
+  /** The `Deny` bindings that can match a request. */
+  readonly total: number;
+  /** Those whose violators an outage refuses. */
+  readonly holding: number;
+}
+
+/** The arguments are those of `outageOf`. */
+export function denyBindingsIn(routing: Routing, compiled: CompiledPolicies, native: readonly string[]): DenyCount {
+  const { activeExceptions = [] } = compiled;
+  const holds = (entry: RoutingEntry, subject: Subject): boolean => {
+    const opensForAll =
+      entry.prefilter?.exact?.widened === 'policies' &&
+      activeExceptions.some((exception) => namesPolicy(exception, subject.policy));
+    return native.includes(subject.policy.name) || (isClosed(entry, subject) && !opensForAll);
+  };
+
+  const results = routing.entries
+    .filter(({ phase }) => phase === 'validate')
+    .flatMap((entry) =>
+      subjectsOf(entry, compiled, routing.excluded)
+        .filter(({ binding }) => isEnforcing(binding))
+        .map((subject) => holds(entry, subject)),
+    );
+  return { total: results.length, holding: results.filter(Boolean).length };
 }
 
 const WIDEST_FIRST = ['policies', 'namespaces', 'containers'] as const;
@@ -146,17 +187,27 @@ export const WIDENED: Readonly<Record<NonNullable<Exactness['widened']>, string>
 
 /** For each reason, the bindings for whose compliant requests a prefilter calls the function too. */
 export function unfilteredWarnings({ entries, excluded }: Routing, compiled: CompiledPolicies): readonly Diagnostic[] {
-  const names = new Map<string, string[]>();
+  const namesByReason = new Map<string, Set<string>>();
   for (const entry of entries) {
     for (const { digest, binding } of subjectsOf(entry, compiled, excluded)) {
       const reason = entry.prefilter ? entry.prefilter.unfiltered[digest] : NO_ROOM;
-      if (reason !== undefined) names.set(reason, [...(names.get(reason) ?? []), binding.name]);
+      if (reason !== undefined) orNew(namesByReason, reason, () => new Set()).add(binding.name);
     }
   }
-  return [...names].map(([reason, bindings]) => ({
+
+  return [...namesByReason].map(([reason, names]) => ({
     severity: 'warning',
     code: 'not-filtered',
-    message: `not filtered, because ${reason}: ${bindings.join(', ')}`,
-    help: 'compliant requests can call the function too, and `failClosed` decides in an outage',
+    message: `not filtered, because ${reason}: ${[...names].join(', ')}`,
+    lists: [[...names]],
+    help: reason === TOO_MANY_SELECTORS ? `${UNFILTERED_EFFECT}. ${selectorLimitText(entries)}` : UNFILTERED_EFFECT,
   }));
+}
+
+const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `failClosed` decides in an outage';
+
+function selectorLimitText(entries: readonly RoutingEntry[]): string {
+  const unshared = entries.filter(({ share }) => !share);
+  const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));
+  return `The webhooks have reached their limit with ${selectors.size} selectors, of which those of \`Deny\` bindings come first: let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
 }

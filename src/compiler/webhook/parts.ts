@@ -75,6 +75,11 @@ export function keptConditions({ webhook, checks }: RoutingEntry): readonly Matc
   return webhook.matchConditions?.filter(isKept) ?? [];
 }
 
+/** Whether a webhook is the twin that `sparingApiServer` makes. */
+export function isForApiServer({ matchConditions = [] }: Pick<RoutingEntry['webhook'], 'matchConditions'>): boolean {
+  return matchConditions.some(({ name }) => name === BY_API_SERVER.name);
+}
+
 /** An entry without a prefilter that fails closed gets a twin that fails open, for the API server's own writes. */
 export function sparingApiServer(entry: RoutingEntry): RoutingEntry {
   const { name, failurePolicy, matchConditions = [] } = entry.webhook;

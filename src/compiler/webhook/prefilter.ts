@@ -11,11 +11,11 @@ import { goJson, order } from '#engine/values';
 import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webhook';
 import type { Dependency } from './order/inversions.ts';
 import { filteredParts } from './parts.ts';
-import { fittedFilters } from './room.ts';
+import { type AddressLimits, fittedFilters } from './room.ts';
 import type { Part, Prefilter, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, filterIn, subjectsOf } from './subjects.ts';
 
-export interface PrefilterInput {
+export interface PrefilterInput extends AddressLimits {
   /** The view that decides in the cluster, with the exceptions that hold there now. Only its denials fail closed. */
   readonly main: CompiledPolicies;
   /** The previous revision, a canary or a shadow. The function must see their requests too, but no outage refuses them. */
@@ -30,12 +30,12 @@ export interface PrefilterInput {
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
   const exceptions = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
   const wanted = entries.map((entry) => ({ entry, members: membersOf(entry, input), exceptions }));
-  const filters = fittedFilters(wanted, input.kubernetes);
+  const filters = fittedFilters(wanted, input);
 
   const wantedLate = [...filters]
     .filter(([{ webhook }]) => webhook.reinvocationPolicy === 'IfNeeded')
     .map(([entry, { members }]) => ({ entry, members: lateMembers(entry, members, input), exceptions }));
-  const lateFilters = fittedFilters(wantedLate, input.kubernetes);
+  const lateFilters = fittedFilters(wantedLate, input);
 
   return entries.map((entry) => {
     const filter = filters.get(entry);

@@ -1,13 +1,38 @@
 /** Shares the room of one webhook configuration between the filters of its entries. */
-import { type EntryFilter, entryFilter, jsonBytes, type Member, type Room, splitFilter } from '#compiler/prefilter';
+import {
+  closedEffects,
+  type EntryFilter,
+  entryFilter,
+  jsonBytes,
+  type Member,
+  NO_ROOM,
+  type Room,
+  splitFilter,
+  withoutFilter,
+} from '#compiler/prefilter';
 import type { CompiledException } from '#engine/policy';
+import { MOST_CHECKED } from './entries.ts';
 import { keptConditions } from './parts.ts';
 import { copiesOf, type RoutingEntry, rulesOf } from './routing-entry.ts';
 
 /** `kubectl apply` keeps a whole configuration in an annotation of 256 KiB. The rest is for the probe and metadata. */
 const CONFIGURATION_BYTES = 250_000;
-/** For the URL and the certificates of one webhook. */
+/** What the entries may take before they get their filters. */
+const UNFILTERED_BYTES = 220_000;
+
+/** For the URL and the certificates of one webhook. It is generous, so that a new certificate changes no filter. */
 const ADDRESS_BYTES = 4_000;
+/** For an address without its certificates and the name of its entry. */
+const URL_BYTES = 500;
+
+/** k8s: a segment of a Service's path has at most 253 characters. The rest is for the routing and access checks. */
+const LONGEST_NAME_IN_SERVICE_PATH = 200;
+
+/** What the address of the webhooks means for their number. */
+export interface AddressLimits {
+  readonly caBundleLength: number;
+  readonly callsService: boolean;
+}
 
 interface WantedFilter {
   readonly entry: RoutingEntry;
@@ -15,27 +40,75 @@ interface WantedFilter {
   readonly exceptions: readonly CompiledException[];
 }
 
-interface SharedRoom extends Pick<Room, 'kubernetes'> {
+type RoomOptions = Pick<Room, 'kubernetes'> & AddressLimits;
+
+interface SharedRoom extends RoomOptions {
   readonly entries: readonly RoutingEntry[];
 }
 
 type Filters = Map<RoutingEntry, EntryFilter<Member>>;
 
+/** The length of certificates in base64. It is rounded up, so that clusters with their own ones can share a routing. */
+export function caBundleLengthOf(pem = ''): number {
+  return Math.ceil((pem.length * 4) / 3 / 500) * 500;
+}
+
+/** Whether one configuration can have these entries, which have no filters yet. */
+export function leavesRoomForFilters(entries: readonly RoutingEntry[], options: RoomOptions): boolean {
+  if (options.callsService && entries.some(({ name }) => name.length > LONGEST_NAME_IN_SERVICE_PATH)) return false;
+
+  const room = { ...options, entries };
+  return entries.reduce((sum, entry) => sum + copiesOf(entry) * unfilteredBytes(entry, room), 0) <= UNFILTERED_BYTES;
+}
+
 /**
  * The filters by entry; none for an entry without room. Shards only save time. So where room is short, they get what
  * is left after all bindings and exceptions.
  */
-export function fittedFilters(wanted: readonly WantedFilter[], kubernetes: string | undefined): Filters {
-  const room = { entries: wanted.map(({ entry }) => entry), kubernetes };
+export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOptions): Filters {
+  const room = { ...options, entries: wanted.map(({ entry }) => entry) };
   const smallestFirst = wanted.toSorted((a, b) => a.members.length - b.members.length);
   const ideal = idealFilters(smallestFirst, room);
   if (ideal) return ideal;
 
-  const filters = wholeFilters(smallestFirst, room);
+  const shared = wholeFilters(smallestFirst, room);
+  const isUnfair = wanted.length > 1 && wanted.some((one) => hasDenialWithoutRoom(one, shared));
+  const filters = isUnfair ? denialsFirst(smallestFirst, room) : shared;
+
   for (const { entry, exceptions } of smallestFirst.toReversed()) {
     const whole = filters.get(entry);
     const split = whole && splitFilter(whole.members, exceptions, roomFor(entry, filters, room), whole.detail);
     if (split) filters.set(entry, split);
+  }
+  return filters;
+}
+
+function isClosing(member: Member): boolean {
+  return closedEffects(member).includes('actions');
+}
+
+function hasDenialWithoutRoom({ entry, members }: WantedFilter, filters: Filters): boolean {
+  const fitted = filters.get(entry)?.members;
+  const dropped = fitted?.filter(({ filter }) => filter.obstacle?.name === NO_ROOM) ?? members;
+  return members.some((member) => isClosing(member) && dropped.some(({ subject }) => subject === member.subject));
+}
+
+/** Gives the room to what an outage refuses, in all entries. Warnings and audits then get what is left. */
+function denialsFirst(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
+  const onlyDenials = wanted
+    .filter(({ members }) => members.some(isClosing))
+    .map((whole) => ({
+      ...whole,
+      members: whole.members.map((member) => (isClosing(member) ? member : withoutFilter(member, NO_ROOM))),
+    }));
+  const filters = wholeFilters(onlyDenials, room);
+
+  const lackingFirst = wanted.toSorted(
+    (a, b) => Number(hasDenialWithoutRoom(b, filters)) - Number(hasDenialWithoutRoom(a, filters)),
+  );
+  for (const { entry, members, exceptions } of lackingFirst) {
+    const filter = entryFilter(members, exceptions, roomFor(entry, filters, room));
+    if (filter) filters.set(entry, filter);
   }
   return filters;
 }
@@ -56,7 +129,7 @@ function wholeFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filter
   const filters: Filters = new Map();
   for (const [index, { entry, members, exceptions }] of wanted.entries()) {
     const left = roomFor(entry, filters, room);
-    const bytes = index < wanted.length - 1 ? (left.bytes + unfilteredBytes(entry)) / 2 : left.bytes;
+    const bytes = index < wanted.length - 1 ? (left.bytes + unfilteredBytes(entry, room)) / 2 : left.bytes;
     const filter = entryFilter(members, exceptions, { ...left, bytes });
     if (filter) filters.set(entry, filter);
   }
@@ -64,25 +137,27 @@ function wholeFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filter
 }
 
 /** What the other entries leave for each copy of this one. */
-function roomFor(entry: RoutingEntry, filters: Filters, { entries, kubernetes }: SharedRoom): Room {
-  const taken = entries
+function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room {
+  const taken = room.entries
     .filter((other) => other !== entry)
-    .reduce((sum, other) => sum + copiesOf(other) * (filters.get(other)?.bytes ?? unfilteredBytes(other)), 0);
+    .reduce((sum, other) => sum + copiesOf(other) * (filters.get(other)?.bytes ?? unfilteredBytes(other, room)), 0);
   const { rules: _, ...fields } = entry.webhook;
 
   return {
     bytes: (CONFIGURATION_BYTES - taken) / copiesOf(entry),
-    bytesPerShard: webhookBytes({ ...entry, webhook: { ...fields, matchConditions: keptConditions(entry) } }),
+    bytesPerShard: webhookBytes({ ...entry, webhook: { ...fields, matchConditions: keptConditions(entry) } }, room),
     rules: rulesOf(entry.webhook),
-    kubernetes,
+    kubernetes: room.kubernetes,
   };
 }
 
 /** With the twin for the API server's own writes. */
-function unfilteredBytes(entry: RoutingEntry): number {
-  return 2 * webhookBytes(entry);
+function unfilteredBytes(entry: RoutingEntry, room: SharedRoom): number {
+  return 2 * webhookBytes(entry, room);
 }
 
-function webhookBytes({ webhook, carried = [] }: RoutingEntry): number {
-  return jsonBytes(JSON.stringify(webhook) + carried.join()) + ADDRESS_BYTES;
+/** Many entries cannot afford the generous reserve for an address, so theirs counts with its real size. */
+function webhookBytes({ name, webhook, carried = [] }: RoutingEntry, { entries, caBundleLength }: SharedRoom): number {
+  const address = entries.length > MOST_CHECKED ? URL_BYTES + name.length + caBundleLength : ADDRESS_BYTES;
+  return jsonBytes(JSON.stringify(webhook) + carried.join()) + address;
 }

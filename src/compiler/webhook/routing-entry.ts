@@ -16,6 +16,17 @@ export interface RoutingEntry {
   readonly prefilter?: Prefilter;
   /** Access checks as CEL. Each webhook is installed once for each combination of their answers. */
   readonly carried?: readonly string[];
+  readonly share?: Share;
+}
+
+/** Marks one of several mutating entries that get disjoint requests, and so make one call together (split-requests.ts). */
+export interface Share {
+  /** Equal for these entries. */
+  readonly call: number;
+  /** Which objects the entry gets, if namespace selectors split the requests. */
+  readonly scope?: 'Namespaced' | 'Cluster';
+  /** The entry follows that call, and runs only its policies with `reinvocationPolicy: IfNeeded` again. */
+  readonly repeats?: true;
 }
 
 /** One of the webhooks among which the requests of an entry are divided. */

@@ -3,17 +3,10 @@
  * bound policy matches, and nothing else. What each field is for is in docs/reference/webhooks.md.
  */
 
-import { lowestVersionOfExpression } from '#compiler/compile';
 import { type Diagnostic, InputError } from '#engine/diagnostics';
-import { type MatchCondition, minorOf } from '#engine/kubernetes';
+import { minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, isPattern, type Phase } from '#engine/policy';
-import { memoFor, order } from '#engine/values';
-import type { Rule, Webhook, WebhookRule } from '#engine/webhook';
-import { asksOf, CONVERSION_WORDS, entryName, outsideOfNames, outsideOfPatterns } from '#engine/webhook';
-import { carriedBy, planByAccess } from './access-variants.ts';
-import { inPolicyOrder, planByConversions } from './conversions.ts';
-import { type Bound, boundIn, type EntryPlan, type EntrySettings, planEntries } from './entries.ts';
-import { filterOf } from './filter.ts';
+import { boundIn, type EntryPlan, type EntrySettings } from './entries.ts';
 import {
   leftOpen,
   mixedVersions,
@@ -22,16 +15,16 @@ import {
   tooOldForPrefilter,
   unreachable,
 } from './generation-warnings.ts';
-import { footprintOf } from './order/footprint.ts';
+import { type LayoutOptions, layoutOf } from './layout.ts';
 import { dependenciesIn, misplacedIn } from './order/inversions.ts';
-import { sortEntries } from './order/sort-entries.ts';
 import { unfilteredWarnings, widenedWarnings } from './outage.ts';
 import { sparingApiServer } from './parts.ts';
+import { acceptsExpression } from './plain-entry.ts';
 import { withPrefilters } from './prefilter.ts';
 import { PROVIDERS, type Provider } from './providers.ts';
 import type { RoutingEntry } from './routing-entry.ts';
 import { stallWarnings } from './stall-warning.ts';
-import { NOT_SYSTEM_TRAFFIC, type Term } from './terms.ts';
+import { timeoutWarnings } from './timeouts.ts';
 
 export interface Routing extends EntrySettings {
   readonly entries: readonly RoutingEntry[];
@@ -66,6 +59,12 @@ export interface RoutingOptions {
   readonly splitsVersions?: boolean;
   /** The API server answers the policies' access checks, because it has other authorizers than RBAC. */
   readonly carriesAccess?: boolean;
+  /** The webhooks call a Service, also if `service` is not set. */
+  readonly callsService?: boolean;
+  /** The length of their `caBundle`, in base64. Each webhook has a copy. */
+  readonly caBundleLength?: number;
+  /** The entries are those for a prefilter, but get none. That saves seconds if only their names are needed. */
+  readonly skipsFilters?: boolean;
   /** The result of an earlier call with the same arguments. Compiling a prefilter takes seconds, and the diagnostics do not need that. */
   readonly knownEntries?: readonly RoutingEntry[] | undefined;
 }
@@ -80,11 +79,6 @@ export interface PlannedRouting {
 const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
 export const DEFAULT_TIMEOUT_SECONDS = 5;
 
-/**
- * The name of the first entry. The API server puts it before the keys of audit annotations: this gives `validation_failure` the key
- * that it has for policies in the cluster.
- */
-const FIRST_NAMES = { mutate: 'mutation.policy.admission.k8s.io', validate: 'validation.policy.admission.k8s.io' };
 export const PHASES: readonly Phase[] = ['mutate', 'validate'];
 
 /** A routing for all these sets of policies at once. The first one decides in the cluster, so an outage refuses only its violators. */
@@ -93,77 +87,72 @@ export function planRouting(
   options: RoutingOptions,
 ): PlannedRouting {
   const [main, ...others] = sets;
+  const { prefilter, mutateFirst, skipsFilters } = options;
   const settings = settingsOf(options);
-  const provider = PROVIDERS[options.provider ?? 'self-managed'];
-  const phases = PHASES.map((phase) => {
-    const bound = sets.map((set) => boundIn(set, phase, settings));
-    const isSorted = phase === 'mutate' && options.mutateFirst === true;
-    const matching = bound.flat().filter(({ terms }) => terms.length > 0);
-    const reachable = distinct(matching, isSorted ? keyWithFootprint : keyOf);
-    const isMixed = sets.some((set) => mixedVersions(reachable, set).length > 0);
-    const plan = (some: readonly Bound[]): readonly EntryPlan[] =>
-      options.splitsVersions ? planByConversions(some, main.customResources, isMixed) : planEntries(some);
-    const grouped = options.carriesAccess ? planByAccess(reachable, settings.lacks, plan) : plan(reachable);
-    const plans = isSorted ? sortEntries(grouped, main.activeExceptions ?? [], !options.lacksNameRanges) : grouped;
-    return { phase, own: bound[0] ?? [], plans };
-  });
-  const plain = phases.map(({ phase, plans }) =>
-    plans.map((plan, index): RoutingEntry => {
-      const name = entryName({ ...plan.scope, ...(settings.lacks ? { lacks: settings.lacks } : {}) });
-      const terms = checkable(
-        plan.bound.flatMap((one) => one.terms),
-        settings,
-        options.kubernetes,
-      );
-      const carried = carriedBy(plan, settings.lacks);
-      const webhook = {
-        name: index === 0 ? FIRST_NAMES[phase] : `${name}.${FIRST_NAMES[phase]}`,
-        ...selectionOf(plan, terms, settings.excluded, MOST_CONDITIONS - carried.length, main),
-        failurePolicy: plan.failurePolicy,
-        timeoutSeconds: options.timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS,
-        sideEffects: 'None',
-        admissionReviewVersions: ['v1'],
-        ...(phase === 'mutate' ? { reinvocationPolicy: plan.reinvocationPolicy } : {}),
-      };
-      return { phase, name, checks: plan.checks, terms, webhook, ...(carried.length > 0 && { carried }) };
-    }),
-  );
+  const layoutOptions = layoutOptionsOf(main, settings, options);
+  const layouts = PHASES.map((phase) => layoutOf(phase, sets, layoutOptions));
 
-  const { prefilter, mutateFirst, kubernetes } = options;
-  const unfiltered = { ...settings, entries: plain.flat() };
+  const unfiltered = { ...settings, entries: layouts.flatMap((layout) => layout.entries) };
   const keepsOrder = mutateFirst && sets.every((set) => misplacedIn(unfiltered, set).length === 0);
   const dependencies = mutateFirst ? sets.flatMap((set) => dependenciesIn(unfiltered, set)) : [];
 
-  const isTooOld = kubernetes !== undefined && minorOf(kubernetes) < PREFILTER_SINCE;
-  const input = { main, others, excluded: settings.excluded, kubernetes, dependencies };
-  const filtered = (ofPhase: readonly RoutingEntry[]): readonly RoutingEntry[] =>
-    prefilter && !isTooOld ? withPrefilters(ofPhase, input) : ofPhase;
+  const input = { ...layoutOptions, main, others, dependencies };
+  const compilesFilters = layoutOptions.isFiltered && !skipsFilters;
   const entries =
     options.knownEntries ??
-    plain.flatMap(filtered).map((entry) => (settings.lacks === 'conditions' ? entry : sparingApiServer(entry)));
+    layouts
+      .flatMap((layout) => (compilesFilters ? withPrefilters(layout.entries, input) : layout.entries))
+      .map((entry) => (settings.lacks === 'conditions' ? entry : sparingApiServer(entry)));
+
   const routing: Routing = {
     ...settings,
     entries,
-    ...(prefilter ? { prefilter } : {}),
+    ...(prefilter && !skipsFilters && { prefilter }),
     ...(mutateFirst && { mutateFirst }),
     ...(keepsOrder && { keepsOrder }),
   };
+  const plans = layouts.flatMap((layout) => layout.plans);
+  return { routing, diagnostics: diagnosticsOf(routing, plans, main, options) };
+}
 
-  const own = phases.flatMap((one) => one.own);
-  const diagnostics = [
+function layoutOptionsOf(main: CompiledPolicies, settings: EntrySettings, options: RoutingOptions): LayoutOptions {
+  const { mutateFirst = false, lacksNameRanges = false, splitsVersions = false, carriesAccess = false } = options;
+  const { kubernetes, timeoutSeconds = DEFAULT_TIMEOUT_SECONDS, caBundleLength = 0 } = options;
+
+  return {
+    ...settings,
+    ...{ mutateFirst, lacksNameRanges, splitsVersions, carriesAccess, kubernetes, timeoutSeconds, caBundleLength },
+    customResources: main.customResources,
+    callsService: options.callsService === true || options.service !== undefined,
+    isFiltered: options.prefilter === true && !isTooOldForPrefilter(kubernetes),
+  };
+}
+
+function isTooOldForPrefilter(kubernetes: string | undefined): kubernetes is string {
+  return kubernetes !== undefined && minorOf(kubernetes) < PREFILTER_SINCE;
+}
+
+function diagnosticsOf(
+  routing: Routing,
+  plans: readonly EntryPlan[],
+  main: CompiledPolicies,
+  { kubernetes, provider = 'self-managed', service }: RoutingOptions,
+): readonly Diagnostic[] {
+  const own = PHASES.flatMap((phase) => boundIn(main, phase, routing));
+  const planned = plans.flatMap((plan) => plan.bound);
+  const ofPrefilter = (): readonly Diagnostic[] =>
+    isTooOldForPrefilter(kubernetes) ? tooOldForPrefilter(kubernetes) : unfilteredWarnings(routing, main);
+
+  return [
     ...own.flatMap(unreachable),
-    ...(prefilter ? (isTooOld ? tooOldForPrefilter(kubernetes) : unfilteredWarnings(routing, main)) : []),
+    ...(routing.prefilter ? ofPrefilter() : []),
     ...widenedWarnings(routing),
     ...stallWarnings(routing, main, kubernetes),
-    ...(settings.failClosed ? own.flatMap(leftOpen) : []),
-    ...phases.flatMap(({ plans }) => plans.flatMap((plan) => mixedVersions(plan.bound, main))),
-    ...refusals(
-      provider,
-      !options.service,
-      phases.flatMap(({ plans }) => plans.flatMap((plan) => plan.bound)),
-    ),
+    ...timeoutWarnings(routing),
+    ...(routing.failClosed ? own.flatMap(leftOpen) : []),
+    ...plans.flatMap((plan) => mixedVersions(plan.bound, main)),
+    ...refusals(PROVIDERS[provider], !service, planned),
   ];
-  return { routing, diagnostics };
 }
 
 /** The namespaces that no policy is enforced in. */
@@ -177,106 +166,14 @@ export function excludedNamespacesOf({
 function settingsOf(options: RoutingOptions): EntrySettings {
   const { failClosed = false, kubernetes } = options;
   const settings = { excluded: excludedNamespacesOf(options), failClosed };
-  if (!accepts(kubernetes, 'true')) {
+  if (!acceptsExpression(kubernetes, 'true')) {
     const pattern = settings.excluded.find(isPattern);
     if (pattern === undefined) return { ...settings, lacks: 'conditions' };
     throw new InputError(
       `the pattern \`${pattern}\` in \`excludedNamespaces\` needs Kubernetes 1.29, and the cluster has ${kubernetes}: list the namespaces by name`,
     );
   }
-  return accepts(kubernetes, "authorizer.requestResource.fieldSelector('')")
+  return acceptsExpression(kubernetes, "authorizer.requestResource.fieldSelector('')")
     ? settings
     : { ...settings, lacks: 'selectors' };
-}
-
-function accepts(kubernetes: string | undefined, expression: string): boolean {
-  return kubernetes === undefined || lowestVersionOfExpression(expression).minor <= minorOf(kubernetes);
-}
-
-/** A binding that is the same in several sets counts once. */
-function distinct(bound: readonly Bound[], identify: (member: Bound) => string): readonly Bound[] {
-  const byKey = new Map(bound.map((member) => [identify(member), member]));
-  return [...byKey].sort(([a], [b]) => order(a, b)).map(([, member]) => member);
-}
-
-const keys = memoFor<string>();
-
-function keyOf(bound: Bound): string {
-  return keys(bound, '', () => {
-    const { policy, binding, ...rest } = bound;
-    const [versions, ...finer] = CONVERSION_WORDS.map(([, digestOf]) => digestOf(policy));
-    return `${policy.name} ${binding.name} ${versions} ${JSON.stringify(rest)} ${asksOf(policy, undefined)} ${finer}`;
-  });
-}
-
-/** Two revisions of a mutation can match the same requests, and still need different places in the order. */
-function keyWithFootprint(bound: Bound): string {
-  return `${keyOf(bound)} ${JSON.stringify(footprintOf(bound.policy))}`;
-}
-
-/**
- * Characters of the conditions of one entry. The API server parses 100,000, and `kubectl apply` keeps a whole configuration in an
- * annotation of at most 256 KiB.
- */
-const MOST_CONDITION_TEXT = 8_000;
-
-/** The terms without what the API server cannot check. The entry then gets more requests, and the function matches them. */
-function checkable(all: readonly Term[], { lacks }: EntrySettings, kubernetes: string | undefined): readonly Term[] {
-  const unique = (terms: readonly Term[]): readonly Term[] => [
-    ...new Map(terms.map((term) => [JSON.stringify(term), term])).values(),
-  ];
-  const terms = unique(all).map((term) => ({
-    ...term,
-    conditions: term.conditions.filter(({ expression }) => accepts(kubernetes, expression)),
-  }));
-  const { conditions, namespaces, object } = filterOf(terms);
-  const length = conditions.reduce((sum, { expression }) => sum + expression.length, 0);
-  if (length <= (lacks === 'conditions' ? 0 : MOST_CONDITION_TEXT)) return terms;
-  const objects = object.length > 0 ? [object] : [];
-  return unique(
-    terms.map((term) => ({
-      rule: term.rule,
-      namespaces,
-      objects,
-      conditions: term.conditions.filter(({ name }) => name === NOT_SYSTEM_TRAFFIC),
-    })),
-  );
-}
-
-function selectionOf(
-  { checks, bound }: EntryPlan,
-  terms: readonly Term[],
-  excluded: readonly string[],
-  mostConditions: number,
-  { customResources }: CompiledPolicies,
-): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
-  const { rules, namespaces, object, conditions } = filterOf(terms);
-  const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
-  const matchConditions = uniquelyNamed([
-    ...outsideOfPatterns(excluded),
-    ...(access ?? []).map((one) => ({ name: one.name, expression: one.expression.source })),
-    ...conditions,
-  ]).slice(0, mostConditions);
-  return {
-    rules: inPolicyOrder(rules, bound, customResources).map(withoutDefaults),
-    matchPolicy: 'Equivalent',
-    namespaceSelector: { matchExpressions: [...outsideOfNames(excluded), ...namespaces, ...checks.namespace] },
-    ...(object.length > 0 ? { objectSelector: { matchExpressions: object } } : {}),
-    ...(matchConditions.length > 0 ? { matchConditions } : {}),
-  };
-}
-
-function withoutDefaults({ scope, ...rule }: Rule): WebhookRule {
-  return scope === '*' ? rule : { ...rule, scope };
-}
-
-/** The API allows 64 in a webhook, and `sparingApiServer` may add one. With fewer conditions an entry gets more requests. */
-const MOST_CONDITIONS = 63;
-
-function uniquelyNamed(conditions: readonly MatchCondition[]): readonly MatchCondition[] {
-  const names = conditions.map(({ name }) => name);
-  return conditions.map(({ name, expression }, index) => ({
-    name: names.indexOf(name) === index ? name : `${name}-${index}`,
-    expression,
-  }));
 }

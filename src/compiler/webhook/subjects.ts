@@ -3,23 +3,27 @@
 import { bindingFilter, hasWildcard, type Member, type Subject, subjectOf, versionObstacle } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { memoFor } from '#engine/values';
-import { type BoundPolicy, EVERYTHING, policiesOfEntry } from '#engine/webhook';
+import { type BoundPolicy, CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
 import { allOf, namespaceText, objectText, ruleText } from './condition-text.ts';
 import { type RoutingEntry, rulesOf } from './routing-entry.ts';
+import { mayMatchClusterScoped } from './scopes.ts';
 import { termsOf } from './terms.ts';
 
-const subjects = memoFor<readonly Subject[]>();
+const subjects = memoFor<readonly Subject[]>(CACHED_ENTRIES);
 const knownSelectors = memoFor<Subject['selectors']>();
 
 /** The bindings that an entry evaluates, without what it has checked. */
 export function subjectsOf(
-  { phase, name }: Pick<RoutingEntry, 'phase' | 'name'>,
+  { phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>,
   compiled: CompiledPolicies,
   excluded: readonly string[],
 ): readonly Subject[] {
-  return subjects(compiled, JSON.stringify([phase, name, excluded]), () =>
+  const all = subjects(compiled, JSON.stringify([phase, name, excluded]), () =>
     subjectsIn(policiesOfEntry(compiled, phase, name), excluded),
   );
+  if (share?.scope !== 'Cluster') return all;
+
+  return all.filter(({ selectors }) => selectors.some(({ rule }) => mayMatchClusterScoped(rule)));
 }
 
 function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly Subject[] {

@@ -9,6 +9,8 @@ export interface Diagnostic {
   readonly code: string;
   /** Lower case, no full stop, user text in backticks. */
   readonly message: string;
+  /** Lists of names that stand in the message with `, ` between them. A terminal may show only the first few. */
+  readonly lists?: readonly (readonly string[])[];
   /** The API server's text for the same fault, if it has one. */
   readonly upstream?: string;
   /** The path of the field, as the API prints it: `spec.validations[0].expression`. */

@@ -25,8 +25,8 @@ export interface EntryScope extends Readonly<Partial<Record<ConversionWord, stri
   readonly only?: string;
   /** Digests of the checks that have entries of their own. */
   readonly not?: readonly string[];
-  /** Digest of checks that the API server makes, for the bindings that have them. */
-  readonly checked?: string;
+  /** Digests of checks that the API server makes, for the bindings that have them. */
+  readonly checked?: readonly string[];
   /** `asksOf` its policies, in a routing whose webhooks carry the answers of access checks. */
   readonly asks?: string;
   readonly range?: NameRange;
@@ -39,7 +39,7 @@ export function entryName({
   reinvocationPolicy,
   only,
   not = [],
-  checked,
+  checked = [],
   asks,
   range = {},
   lacks,
@@ -49,7 +49,7 @@ export function entryName({
     ...[failurePolicy, reinvocationPolicy].flatMap((word) => word?.toLowerCase() ?? []),
     ...(only === undefined ? [] : [`only-${only}`]),
     ...not.map((digest) => `not-${digest}`),
-    ...(checked === undefined ? [] : [`checked-${checked}`]),
+    ...checked.map((digest) => `checked-${digest}`),
     ...CONVERSION_WORDS.flatMap(([word]) => (conversions[word] === undefined ? [] : `${word}-${conversions[word]}`)),
     ...(asks === undefined ? [] : [`asks-${asks}`]),
     ...rangeWords(range),
@@ -70,8 +70,11 @@ export function policiesOfEntry(compiled: CompiledPolicies, phase: Phase, name =
     : { ...compiled, validating: [], mutating: select(compiled.mutating) };
 }
 
+/** A size for caches by the name of an entry. It holds the entries of a few routings, each with many selectors. */
+export const CACHED_ENTRIES = 256;
+
 /** Views that share a list of policies also share its selection for an entry. */
-const selections = memoFor<readonly BoundPolicy[]>();
+const selections = memoFor<readonly BoundPolicy[]>(CACHED_ENTRIES);
 
 function selectedBy(name: string, policies: readonly BoundPolicy[]): readonly BoundPolicy[] {
   const words = name.split('.');

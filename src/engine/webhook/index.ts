@@ -11,6 +11,7 @@ export type {
 export { CONVERSION_WORDS } from './conversions.ts';
 export {
   asksOf,
+  CACHED_ENTRIES,
   type Checks,
   checksOf,
   classOf,

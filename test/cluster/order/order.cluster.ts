@@ -5,7 +5,7 @@ import { apply, kyvernoCommand, nameOf } from '../../fuzz/kyverno.ts';
 import { add, object } from '../../support/fixtures/manifests.ts';
 import { random } from '../../support/random.ts';
 import { askGatekeeper, gatekeeperMutators, imported, kyvernoPolicies, LABELS } from './imports.ts';
-import { APP, GATEWAY, ofPods, PODS, podWith, randomScenes, shipped } from './scenes.ts';
+import { APP, GATEWAY, joinedScene, ofPods, PODS, podWith, randomScenes, shipped } from './scenes.ts';
 import { openSite } from './site.ts';
 
 const seed = Number(process.env['POSTERN_TEST_SEED'] ?? 1);
@@ -33,6 +33,16 @@ it('seeded mutations store what native policies store, and without `mutateFirst`
     }
 
   expect(differences).toBeGreaterThan(count / 2);
+});
+
+it('so do mutations that share one call, also for a sidecar that arrives after it', async () => {
+  const [send] = await site.stage([joinedScene()], ['native', 'plain', 'filtered']);
+
+  for (const pod of PODS) {
+    const { native, ...first } = await send(pod);
+    expect(native.spec.containers.map(({ stdin }) => stdin)).not.toContain(undefined);
+    expect(first).toEqual({ plain: native, filtered: native });
+  }
 });
 
 describe('shipped mutations, compared with fixed results', async () => {

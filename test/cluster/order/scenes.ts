@@ -52,6 +52,24 @@ export function randomScenes(seed, count) {
   }));
 }
 
+/** So many selectors and reinvocation policies that postern joins the calls. */
+export function joinedScene() {
+  const [, eachContainer] = MUTATIONS.find(([name]) => name === 'each-container');
+  const matchConditions = [{ name: 'lacks-it', expression: 'object.spec.containers.exists(c, !has(c.stdin))' }];
+  const labelling = (name, more) => ofPods(name, add(`/metadata/labels/${name}`, "'true'"), ONCE, more);
+
+  return {
+    manifests: [
+      ofPods('each-container', eachContainer, { reinvocationPolicy: 'IfNeeded', matchConditions }),
+      ofPods('tolerate', add('/spec/tolerations/-', "{'key': 'spot', 'operator': 'Exists'}"), ONCE),
+      labelling('prod', inEnv('prod')),
+      labelling('dev', inEnv('dev')),
+      labelling('either', inEnv('prod', 'dev')),
+    ].flat(),
+    neighbours: [{ neighbour: 'linkerd' }],
+  };
+}
+
 export const APP = { name: 'app', image: 'app:1' };
 
 export const podWith = (containers, labels = {}, spec = {}) => ({

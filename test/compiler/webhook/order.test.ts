@@ -15,9 +15,11 @@ const routingOf = (compiled, options = FIRST) => planRouting([compiled], options
 function callsOf(manifests, options) {
   const compiled = compile(manifests);
   const namesIn = ({ name }) => policiesOfEntry(compiled, 'mutate', name).mutating.map((policy) => policy.name);
-  return routingOf(compiled, options)
-    .entries.map((entry) => namesIn(entry).join(' '))
-    .join(' | ');
+  // Of the webhooks that share a call, the first has the namespaces in which all selectors hold.
+  const calls = routingOf(compiled, options).entries.filter(
+    ({ share }, index, entries) => !share || entries[index - 1]?.share?.call !== share.call,
+  );
+  return calls.map((entry) => namesIn(entry).join(' ')).join(' | ');
 }
 
 describe('whether the order of two mutations matters', () => {

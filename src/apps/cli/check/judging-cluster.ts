@@ -80,6 +80,7 @@ export function judgingLike(
       failClosed: settings?.failClosed,
       prefilter: settings ? (settings.prefilter ?? project?.prefilter) : true,
       mutateFirst: settings?.mutateFirst ?? project?.mutateFirst,
+      callsService: settings?.localCopy === true || settings?.service !== undefined,
       excludedNamespaces: [],
       splitsVersions: true,
     },

@@ -10,7 +10,7 @@ import { namespaceInConditions, nullObjects } from '../traps/null-objects.ts';
 import { patternInLoop } from '../traps/patterns.ts';
 import { readingsOf } from '../traps/readings.ts';
 import type { TrapPolicy } from '../traps/trap.ts';
-import type { WrittenEntry } from './hazards.ts';
+import type { WrittenEntry } from './validation.ts';
 
 const TRAPS = [absentFields, nullObjects, namespaceInConditions, patternInLoop];
 

@@ -1,27 +1,18 @@
 /** What the API accepts in webhook configurations, but can stop a cluster or leave requests unchecked. */
 
-import type { PolicyDocument } from '#compiler/compile';
-import { mayBeCalled } from '#compiler/webhook';
+import { mayBeCalled, REQUEST_SECONDS } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   apiVersionOf,
   BUILTIN_RESOURCES,
-  type FieldPath,
   fieldText,
   type NamedRule,
   splitResource,
   type UserInfo,
 } from '#engine/kubernetes';
 import { objectAt } from '#engine/values';
-import { commonRule } from '#engine/webhook';
-import type { WrittenWebhook } from './validation.ts';
-
-/** An entry of a configuration, with the place where it stands. */
-export interface WrittenEntry {
-  readonly document: PolicyDocument;
-  readonly path: FieldPath;
-  readonly webhook: WrittenWebhook;
-}
+import { addedTimeouts, type Overrun } from './added-timeouts.ts';
+import type { WrittenEntry, WrittenWebhook } from './validation.ts';
 
 interface Hazard {
   readonly code: string;
@@ -150,25 +141,13 @@ export function findHazards(entries: readonly WrittenEntry[]): readonly Diagnost
         return text === undefined ? [] : [diagnostic(entry, field, code, text, help)];
       }),
     ),
-    ...addedTimeouts(entries.filter(({ document }) => document.kind === 'MutatingWebhookConfiguration')),
+    ...addedTimeouts(entries.filter(({ document }) => document.kind === 'MutatingWebhookConfiguration')).map(overrun),
   ];
 }
 
-/** The API server ends a request after this time, whatever the failure policies are. */
-const REQUEST_SECONDS = 34;
-
-function addedTimeouts(mutating: readonly WrittenEntry[]): readonly Diagnostic[] {
-  const inOrder = [...mutating].sort((a, b) => (a.document.name < b.document.name ? -1 : 1));
-  return inOrder.flatMap((entry, index) => {
-    const { timeoutSeconds = 10, rules = [] } = entry.webhook;
-    const before = inOrder
-      .slice(0, index)
-      .filter(({ webhook }) => rules.some((rule) => webhook.rules?.some((other) => commonRule(rule, other))))
-      .reduce((sum, { webhook }) => sum + (webhook.timeoutSeconds ?? 10), 0);
-    if (before > REQUEST_SECONDS || before + timeoutSeconds <= REQUEST_SECONDS) return [];
-    const message = `mutating webhooks are called one after the other: up to this one they can take ${before + timeoutSeconds} seconds, and the API server gives up after ${REQUEST_SECONDS}, also with \`failurePolicy: Ignore\``;
-    return [diagnostic(entry, 'timeoutSeconds', 'timeouts-add-up', message, 'shorten the time-outs')];
-  });
+function overrun({ entry, seconds }: Overrun): Diagnostic {
+  const message = `mutating webhooks are called one after the other: up to this one they can take ${seconds} seconds, and the API server gives up after ${REQUEST_SECONDS}, also with \`failurePolicy: Ignore\``;
+  return diagnostic(entry, 'timeoutSeconds', 'timeouts-add-up', message, 'shorten the time-outs');
 }
 
 function diagnostic(

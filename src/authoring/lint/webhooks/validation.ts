@@ -35,6 +35,13 @@ export interface WrittenWebhook extends Partial<Omit<Webhook, 'clientConfig' | '
   readonly matchConditions?: readonly Partial<MatchCondition>[];
 }
 
+/** An entry of a configuration, with the place where it stands. */
+export interface WrittenEntry {
+  readonly document: PolicyDocument;
+  readonly path: FieldPath;
+  readonly webhook: WrittenWebhook;
+}
+
 /** What the API would refuse about a webhook configuration. */
 export function validateConfiguration(
   document: PolicyDocument,

@@ -1,8 +1,8 @@
 /** Between which mutations the order matters. */
-import type { LabelSelectorRequirement } from '#engine/kubernetes';
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
+import { isSatisfiable } from '../label-sets.ts';
 import { type Footprint, footprintOf, overlap } from './footprint.ts';
 
 /** Whether `first` has the earlier name, both can match one request, and one writes what the other reads or writes. */
@@ -28,20 +28,7 @@ function canMeet(first: Bound, second: Bound): boolean {
   return first.terms.some((term) =>
     second.terms.some((other) => {
       const required = [term.namespaces, other.namespaces, first.checks.namespace, second.checks.namespace].flat();
-      return commonRule(term.rule, other.rule) !== undefined && !isContradictory(required);
+      return commonRule(term.rule, other.rule) !== undefined && isSatisfiable(required);
     }),
-  );
-}
-
-/** Such as `tier in (gold)` with `tier in (silver)`. */
-function isContradictory(requirements: readonly LabelSelectorRequirement[]): boolean {
-  const isRuledOut = (label: string, value: string): boolean =>
-    requirements.some(
-      ({ key, operator, values = [] }) =>
-        key === label && (operator === 'DoesNotExist' || operator === (values.includes(value) ? 'NotIn' : 'In')),
-    );
-
-  return requirements.some(
-    ({ key, operator, values = [] }) => operator === 'In' && values.every((value) => isRuledOut(key, value)),
   );
 }

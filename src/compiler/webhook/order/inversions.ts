@@ -1,12 +1,11 @@
 /** Finds the mutations that entries run against the order of their names, where that matters. */
 import type { CompiledPolicies } from '#engine/policy';
-import { policiesOfEntry } from '#engine/webhook';
 import { type Bound, boundIn, type EntrySettings } from '../entries.ts';
-import type { RoutingEntry } from '../routing-entry.ts';
+import { bindingsByCall, type NamedEntry } from './calls.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
 interface Entries extends EntrySettings {
-  readonly entries: readonly Pick<RoutingEntry, 'phase' | 'name'>[];
+  readonly entries: readonly NamedEntry[];
 }
 
 /** Two mutations in different entries, of which `first` must run before `second`. */
@@ -19,7 +18,7 @@ export interface Dependency {
 
 interface Placed {
   readonly bound: Bound;
-  /** Of its entry. */
+  /** Of its call. */
   readonly position: number;
 }
 
@@ -64,16 +63,14 @@ function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly
   });
 }
 
-/** In the order of the calls. Empty for a single entry. */
+/** In the order of the calls. Empty for a single call. */
 function placedIn(routing: Entries, compiled: CompiledPolicies): readonly Placed[] {
-  const entries = routing.entries.filter(({ phase }) => phase === 'mutate');
-  if (entries.length < 2) return [];
+  const calls = bindingsByCall(routing.entries, compiled);
+  if (calls.length < 2) return [];
 
-  return entries.flatMap(({ name }, position) => {
-    const bindings = policiesOfEntry(compiled, 'mutate', name).mutating.flatMap((policy) => policy.bindings);
-    const names = new Set(bindings.map((binding) => binding.name));
-    return boundIn(compiled, 'mutate', routing)
+  return calls.flatMap((names, position) =>
+    boundIn(compiled, 'mutate', routing)
       .filter(({ binding }) => names.has(binding.name))
-      .map((bound) => ({ bound, position }));
-  });
+      .map((bound) => ({ bound, position })),
+  );
 }

@@ -7,6 +7,7 @@ import type { CompiledException } from '#engine/policy';
 import { groupsOf, order } from '#engine/values';
 import { entryName } from '#engine/webhook';
 import type { Bound, EntryPlan } from '../entries.ts';
+import { LONGEST_ENTRY_NAME } from '../plain-entry.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
 /** Consecutive policies of one entry: a node of a graph without cycles. */
@@ -16,9 +17,6 @@ interface Slice {
   readonly bound: Bound[];
   readonly predecessors: Set<Slice>;
 }
-
-/** k8s: the name of a webhook has at most 253 characters. The rest is for its domain and the words of a prefilter. */
-const LONGEST_ENTRY_NAME = 150;
 
 /** Without `maySplit`, or if the names of ranges get too long, some policies can stay out of order. */
 export function sortEntries(

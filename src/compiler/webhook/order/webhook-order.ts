@@ -1,25 +1,19 @@
 /** Lets a command predict a patch in the order of a cluster's webhooks. */
 import type { CompiledPolicies } from '#engine/policy';
-import { policiesOfEntry } from '#engine/webhook';
 import { planRouting, type RoutingOptions } from '../routing.ts';
+import { bindingsByCall } from './calls.ts';
 
 /** The view with its mutations in that order. A policy with bindings in several webhooks is there once for each. */
 export function inWebhookOrder(view: CompiledPolicies, options: RoutingOptions): CompiledPolicies {
   const bindings = view.mutating.flatMap((policy) => policy.bindings);
   if (bindings.length < 2) return view;
 
-  // A prefilter does not change the order, and takes seconds to compile.
-  const { entries } = planRouting([{ ...view, validating: [] }], { ...options, prefilter: false }).routing;
-  if (entries.length < 2) return view;
+  const { entries } = planRouting([{ ...view, validating: [] }], { ...options, skipsFilters: true }).routing;
+  const calls = bindingsByCall(entries, view);
+  if (calls.length < 2) return view;
 
-  const positions = new Map(
-    entries.flatMap(({ name }, position) =>
-      policiesOfEntry(view, 'mutate', name).mutating.flatMap((policy) =>
-        policy.bindings.map((binding) => [binding.name, position] as const),
-      ),
-    ),
-  );
-  const bound = entries.flatMap((_, position) =>
+  const positions = new Map(calls.flatMap((names, position) => [...names].map((name) => [name, position] as const)));
+  const bound = calls.flatMap((_, position) =>
     view.mutating.flatMap((policy) => {
       const own = policy.bindings.filter(({ name }) => (positions.get(name) ?? 0) === position);
       return own.length > 0 ? [{ ...policy, bindings: own }] : [];

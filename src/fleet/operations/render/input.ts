@@ -27,6 +27,8 @@ export interface RenderInput {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly makeRouting: MakeRouting;
+  /** Set for a trial that only asks which facts the routing needs. */
+  readonly skipsFilters?: true;
 }
 
 /** What the user asks for. The mode is from `modeOf`, for these settings. */

@@ -35,7 +35,7 @@ import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
 import type { ClusterRoutings } from './routings.ts';
-import { coveredPrevious, routingsOf, withoutPrefilter } from './routings.ts';
+import { coveredPrevious, routingsOf, withoutFilters } from './routings.ts';
 import type { Stage } from './stages.ts';
 import { stageOf } from './stages.ts';
 import type { Wanted, WantedFacts } from './wanted.ts';
@@ -143,7 +143,7 @@ function getsSender(
   const { request, project } = input;
   if (request.settings.sender && canDeploySender(project, credentials.keys !== undefined)) return true;
   if (project.image === undefined && request.delivery.kind !== 'by-hand') return false;
-  const { installation, routings } = designOf(input, withoutPrefilter(connection), credentials, kubernetes);
+  const { installation, routings } = designOf(withoutFilters(input), connection, credentials, kubernetes);
   return hasSenderManifests(installation) && routings.at(-1)?.facts !== undefined;
 }
 

@@ -1,5 +1,6 @@
 /** The newest routing of a cluster, and the older ones that it may still be using. */
 
+import { caBundleLengthOf, type RoutingOptions } from '#compiler/webhook';
 import { activeExceptions, viewOf } from '#engine/policy';
 import type { ClusterRouting } from '#runtime/bundle';
 import { urlRoutingOf } from '#runtime/bundle';
@@ -14,6 +15,7 @@ import { MOST_ROUTINGS } from '../rollout/pins.ts';
 import { isSameView } from '../rollout/views.ts';
 import { usesSnapshots } from './facts.ts';
 import type { Published, RenderInput } from './input.ts';
+import { copyStageOf } from './local-copy.ts';
 import { readsNameRanges } from './mutation-order.ts';
 
 export interface ClusterRoutings {
@@ -45,9 +47,9 @@ export function coveredPrevious({ previous }: Published, { record }: Connection)
   return previous?.digest === record.forgotten ? undefined : previous;
 }
 
-/** For asking which facts a routing needs. A prefilter does not change those, and takes seconds to compile. */
-export function withoutPrefilter(connection: Connection): Connection {
-  return connection.prefilter ? { ...connection, prefilter: false } : connection;
+/** For asking which facts a routing needs. Its filters do not change those, and take seconds to compile. */
+export function withoutFilters(input: RenderInput): RenderInput {
+  return { ...input, skipsFilters: true };
 }
 
 /**
@@ -59,7 +61,7 @@ function previousWithFacts(input: RenderInput, connection: Connection, kubernete
   const previous = coveredPrevious(published, connection);
   if (!previous || given.facts === 'any') return previous;
   const factsWith = (view: LoadedView | undefined): FactsScope =>
-    routingCovering(input, withoutPrefilter(connection), kubernetes, view).routing.facts;
+    routingCovering(withoutFilters(input), connection, kubernetes, view).routing.facts;
   const provided = given.facts?.scope ?? joinScopes([]);
   const needed = factsWith(previous);
   if (holdsScope(provided, needed)) return previous;
@@ -87,8 +89,9 @@ function routingCovering(
     if (connection.secretParams || !scopeOf(viewOf(view.compiled, view)).params.some(isSecret)) others.push(view);
   }
 
+  const skipsFilters = connection.prefilter === true && input.skipsFilters === true;
   const exceptions = activeExceptions(wanted.compiled, { cluster: name, labels, now })
-    .filter(({ mutations }) => connection.prefilter || (connection.mutateFirst && mutations))
+    .filter(({ mutations }) => (connection.prefilter && !skipsFilters) || (connection.mutateFirst && mutations))
     .map((exception) => exception.name);
   const request = {
     ...routingOptionsOf(connection),
@@ -99,8 +102,19 @@ function routingCovering(
     carriesAccess: connection.provider !== 'self-managed',
     ...(connection.mutateFirst && { lacksNameRanges: !readsNameRanges(input, connection) }),
     narrowsFacts: usesSnapshots(input, connection),
+    ...addressLimitsOf(input),
+    ...(skipsFilters && { skipsFilters }),
   };
   return makeRouting(wanted, others, request, recipe);
+}
+
+/** While webhooks move to or from a local copy, they must fit both addresses. */
+function addressLimitsOf(input: RenderInput): Pick<RoutingOptions, 'callsService' | 'caBundleLength'> {
+  const { localCopy, localCertificate } = input.request.settings;
+  const { callsCopy, heldEndpoint } = copyStageOf(input);
+  const certificates = [localCopy ? localCertificate : input.certificate, heldEndpoint?.certificate];
+
+  return { callsService: callsCopy, caBundleLength: Math.max(...certificates.map(caBundleLengthOf)) };
 }
 
 /**

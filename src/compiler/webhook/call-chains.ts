@@ -1,0 +1,105 @@
+/**
+ * Finds the webhooks that one request can meet. It follows rules and namespace selectors. Match conditions and object
+ * selectors count as true, so the result is an upper bound.
+ */
+import { singleRules } from '#compiler/prefilter';
+import { groupsOf } from '#engine/values';
+import { commonRule, coversRule, type Rule } from '#engine/webhook';
+import { isSatisfiable, type Requirements } from './label-sets.ts';
+import { mayMatchClusterScoped } from './scopes.ts';
+
+export interface PossibleCall {
+  readonly rules: readonly Rule[];
+  readonly namespaces: Requirements;
+  /** What the call adds to a chain, such as its timeout. */
+  readonly weight: number;
+  /** A request meets at most one of the calls that have the same key and the same selector. */
+  readonly key: string;
+}
+
+export interface CallChain<Call> {
+  /** One of the resources whose requests can make these calls, as a rule names it. */
+  readonly resource: string;
+  /** In the order of the input. */
+  readonly calls: readonly Call[];
+  readonly weight: number;
+}
+
+/** The search among selectors can take exponential time. After so many steps it keeps the best chain so far. */
+const MAX_STEPS = 20_000;
+
+/** For each kind of request, the chain with the largest weight. The heaviest comes first. */
+export function heaviestChains<Call extends PossibleCall>(calls: readonly Call[]): readonly CallChain<Call>[] {
+  const matched = kindsOfRequests(calls.flatMap(({ rules }) => rules)).map((request) => ({
+    request,
+    matching: calls.filter(({ rules }) => rules.some((rule) => coversRule({ ...rule, apiVersions: ['*'] }, request))),
+  }));
+  const distinct = groupsOf(matched, ({ request, matching }) =>
+    String([request.scope, ...matching.map((call) => calls.indexOf(call))]),
+  );
+
+  return distinct
+    .map(([{ request, matching }]) => {
+      const possible = withoutAlternatives(matching);
+      // An object without a namespace matches every selector.
+      const met = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
+      const inOrder = calls.filter((call) => met.includes(call));
+      return { resource: request.resources[0] ?? '*', calls: inOrder, weight: weightOf(inOrder) };
+    })
+    .sort((a, b) => b.weight - a.weight);
+}
+
+/** Rules with one operation, group, resource and scope. Pods come first, because they make the best example. */
+function kindsOfRequests(rules: readonly Rule[]): readonly Rule[] {
+  const distinct = (some: readonly Rule[]): readonly Rule[] =>
+    groupsOf(some, (rule) => JSON.stringify(rule)).map(([rule]) => rule);
+  const singles = distinct(distinct(rules.map((rule) => ({ ...rule, apiVersions: ['*'] }))).flatMap(singleRules));
+
+  // One rule for `pods` of all groups and one for all resources of `apps` meet in a request that neither names.
+  const wildcards = singles.filter(({ apiGroups, resources }) => String([apiGroups, resources]).includes('*'));
+  const crossed = wildcards.flatMap((rule) => wildcards.flatMap((other) => commonRule(rule, other) ?? []));
+
+  const isForPods = ({ resources }: Rule): number => Number(resources[0] === 'pods');
+  return distinct([...singles, ...crossed].flatMap(inEachScope)).toSorted((a, b) => isForPods(b) - isForPods(a));
+}
+
+/** A rule can name a scope that its resource does not have. No request comes from that. */
+function inEachScope(rule: Rule): readonly Rule[] {
+  const possible = mayMatchClusterScoped({ ...rule, scope: '*' }) ? ['Namespaced', 'Cluster'] : ['Namespaced'];
+  return possible.filter((scope) => [scope, '*'].includes(rule.scope)).map((scope) => ({ ...rule, scope }));
+}
+
+function withoutAlternatives<Call extends PossibleCall>(calls: readonly Call[]): readonly Call[] {
+  return groupsOf(calls, ({ key, namespaces }) => JSON.stringify([key, namespaces])).map((alternatives) =>
+    alternatives.reduce((heaviest, call) => (call.weight > heaviest.weight ? call : heaviest)),
+  );
+}
+
+/** The heaviest calls whose selectors can all hold for one namespace, by branch and bound. */
+function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[]): readonly Call[] {
+  let best: readonly Call[] = [];
+  let steps = 0;
+
+  const search = (chosen: readonly Call[], candidates: readonly (readonly Call[])[]): void => {
+    const required = chosen.flatMap(({ namespaces }) => namespaces);
+    const possible = candidates.filter(([call]) => isSatisfiable([...required, ...(call?.namespaces ?? [])]));
+    if (weightOf(chosen) > weightOf(best)) best = chosen;
+
+    const [next, ...rest] = possible;
+    const canImprove = weightOf(chosen) + weightOf(possible.flat()) > weightOf(best);
+    if (!next || !canImprove || ++steps > MAX_STEPS) return;
+
+    search([...chosen, ...next], rest);
+    search(chosen, rest);
+  };
+
+  search(
+    [],
+    groupsOf(calls, ({ namespaces }) => JSON.stringify(namespaces)),
+  );
+  return best;
+}
+
+function weightOf(calls: readonly PossibleCall[]): number {
+  return calls.reduce((sum, { weight }) => sum + weight, 0);
+}

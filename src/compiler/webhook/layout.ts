@@ -1,0 +1,130 @@
+/**
+ * Chooses which bindings of a phase share an entry. More entries can save calls, and keep more `Deny` bindings in
+ * force during an outage, but a configuration has a size limit. So the best layout that fits is taken.
+ */
+import type { CompiledPolicies, Phase } from '#engine/policy';
+import { groupsOf, order } from '#engine/values';
+import { digestOf } from '#engine/webhook';
+import { planByAccess } from './access-variants.ts';
+import { heaviestChains } from './call-chains.ts';
+import { planByConversions } from './conversions.ts';
+import { distinctBound } from './distinct-bound.ts';
+import { type Bound, boundIn, type EntryPlan, MOST_CHECKED, planEntries } from './entries.ts';
+import { mixedVersions } from './generation-warnings.ts';
+import { joinEntries } from './order/join-entries.ts';
+import { sortEntries } from './order/sort-entries.ts';
+import { splitRequests } from './order/split-requests.ts';
+import { plainEntries, type WebhookSettings } from './plain-entry.ts';
+import { type AddressLimits, leavesRoomForFilters } from './room.ts';
+import { type RoutingEntry, rulesOf } from './routing-entry.ts';
+import { isEnforcing } from './subjects.ts';
+
+export interface LayoutOptions extends WebhookSettings, AddressLimits {
+  /** These four are as in `RoutingOptions`. */
+  readonly mutateFirst: boolean;
+  readonly lacksNameRanges: boolean;
+  readonly splitsVersions: boolean;
+  readonly carriesAccess: boolean;
+  /** Whether the entries will get a prefilter. */
+  readonly isFiltered: boolean;
+}
+
+export interface Layout {
+  readonly plans: readonly EntryPlan[];
+  /** One for each plan. */
+  readonly entries: readonly RoutingEntry[];
+}
+
+/** The first one decides in the cluster. The others are a previous revision, a canary or a shadow. */
+type Views = readonly [CompiledPolicies, ...CompiledPolicies[]];
+
+/** Divides bindings that need the same conversions and access checks. */
+type Grouping = (bound: readonly Bound[]) => readonly EntryPlan[];
+
+/** With a prefilter, how many namespace selectors of `Deny` bindings get a webhook. Each is tried in turn. */
+const DENY_SELECTOR_LIMITS = [64, 56, 48, 40, 32, 24, 16, 14, 12, 10];
+
+/** Mutating entries are joined if a request could otherwise make more calls. A joined entry needs up to three. */
+const MOST_MUTATING_CALLS = 3;
+
+/** Into how many webhooks a joined entry may be split. Each is tried in turn. */
+const SPLIT_LIMITS = [16, 8, 4, 2];
+
+export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): Layout {
+  const layOut = layoutMaker(phase, views, options);
+  if (phase === 'validate') return validatingLayout(layOut, views[0], options);
+
+  const separate = layOut(planEntries);
+  const calls = options.mutateFirst ? mostCalls(separate, options) : 0;
+  if (calls <= MOST_MUTATING_CALLS) return separate;
+
+  const exceptions = views[0].activeExceptions ?? [];
+  for (const mostWebhooks of SPLIT_LIMITS) {
+    const joined = layOut((bound) => joinEntries(planEntries(bound), { ...options, mostWebhooks, exceptions }));
+    if (leavesRoomForFilters(joined.entries, options)) return mostCalls(joined, options) < calls ? joined : separate;
+  }
+  return separate;
+}
+
+function validatingLayout(
+  layOut: (grouping: Grouping) => Layout,
+  main: CompiledPolicies,
+  options: LayoutOptions,
+): Layout {
+  const denying = denySelectors(main, options);
+  const withFirst = (count: number): Layout => layOut((bound) => planEntries(bound, denying.slice(0, count)));
+
+  const fewest = MOST_CHECKED - 1;
+  const limits = options.isFiltered && denying.length > fewest ? DENY_SELECTOR_LIMITS : [];
+  for (const count of new Set(limits.map((limit) => Math.min(limit, denying.length)))) {
+    const layout = withFirst(count);
+    if (leavesRoomForFilters(layout.entries, options)) return layout;
+  }
+  return withFirst(fewest);
+}
+
+/** The digests of the checks of `Deny` bindings. Those that an outage can enforce come first, then the most used. */
+function denySelectors(main: CompiledPolicies, settings: WebhookSettings): readonly string[] {
+  const denying = boundIn(main, 'validate', settings).filter(
+    ({ binding, terms, checks }) => isEnforcing(binding) && terms.length > 0 && digestOf(checks) !== '',
+  );
+
+  return groupsOf(denying, ({ checks }) => digestOf(checks))
+    .map((members) => ({
+      digest: digestOf(members[0].checks),
+      closing: members.filter(({ policy }) => policy.failurePolicy !== 'Ignore').length,
+    }))
+    .sort((a, b) => b.closing - a.closing || order(a.digest, b.digest))
+    .map(({ digest }) => digest);
+}
+
+/** A function that applies a grouping to all bindings of the views, within what conversions and access checks allow. */
+function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (grouping: Grouping) => Layout {
+  const [main] = views;
+  const isSorted = phase === 'mutate' && options.mutateFirst;
+  const matching = views.flatMap((view) => boundIn(view, phase, options)).filter(({ terms }) => terms.length > 0);
+  const bound = distinctBound(matching, isSorted);
+  const isMixed = views.some((view) => mixedVersions(bound, view).length > 0);
+
+  return (grouping) => {
+    const byConversions: Grouping = (some) =>
+      options.splitsVersions ? planByConversions(some, main.customResources, isMixed, grouping) : grouping(some);
+    const grouped = options.carriesAccess ? planByAccess(bound, options.lacks, byConversions) : byConversions(bound);
+
+    const plans = isSorted
+      ? splitRequests(sortEntries(grouped, main.activeExceptions ?? [], !options.lacksNameRanges))
+      : grouped;
+    return { plans, entries: plainEntries(phase, plans, options) };
+  };
+}
+
+/** How many calls one request can make. With a prefilter, an entry with `IfNeeded` is in the late configuration too. */
+function mostCalls({ entries }: Layout, { isFiltered }: LayoutOptions): number {
+  const calls = entries.map(({ webhook }, index) => ({
+    rules: rulesOf(webhook),
+    namespaces: webhook.namespaceSelector?.matchExpressions ?? [],
+    weight: isFiltered && webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
+    key: String(index),
+  }));
+  return heaviestChains(calls)[0]?.weight ?? 0;
+}

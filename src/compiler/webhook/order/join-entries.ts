@@ -1,0 +1,95 @@
+/**
+ * Joins mutating entries that differ only in namespace selector or `reinvocationPolicy`, so that one call runs all
+ * their policies by name. split-requests.ts then gives each combination of the selectors a webhook.
+ */
+import type { CompiledException } from '#engine/policy';
+import { groupsOf } from '#engine/values';
+import { type Checks, checksOf, digestOf, type Lacking } from '#engine/webhook';
+import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
+import { mayMatchNamespaces } from '../scopes.ts';
+import { mustPrecede } from './dependencies.ts';
+import { namespaceSets } from './split-requests.ts';
+
+export interface JoinOptions {
+  /** How many webhooks one call may get. Selectors that would need more keep an entry of their own. */
+  readonly mostWebhooks: number;
+  readonly exceptions: readonly CompiledException[];
+  readonly lacks?: Lacking;
+}
+
+/** `plans` are a result of `planEntries`. The API server goes on matching each selector that it matches in them. */
+export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): readonly EntryPlan[] {
+  return groupsOf(plans, ({ failurePolicy }) => failurePolicy).flatMap((sameMode) =>
+    sameMode.length > 1 ? joinPlans(sameMode, options) : sameMode,
+  );
+}
+
+function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOptions): readonly EntryPlan[] {
+  const [{ failurePolicy, scope }] = plans;
+  const mode = scope.failurePolicy && { failurePolicy };
+  const bound = plans.flatMap((plan) => plan.bound);
+
+  const checked = groupsOf(plans, ({ checks }) => digestOf(checks))
+    .map(([{ checks }]) => checks)
+    .filter((checks) => digestOf(checks) !== '');
+  const splitBy = selectorsToJoin(checked, bound, options);
+  const apart = checked.filter((checks) => !splitBy.includes(checks)).map(digestOf);
+  const isApart = ({ checks }: Bound): boolean => apart.includes(digestOf(checks));
+
+  const joined: EntryPlan = {
+    scope: { ...mode, not: apart },
+    failurePolicy,
+    reinvocationPolicy: 'Never',
+    checks: UNCHECKED,
+    bound: bound.filter((member) => !isApart(member)),
+    splitBy,
+  };
+  const others = groupsOf(bound.filter(isApart), (member) => member.reinvocationPolicy + digestOf(member.checks)).map(
+    (members): EntryPlan => {
+      const [{ reinvocationPolicy, checks }] = members;
+      const ownScope = { ...mode, reinvocationPolicy, only: digestOf(checks) };
+      return { scope: ownScope, failurePolicy, reinvocationPolicy, checks, bound: members };
+    },
+  );
+
+  return [joined, ...others].filter((plan) => plan.bound.length > 0);
+}
+
+/** As many of the selectors as fit. Those whose mutations depend on others come first, because they would cost ranges. */
+function selectorsToJoin(checked: readonly Checks[], bound: readonly Bound[], options: JoinOptions): readonly Checks[] {
+  const excluded = unjoinableDigests(checked, bound, options.lacks);
+  const candidates = checked.filter((checks) => !excluded.has(digestOf(checks)));
+  const dependent = candidates.filter((checks) => hasDependency(digestOf(checks), bound, options.exceptions));
+
+  const chosen: Checks[] = [];
+  for (const checks of new Set([...dependent, ...candidates]))
+    if (namespaceSets([...chosen, checks]).length <= options.mostWebhooks) chosen.push(checks);
+  return chosen;
+}
+
+function unjoinableDigests(
+  checked: readonly Checks[],
+  bound: readonly Bound[],
+  lacks: Lacking | undefined,
+): ReadonlySet<string> {
+  // A patch can change the labels of a Namespace, and its request could then match two of the webhooks.
+  const isUnstable = ({ terms }: Bound): boolean => terms.some(({ rule }) => mayMatchNamespaces(rule));
+  const ownReasons = bound.filter((member) => member.checks.access.length > 0 || isUnstable(member));
+
+  // The function skips a policy's selectors only if the API server has matched those of all its bindings in the call.
+  const checkedDigests = checked.map(digestOf);
+  const siblings = bound
+    .filter(({ checks }) => !checkedDigests.includes(digestOf(checks)))
+    .flatMap(({ policy }) => policy.bindings.map((binding) => checksOf(policy, binding, lacks)));
+
+  return new Set([...ownReasons.map(({ checks }) => checks), ...siblings].map(digestOf));
+}
+
+function hasDependency(digest: string, bound: readonly Bound[], exceptions: readonly CompiledException[]): boolean {
+  const own = bound.filter(({ checks }) => digestOf(checks) === digest);
+  const others = bound.filter((member) => !own.includes(member));
+
+  return own.some((member) =>
+    others.some((other) => mustPrecede(member, other, exceptions) || mustPrecede(other, member, exceptions)),
+  );
+}

@@ -1,0 +1,108 @@
+/**
+ * Splits the requests of a joined entry among webhooks with disjoint selectors, so that each request makes one call.
+ *
+ * Suppose that `a` and `c` are for all namespaces, `b` is for `env=prod`, and `c` has `reinvocationPolicy: IfNeeded`:
+ *
+ *     selector          name in the URL    runs     reinvocationPolicy
+ *     env in (prod)     checked-<env>      a b c    Never
+ *     env notin (prod)  not-<env>          a c      Never
+ *                       ifneeded           c        IfNeeded
+ *
+ * The last webhook exists because the API server reinvokes a whole webhook, and `a` must not run again. These names
+ * have only words that every function knows.
+ */
+import { type Checks, digestOf, requirementsOf } from '#engine/webhook';
+import { type Bound, type EntryPlan, UNCHECKED } from '../entries.ts';
+import { isSatisfiable, type Requirements, subtractSelector } from '../label-sets.ts';
+import type { Share } from '../routing-entry.ts';
+import { mayMatchClusterScoped } from '../scopes.ts';
+import type { Term } from '../terms.ts';
+
+/** Namespaces in which the same selectors hold. */
+interface NamespaceSet {
+  readonly requirements: Requirements;
+  readonly holding: readonly Checks[];
+}
+
+/** Disjoint sets that contain every namespace. Independent selectors double them, and values of one label add one each. */
+export function namespaceSets(selectors: readonly Checks[]): readonly NamespaceSet[] {
+  let sets: readonly NamespaceSet[] = [{ requirements: [], holding: [] }];
+
+  for (const selector of selectors)
+    sets = sets.flatMap(({ requirements, holding }) => {
+      const inside = { requirements: [...requirements, ...selector.namespace], holding: [...holding, selector] };
+      const outside = subtractSelector(requirements, selector.namespace);
+      return [
+        ...(isSatisfiable(inside.requirements) ? [inside] : []),
+        ...outside.map((part) => ({ requirements: part, holding })),
+      ];
+    });
+
+  return sets;
+}
+
+/** Replaces each plan that has `splitBy`. The order stays. */
+export function splitRequests(plans: readonly EntryPlan[]): readonly EntryPlan[] {
+  return plans.flatMap((plan, call) => {
+    if (!plan.splitBy) return [plan];
+
+    const reinvoked = plan.bound.filter(({ reinvocationPolicy }) => reinvocationPolicy === 'IfNeeded');
+    if (reinvoked.length === 0) return sharesOf(plan, { call });
+    if (reinvoked.length === plan.bound.length) return sharesOf({ ...plan, reinvocationPolicy: 'IfNeeded' }, { call });
+
+    const again = { reinvocationPolicy: 'IfNeeded' } as const;
+    const repeat = { ...plan, ...again, scope: { ...plan.scope, ...again }, bound: reinvoked };
+    return [...sharesOf(plan, { call }), ...sharesOf(repeat, { call, repeats: true })];
+  });
+}
+
+function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly EntryPlan[] {
+  const used = new Set(plan.bound.map(({ checks }) => digestOf(checks)));
+  const selectors = splitBy.filter((checks) => used.has(digestOf(checks)));
+
+  const planFor = ({ requirements, holding }: NamespaceSet, ownShare: Share): EntryPlan => {
+    const failing = selectors.filter((checks) => !holding.includes(checks)).map(digestOf);
+    const bound = plan.bound
+      .filter(({ checks }) => !failing.includes(digestOf(checks)))
+      .map((member): Bound => ({ ...member, terms: termsOfShare(member.terms, ownShare) }))
+      .filter(({ terms }) => terms.length > 0);
+
+    return {
+      ...plan,
+      scope: { ...plan.scope, not: [...(plan.scope.not ?? []), ...failing], checked: holding.map(digestOf) },
+      checks: { ...UNCHECKED, namespace: requirementsOf({ matchExpressions: requirements }) },
+      bound,
+      share: ownShare,
+    };
+  };
+
+  const everywhere = { requirements: [], holding: selectors };
+  if (selectors.length === 0) return [planFor(everywhere, share)];
+
+  // An object without a namespace matches every selector, so it gets a webhook of its own, in which all of them hold.
+  return [
+    ...namespaceSets(selectors).map((set) => planFor(set, { ...share, scope: 'Namespaced' })),
+    planFor(everywhere, { ...share, scope: 'Cluster' }),
+  ].filter(({ bound }) => bound.length > 0);
+}
+
+/** The part of a binding's requests that a webhook with this share must get. */
+export function termsOfShare(terms: readonly Term[], { scope, repeats }: Omit<Share, 'call'>): readonly Term[] {
+  return terms.flatMap((term) => inScope(term, scope)).map((term) => (repeats ? withoutTestsOfObject(term) : term));
+}
+
+function inScope(term: Term, scope: Share['scope']): readonly Term[] {
+  const { rule } = term;
+  if (scope === undefined || rule.scope === scope) return [term];
+  if (!mayMatchClusterScoped(rule)) return scope === 'Namespaced' ? [term] : [];
+
+  return rule.scope === '*' ? [{ ...term, rule: { ...rule, scope } }] : [];
+}
+
+/**
+ * The first call has patched the object, so a condition such as "a container lacks the variable" is false by now. The
+ * API server would skip the webhook, and then not reinvoke it for a sidecar that another webhook adds.
+ */
+function withoutTestsOfObject(term: Term): Term {
+  return { ...term, conditions: term.conditions.filter(({ expression }) => !/\bobject\b/.test(expression)) };
+}

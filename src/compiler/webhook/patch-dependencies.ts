@@ -1,0 +1,59 @@
+/**
+ * Finds denials that depend on a patch. With a mirror for images and a list of allowed registries, ordinary Pods comply
+ * only after the mutation. An outage skips that, and the API server then refuses them as violators.
+ */
+import { repairableFields } from '#compiler/compile';
+import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
+import { groupsOf } from '#engine/values';
+import type { BoundPolicy } from '#engine/webhook';
+import { type Bound, boundIn, type EntrySettings } from './entries.ts';
+import { isSatisfiable } from './label-sets.ts';
+import { outageInPhase } from './outage.ts';
+import type { RoutingEntry } from './routing-entry.ts';
+
+/** The names of two policies. */
+export interface PatchDependency {
+  readonly validation: string;
+  readonly mutation: string;
+}
+
+/** `native` names the policies that the API server runs too. In doubt, a pair is listed. */
+export function patchDependencies(
+  routing: EntrySettings & { readonly entries: readonly RoutingEntry[] },
+  compiled: CompiledPolicies,
+  native: readonly string[],
+): readonly PatchDependency[] {
+  const { skips } = outageInPhase('mutate', routing, compiled, native);
+  if (skips.length === 0) return [];
+
+  const { refusesViolators } = outageInPhase('validate', routing, compiled, native);
+  const mutations = boundIn(compiled, 'mutate', routing).filter(({ binding }) => skips.includes(binding.name));
+  const denials = boundIn(compiled, 'validate', routing).filter(({ binding }) =>
+    refusesViolators.includes(binding.name),
+  );
+
+  const meeting = denials.flatMap((denial) =>
+    mutations.filter((mutation) => shareNamespace(mutation, denial)).map((mutation) => ({ denial, mutation })),
+  );
+  return groupsOf(meeting, ({ denial, mutation }) => `${denial.policy.name} ${mutation.policy.name}`)
+    .filter((pairs) => pairs.some(({ denial, mutation }) => canRepair(mutation, denial)))
+    .map(([{ denial, mutation }]) => ({ validation: denial.policy.name, mutation: mutation.policy.name }));
+}
+
+function shareNamespace(first: Bound, second: Bound): boolean {
+  const requirementsOf = ({ checks, terms }: Bound) => [...checks.namespace, ...(terms[0]?.namespaces ?? [])];
+  return isSatisfiable([...requirementsOf(first), ...requirementsOf(second)]);
+}
+
+function canRepair(mutation: Bound, denial: Bound): boolean {
+  // INVARIANT: `boundIn` gives each phase the policies of its kind.
+  const writer = asBound(mutation) as CompiledMutatingPolicy;
+  return repairableFields(writer, asBound(denial) as CompiledValidatingPolicy).length > 0;
+}
+
+/** The policy with only the resources that its binding leaves it. */
+function asBound({ policy, binding, terms }: Bound): BoundPolicy {
+  if (!policy.matchConstraints || !binding.matchResources?.resourceRules?.length) return policy;
+
+  return { ...policy, matchConstraints: { ...policy.matchConstraints, resourceRules: terms.map(({ rule }) => rule) } };
+}

@@ -1,0 +1,144 @@
+/** Turns the plan of an entry into its webhook, without a prefilter. docs/reference/webhooks.md explains each field. */
+import { lowestVersionOfExpression } from '#compiler/compile';
+import { type MatchCondition, minorOf } from '#engine/kubernetes';
+import type { CompiledPolicies, Phase } from '#engine/policy';
+import {
+  entryName,
+  outsideOfNames,
+  outsideOfPatterns,
+  type Rule,
+  type Webhook,
+  type WebhookRule,
+} from '#engine/webhook';
+import { carriedBy } from './access-variants.ts';
+import { inPolicyOrder } from './conversions.ts';
+import type { EntryPlan, EntrySettings } from './entries.ts';
+import { filterOf } from './filter.ts';
+import type { RoutingEntry } from './routing-entry.ts';
+import { NOT_SYSTEM_TRAFFIC, type Term } from './terms.ts';
+
+export interface WebhookSettings extends EntrySettings {
+  readonly timeoutSeconds: number;
+  /** The minor version of the cluster, if it is known. */
+  readonly kubernetes: string | undefined;
+  readonly customResources: CompiledPolicies['customResources'];
+}
+
+/**
+ * The name of the first webhook. The API server puts it before the keys of audit annotations: this gives
+ * `validation_failure` the key that it has for policies in the cluster.
+ */
+const FIRST_NAMES = { mutate: 'mutation.policy.admission.k8s.io', validate: 'validation.policy.admission.k8s.io' };
+
+/** k8s: the name of a webhook has at most 253 characters. The rest is for its domain and the words of a prefilter. */
+export const LONGEST_ENTRY_NAME = 150;
+
+/**
+ * Characters of the conditions of one entry. The API server parses 100,000, and `kubectl apply` keeps a whole
+ * configuration in an annotation of at most 256 KiB.
+ */
+const MOST_CONDITION_TEXT = 8_000;
+
+/** The API allows 64 in a webhook, and `sparingApiServer` may add one. With fewer, an entry gets more requests. */
+const MOST_CONDITIONS = 63;
+
+export function plainEntries(
+  phase: Phase,
+  plans: readonly EntryPlan[],
+  settings: WebhookSettings,
+): readonly RoutingEntry[] {
+  const { lacks, timeoutSeconds } = settings;
+
+  return plans.map((plan, index) => {
+    const { checks, share } = plan;
+    const name = entryName({ ...plan.scope, ...(lacks && { lacks }) });
+    const wanted = plan.bound.flatMap((member) => member.terms);
+    const terms = checkable(wanted, settings);
+    const carried = carriedBy(plan, lacks);
+
+    const webhook = {
+      name: webhookName({ phase, name, ...(share && { share }) }, index),
+      ...selectionOf(plan, terms, MOST_CONDITIONS - carried.length, settings),
+      failurePolicy: plan.failurePolicy,
+      timeoutSeconds,
+      sideEffects: 'None',
+      admissionReviewVersions: ['v1'],
+      ...(phase === 'mutate' && { reinvocationPolicy: plan.reinvocationPolicy }),
+    };
+    return { phase, name, checks, terms, webhook, ...(carried.length > 0 && { carried }), ...(share && { share }) };
+  });
+}
+
+/** A number replaces a name that is too long, or that entries with a share can have in common. */
+function webhookName({ phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>, index: number): string {
+  if (index === 0) return FIRST_NAMES[phase];
+
+  const isUsable = !share && name.length <= LONGEST_ENTRY_NAME;
+  return `${isUsable ? name : `webhook-${index + 1}`}.${FIRST_NAMES[phase]}`;
+}
+
+/** Whether a cluster of this minor version compiles the expression. One of an unknown version does. */
+export function acceptsExpression(kubernetes: string | undefined, expression: string): boolean {
+  return kubernetes === undefined || lowestVersionOfExpression(expression).minor <= minorOf(kubernetes);
+}
+
+/** The terms without what the API server cannot check. The entry then gets more requests, and the function matches them. */
+function checkable(all: readonly Term[], { lacks, kubernetes }: WebhookSettings): readonly Term[] {
+  const terms = uniqueTerms(all).map((term) => ({
+    ...term,
+    conditions: term.conditions.filter(({ expression }) => acceptsExpression(kubernetes, expression)),
+  }));
+
+  const { conditions, namespaces, object } = filterOf(terms);
+  const length = conditions.reduce((sum, { expression }) => sum + expression.length, 0);
+  if (length <= (lacks === 'conditions' ? 0 : MOST_CONDITION_TEXT)) return terms;
+
+  const objects = object.length > 0 ? [object] : [];
+  return uniqueTerms(
+    terms.map((term) => ({
+      rule: term.rule,
+      namespaces,
+      objects,
+      conditions: term.conditions.filter(({ name }) => name === NOT_SYSTEM_TRAFFIC),
+    })),
+  );
+}
+
+function uniqueTerms(terms: readonly Term[]): readonly Term[] {
+  return [...new Map(terms.map((term) => [JSON.stringify(term), term])).values()];
+}
+
+function selectionOf(
+  { checks, bound }: EntryPlan,
+  terms: readonly Term[],
+  mostConditions: number,
+  { excluded, customResources }: WebhookSettings,
+): Pick<Webhook, 'rules' | 'matchPolicy' | 'namespaceSelector' | 'objectSelector' | 'matchConditions'> {
+  const { rules, namespaces, object, conditions } = filterOf(terms);
+  const access = bound[0]?.policy.matchConditions.filter(({ expression }) => checks.access.includes(expression.source));
+  const matchConditions = uniquelyNamed([
+    ...outsideOfPatterns(excluded),
+    ...(access ?? []).map(({ name, expression }) => ({ name, expression: expression.source })),
+    ...conditions,
+  ]).slice(0, mostConditions);
+
+  return {
+    rules: inPolicyOrder(rules, bound, customResources).map(withoutDefaults),
+    matchPolicy: 'Equivalent',
+    namespaceSelector: { matchExpressions: [...outsideOfNames(excluded), ...namespaces, ...checks.namespace] },
+    ...(object.length > 0 && { objectSelector: { matchExpressions: object } }),
+    ...(matchConditions.length > 0 && { matchConditions }),
+  };
+}
+
+function withoutDefaults({ scope, ...rule }: Rule): WebhookRule {
+  return scope === '*' ? rule : { ...rule, scope };
+}
+
+function uniquelyNamed(conditions: readonly MatchCondition[]): readonly MatchCondition[] {
+  const names = conditions.map(({ name }) => name);
+  return conditions.map(({ name, expression }, index) => ({
+    name: names.indexOf(name) === index ? name : `${name}-${index}`,
+    expression,
+  }));
+}

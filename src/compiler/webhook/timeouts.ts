@@ -1,0 +1,78 @@
+/** Whether the timeouts of one request's calls can add up to more than the API server waits. */
+import type { Diagnostic } from '#engine/diagnostics';
+import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
+import { isForApiServer } from './parts.ts';
+import { type RoutingEntry, rulesOf, webhooksOf } from './routing-entry.ts';
+
+/** k8s: the API server ends a write after this time (apiserver: endpoints/handlers, `requestTimeoutUpperBound`). */
+export const REQUEST_SECONDS = 34;
+
+interface Routing {
+  readonly entries: readonly RoutingEntry[];
+  readonly mutateFirst?: true;
+}
+
+/** Its weight is the number of times that it can be made. */
+interface Wait extends PossibleCall {
+  readonly isMutating: boolean;
+  readonly failsOpen: boolean;
+}
+
+/** At most one warning, for the resource whose requests can wait longest. */
+export function timeoutWarnings(routing: Routing): readonly Diagnostic[] {
+  const timeout = routing.entries[0]?.webhook.timeoutSeconds ?? 0;
+  const waits = waitsIn(routing.entries);
+  const longest = (some: readonly Wait[]): CallChain<Wait> | undefined => {
+    const isTooLong = (count: number): boolean => count * timeout >= REQUEST_SECONDS;
+    if (!isTooLong(some.reduce((sum, { weight }) => sum + weight, 0))) return undefined;
+
+    return heaviestChains(some).find(({ weight }) => isTooLong(weight));
+  };
+
+  // A webhook that fails closed ends the request at once, so only the others add up while the function hangs.
+  const hanging = longest(waits.filter(({ failsOpen }) => failsOpen));
+  if (hanging) return [warning(hangingText(hanging, timeout), hanging, routing)];
+
+  const slow = longest(waits.filter(({ isMutating }) => isMutating).map((wait) => ({ ...wait, weight: 1 })));
+  return slow ? [warning(slowText(slow, timeout), slow, routing)] : [];
+}
+
+/** Mutating webhooks are called one after the other, and the validating ones all at once. */
+function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
+  return entries.flatMap((entry, index) =>
+    webhooksOf(entry)
+      .filter((webhook) => !isForApiServer(webhook))
+      .map((webhook) => {
+        const isMutating = entry.phase === 'mutate';
+        return {
+          rules: rulesOf(webhook),
+          namespaces: isMutating ? (webhook.namespaceSelector?.matchExpressions ?? []) : [],
+          // k8s: the API server also reinvokes a webhook whose first call has failed.
+          weight: webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
+          key: isMutating ? `${index} ${webhook.isLate}` : 'validate',
+          isMutating,
+          failsOpen: webhook.failurePolicy === 'Ignore',
+        };
+      }),
+  );
+}
+
+function hangingText({ resource, calls, weight }: CallChain<Wait>, timeout: number): string {
+  const needsReinvocation = calls.length * timeout < REQUEST_SECONDS;
+  const premise = needsReinvocation ? ', if another webhook changes the object and so causes a reinvocation' : '';
+  return `while the function hangs, a request for ${resource} can wait for ${weight} calls of ${timeout} seconds each${premise}. The API server gives up after ${REQUEST_SECONDS} seconds, and then refuses even a compliant request`;
+}
+
+function slowText({ resource, weight }: CallChain<Wait>, timeout: number): string {
+  return `a request for ${resource} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
+}
+
+function warning(message: string, { weight }: CallChain<Wait>, { mutateFirst }: Routing): Diagnostic {
+  const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
+  const remedies = [
+    ...(fitting >= 1 ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
+    mutateFirst ? 'give the mutations fewer different selectors' : 'let `mutateFirst: true` join the mutating calls',
+  ];
+  const help = `${remedies.join(', or ')} (docs/guides/fail-modes.md#a-function-that-hangs)`;
+  return { severity: 'warning', code: 'timeouts-add-up', message, help };
+}

@@ -1,0 +1,93 @@
+/** The warning for calls whose timeouts exceed the 34 seconds that the API server gives a request. */
+import { expect, it } from 'vitest';
+import { lintWebhooks } from '#authoring/lint';
+import { manifestOf } from '#compiler/manifest';
+import { webhookConfigurations } from '#compiler/webhook';
+import { add, compile, inEnv, patching, policy } from '../../support/fixtures/manifests.ts';
+import { random } from '../../support/random.ts';
+
+const POOL = add('/data/pool', "'x'");
+const AGAIN = { spec: { reinvocationPolicy: 'IfNeeded' } };
+const ADDRESS = { url: 'https://postern.test/v1/clusters/prod/token', routing: 'a'.repeat(24) };
+const withLabel = (key) => ({ binding: { matchResources: { namespaceSelector: { matchLabels: { [key]: 'on' } } } } });
+
+const row = (...settings) => settings.map((more, index) => patching(`m${index + 10}`, POOL, more));
+const warningOf = ({ diagnostics }) => diagnostics.find(({ code }) => code === 'timeouts-add-up');
+const generate = (manifests, options) => webhookConfigurations(compile(manifests), { ...ADDRESS, ...options });
+
+const INDEPENDENT = row({}, ...[...'uvwxyz'].map(withLabel));
+
+it.each([
+  ['one validating call', [policy('v')], { timeoutSeconds: 30 }, undefined],
+  [
+    'validating calls run together',
+    [policy('v'), policy('w', 'false', inEnv('prod'))],
+    { timeoutSeconds: 30 },
+    undefined,
+  ],
+  [
+    'a mutation and a validation',
+    [...row({}), policy('v')],
+    { timeoutSeconds: 17 },
+    'configmaps can wait for 2 calls of 17',
+  ],
+  ['the same, just in time', [...row({}), policy('v')], { timeoutSeconds: 16 }, undefined],
+  ['for other resources', [...row({ resources: ['secrets'] }), policy('v')], { timeoutSeconds: 30 }, undefined],
+  ['independent selectors', INDEPENDENT, {}, '7 calls of 5 seconds each. '],
+  ['the same, joined', INDEPENDENT, { mutateFirst: true }, undefined],
+  [
+    'selectors that exclude each other',
+    row(...[...'uvwxyz'].map((env) => inEnv(env))),
+    { timeoutSeconds: 30 },
+    undefined,
+  ],
+  [
+    'the same without a namespace',
+    row(...[...'yz'].map((env) => ({ ...inEnv(env), resources: ['nodes'] }))),
+    { timeoutSeconds: 30 },
+    'nodes',
+  ],
+  ['a reinvocation', row(AGAIN), { timeoutSeconds: 20 }, 'if another webhook changes the object'],
+  ['the first call fails closed', [...row({}), policy('v')], { timeoutSeconds: 30, failClosed: true }, undefined],
+  ['mutations that fail closed', INDEPENDENT, { failClosed: true }, 'a slow function can fail it'],
+])('%s', (_, manifests, options, text) => {
+  expect(warningOf(generate(manifests, options))?.message).toEqual(text && expect.stringContaining(text));
+});
+
+it('the remedy that it names ends it', () => {
+  const { help } = warningOf(generate(INDEPENDENT, {}));
+  const timeoutSeconds = Number(/timeoutSeconds: (\d+)/.exec(help)[1]);
+
+  expect([timeoutSeconds, warningOf(generate(INDEPENDENT, { timeoutSeconds }))]).toEqual([4, undefined]);
+});
+
+it('`lint` finds nothing in seeded webhooks that the plan does not say', () => {
+  const { chance, int, pick } = random(Number(process.env['POSTERN_TEST_SEED'] ?? 1));
+  const selectors = [{}, {}, inEnv('prod'), inEnv('dev'), ...[...'xyz'].map(withLabel)];
+  const mutation = () => ({
+    ...pick(selectors),
+    resources: pick([['configmaps'], ['configmaps'], ['secrets', 'persistentvolumes']]),
+    spec: { reinvocationPolicy: pick(['Never', 'IfNeeded']), failurePolicy: chance(0.1) ? 'Ignore' : 'Fail' },
+  });
+  const found = [];
+
+  for (let round = 0; round < 40; round++) {
+    const manifests = [
+      ...row(...Array.from({ length: 1 + int(12) }, mutation)),
+      policy('v', undefined, pick(selectors)),
+    ];
+    const [mutateFirst, prefilter, failClosed] = [chance(0.7), chance(0.5), chance(0.3)];
+    const generated = generate(manifests, { mutateFirst, prefilter, failClosed, timeoutSeconds: pick([3, 5, 9]) });
+
+    const documents = generated.documents.flatMap(({ object }) => manifestOf(object).documents);
+    const codes = lintWebhooks(documents).map(({ code }) => code);
+    const allowed = warningOf(generated) ? ['timeouts-add-up'] : [];
+    expect(
+      codes.filter((code) => !allowed.includes(code)),
+      `round ${round}`,
+    ).toEqual([]);
+    found.push(...codes);
+  }
+
+  expect(found).toContain('timeouts-add-up');
+});
