@@ -1,5 +1,6 @@
 /** The words for the state of clusters, which `postern status` and the console share. It runs in the browser too. */
-import { someOf } from '#authoring/output/plural.ts';
+import { plural, someOf } from '#authoring/output/plural.ts';
+import { warningText } from '#authoring/output/short-lists.ts';
 import { age } from '#authoring/output/table.ts';
 import { groupBy } from '#engine/values';
 import type { FleetStatus } from '#fleet/operations';
@@ -32,13 +33,32 @@ export function senderText({ sender }: Cluster, now: number): string {
   return sender.isSilent ? `sender silent for ${age(sender.time, now)}` : `reported ${age(sender.time, now)} ago`;
 }
 
-/** What happens to the requests that policies match, while the function does not answer. */
-export function outageText({ outage, failClosed }: Cluster): string {
+/** By the code of a warning, what it adds to the row of its cluster. */
+const OUTAGE_NOTES: Readonly<Record<string, string>> = {
+  'depends-on-patch': 'can refuse what needs a patch',
+  'timeouts-add-up': 'can time out',
+};
+
+/** What happens to the requests that policies match, while the function does not answer. It is true without the lines below the table. */
+export function outageText(cluster: Cluster): string {
+  const { outage, failClosed, outageWarnings = [] } = cluster;
   if (outage?.isAssumed) return 'not verified';
   if (outage?.outdated) return 'out of date';
-  if (outage?.refusesViolators.length && outage.refusesAll.length === 0) return 'refuses violators';
-  if (failClosed === undefined) return '-';
-  return failClosed ? 'refuses requests' : 'admits requests';
+  if (!outage && failClosed === undefined) return '-';
+
+  const notes = new Set(outageWarnings.flatMap(({ code }) => OUTAGE_NOTES[code] ?? []));
+  return [...refusalTexts(cluster), ...notes].join('; ');
+}
+
+function refusalTexts({ outage, failClosed, denyBindings }: Cluster): readonly string[] {
+  const { total = 0, holding = 0 } = denyBindings ?? {};
+  const refusesCompliant = outage ? outage.refusesAll.length > 0 : failClosed;
+  const refusesViolators = holding > 0 || Boolean(outage?.refusesViolators.length);
+  const count = `${holding} of ${plural(total, 'Deny binding')} ${holding === 1 || total === 1 ? 'holds' : 'hold'}`;
+
+  if (refusesCompliant) return ['refuses requests', ...(holding < total ? [count] : [])];
+  if (!refusesViolators) return ['admits requests'];
+  return [holding < total ? count : 'refuses violators'];
 }
 
 /** Why clusters are not enforcing, with the fix. A reason that several clusters have stands once. */
@@ -50,7 +70,7 @@ export function reasonLines(clusters: readonly Cluster[]): readonly string[] {
   });
   return [...groupBy(reasons, ({ text }) => text)].map(([text, some]) => {
     const names = some.map(({ name }) => name);
-    return `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} is ${text}`;
+    return `${names.length > 1 ? 'each of ' : ''}${someOf(names, 'clusters')} is ${text}`;
   });
 }
 
@@ -64,6 +84,17 @@ export function outageLines(clusters: readonly Cluster[]): readonly string[] {
   return [...groupBy(known, sentenceOf)].map(([sentence, some]) => {
     const names = some.map(({ name }) => name);
     return `in ${someOf(names, 'clusters')}, ${sentence}`;
+  });
+}
+
+/** The warnings about timeouts, and about denials that depend on a patch. One that several clusters share stands once. */
+export function outageWarningLines(clusters: readonly Cluster[]): readonly string[] {
+  const warnings = clusters.flatMap(({ name, outageWarnings = [] }) =>
+    outageWarnings.map((warning) => ({ name, text: warningText(warning) })),
+  );
+  return [...groupBy(warnings, ({ text }) => text)].map(([text, some]) => {
+    const names = some.map(({ name }) => name);
+    return `in ${someOf(names, 'clusters')}, ${text}`;
   });
 }
 

@@ -1,9 +1,16 @@
 /** `postern status`: the channels and clusters of the store, and what the function runs for them. */
 
-import { age, type ExitCode, type Io, oneLine, shortDigest, table } from '#authoring/output';
+import { age, allNamesHint, type ExitCode, type Io, oneLine, shortDigest, table } from '#authoring/output';
 import { candidateText, type FleetStatus, fleetStatus, openFleet, reminders } from '#fleet/operations';
 import type { Project } from '#fleet/project';
-import { outageLines, outageText, reasonLines, senderText, stateText } from '#fleet/report/status-words.ts';
+import {
+  outageLines,
+  outageText,
+  outageWarningLines,
+  reasonLines,
+  senderText,
+  stateText,
+} from '#fleet/report/status-words.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 
@@ -67,8 +74,14 @@ function print(found: FleetStatus, project: Project, isWide: boolean, io: Io): v
     io.out(
       `\n${table([['CLUSTER', 'CHANNEL', 'REVISION', 'KUBERNETES', ...(isWide ? CONNECTION_TITLES : []), 'IN AN OUTAGE', 'STATE'], ...rows])}`,
     );
-  const notes = [...reasonLines(clusters), ...outageLines(clusters), ...reminders(found, project, now)];
-  if (notes.length > 0) io.out(`\n${notes.map(oneLine).join('\n')}\n`);
+  const notes = [
+    ...reasonLines(clusters),
+    ...outageLines(clusters),
+    ...outageWarningLines(clusters),
+    ...reminders(found, project, now),
+  ];
+  const hint = allNamesHint(notes, 'postern status -o json');
+  if (notes.length > 0) io.out(`\n${[...notes, ...hint].map(oneLine).join('\n')}\n`);
 }
 
 type Cluster = FleetStatus['clusters'][number];

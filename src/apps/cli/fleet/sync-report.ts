@@ -1,7 +1,18 @@
 /** The plan or the result of a sync: for a terminal, a pull request or a program. */
 
 import { join } from 'node:path';
-import { type Io, markdownCell, oneLine, paint, plain, plural, someOf, wrap } from '#authoring/output';
+import {
+  allNamesHint,
+  type Io,
+  markdownCell,
+  oneLine,
+  paint,
+  plain,
+  plural,
+  someOf,
+  warningText,
+  wrap,
+} from '#authoring/output';
 import { groupBy } from '#engine/values';
 import { describeEnding, leavingFix, type SyncResult } from '#fleet/operations';
 import { type Impact, impactMarkdown, impactText } from './impact-report.ts';
@@ -60,7 +71,8 @@ function planText(result: SyncResult, format: string, isDryRun: boolean, io: Io)
           ...textRows(rows, io),
           ...warnings.map((line) => `${paint(io, 'yellow', 'warning:')} ${oneLine(line)}`),
         ];
-  return `${[...lines, isDryRun ? `${sum}; dry run: nothing was changed` : sum].join('\n')}\n`;
+  const hint = allNamesHint([...rows.flatMap((row) => row.lines), ...warnings], 'postern sync --dry-run -o json');
+  return `${[...lines, ...hint, isDryRun ? `${sum}; dry run: nothing was changed` : sum].join('\n')}\n`;
 }
 
 /** What a reviewer of a plan must not miss. */
@@ -92,7 +104,7 @@ function textRows(rows: readonly Row[], io: Io): readonly string[] {
 /** A warning that many clusters have stands once. */
 function warningsOf({ clusters, undeclared, moves, warnings, out, adopt }: SyncResult): readonly string[] {
   const ofDeclared = clusters.flatMap(({ name, diagnostics }) =>
-    diagnostics.map(({ message, help }) => ({ name, text: help ? `${message}; ${help}` : message })),
+    diagnostics.map((diagnostic) => ({ name, text: warningText(diagnostic) })),
   );
   const ofUndeclared = undeclared.map((name) => {
     const state = moves.some(({ pending }) => pending.includes(name)) ? 'pending' : 'connected';

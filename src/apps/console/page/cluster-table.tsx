@@ -2,7 +2,14 @@
 import { useMemo, useState } from 'preact/hooks';
 import { plural } from '#authoring/output/plural.ts';
 import type { MatrixRow } from '#fleet/operations';
-import { outageText, senderText, shortCommit, shownState, stateText } from '#fleet/report/status-words.ts';
+import {
+  outageText,
+  outageWarningLines,
+  senderText,
+  shortCommit,
+  shownState,
+  stateText,
+} from '#fleet/report/status-words.ts';
 import { type Audits, type ClusterGroup, clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
 import { ageText } from './ages.ts';
 import { ClusterSearch, type ClustersProps, GroupName, STATE_TONES } from './cluster-state.tsx';
@@ -63,7 +70,10 @@ export function ClusterTable({ clusters, audits, onWorkloads }: ClustersProps) {
                     {row.commit === undefined ? '-' : <code>{shortCommit(row.commit)}</code>}
                   </td>
                   <td data-label="Kubernetes">{row.kubernetes ?? '-'}</td>
-                  <td data-label="In an outage" title={row.outage?.summary}>
+                  <td
+                    data-label="In an outage"
+                    title={[row.outage?.summary ?? [], outageWarningLines([row])].flat().join('\n')}
+                  >
                     {outageText(row)}
                   </td>
                   {audits ? (

@@ -19,6 +19,7 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { type FactsScope, holdsScope, joinScopes, scopeOf } from '#runtime/facts';
+import { NAME_RANGES_FORMAT } from './entry-formats.ts';
 import { narrowScopeOf } from './narrow-scope.ts';
 import { withFormat3Parts } from './older-prefilter.ts';
 
@@ -46,8 +47,6 @@ export interface MadeRouting {
 
 /** The newest format. A routing is written in the oldest one that holds it, and so keeps its digest. */
 const FORMAT = 9;
-/** The first store format in which an entry can have a range of policy names. */
-export const NAME_RANGES_FORMAT = 9;
 
 /** A routing that covers the bundle `main` by the labels of the request, and the views `others`. */
 export function makeRouting(

@@ -10,7 +10,7 @@ import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
 import { hasRange } from '#engine/webhook';
 import type { Cluster } from '#runtime/bundle';
 import { PROBE_FORMAT } from '#runtime/review';
-import { NAME_RANGES_FORMAT } from '../bundles/routings.ts';
+import { NAME_RANGES_FORMAT } from '../bundles/entry-formats.ts';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';

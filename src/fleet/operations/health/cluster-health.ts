@@ -5,12 +5,13 @@ import { failsClosed } from '../objects/installed.ts';
 import type { ClusterOutage } from '../objects/outage.ts';
 import { isSuspended } from '../objects/suspend.ts';
 import type { Observation } from '../observe/observation.ts';
+import type { OutageRisks } from '../render/outage-risks.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { Unmet } from '../state/condition.ts';
 import { unmetConditions } from '../state/conditions.ts';
 import { hasOldWebhooks } from '../state/older-webhooks.ts';
 
-export interface Health {
+export interface Health extends OutageRisks {
   readonly state: 'enforcing' | Unmet['state'];
   /** The revision that answered the probe. */
   readonly revision?: number;
@@ -55,6 +56,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
   return {
     ...seen,
     ...(outage && { outage }),
+    ...state.risks,
     ...summaryOf(unmet),
     ...(probed?.kind === 'answered' && { revision: probed.report.revision, reserve: probed.report.reserve }),
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),

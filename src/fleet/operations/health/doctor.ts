@@ -1,20 +1,22 @@
 /** Checks the whole path from clusters to their policies. A cluster whose webhooks have a probe passes only if that shows that it enforces its channel. */
 
 import pMap from 'p-map';
-import { plural } from '#authoring/output/plural.ts';
+import { plural, warningText } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
+import { once } from '#engine/values';
 import { type Channel, type Cluster, digestFor } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel } from '../documents/channels.ts';
 import { existingCluster, readClusters } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
+import { formatOfFunction } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { NO_ACCESS_FIX, removedText } from '../hints.ts';
 import { findOriginals, type OriginalSource } from '../objects/originals.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
-import { readState } from '../state/read-state.ts';
+import { readState, type StateRequest } from '../state/read-state.ts';
 import { type Check, type Finding, runChecks, Skipped, warningCheck } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
@@ -53,7 +55,8 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const usesUrl = (cluster: string): boolean =>
     connectionOf(cluster, stored.clusters.get(cluster)).service === undefined;
   const callsUrl = names.some(usesUrl);
-  const functionFailure = callsUrl ? await functionOutage(fleet) : undefined;
+  const outage = callsUrl ? await functionOutage(fleet) : undefined;
+  const ofFunction = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
   const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
     const message = project.broken?.get(one);
     if (message !== undefined) return { name: one, findings: [{ check: 'cluster', result: 'failed', message }] };
@@ -61,9 +64,9 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
     const cluster = stored.clusters.get(one);
     if (name === undefined && cluster && hasLeft(project, one, cluster))
       return { name: one, findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }] };
-    const checks = await clusterChecks(fleet, one, context, functionFailure).catch(
-      (error: unknown): readonly Check[] => [['store', () => Promise.reject(error)]],
-    );
+    const checks = await clusterChecks(fleet, one, context, ofFunction).catch((error: unknown): readonly Check[] => [
+      ['store', () => Promise.reject(error)],
+    ]);
     return { name: one, findings: await runChecks(checks, (text) => progress(`${one}: ${text}`)) };
   };
   const clusters = await pMap(names, examine, IN_PARALLEL);
@@ -104,13 +107,13 @@ async function clusterChecks(
   fleet: Fleet,
   name: string,
   givenContext: string | undefined,
-  functionFailure: string | undefined,
+  ofFunction: Pick<StateRequest, 'functionOutage' | 'functionFormat'>,
 ): Promise<readonly Check[]> {
   const cluster = await existingCluster(fleet.store, name);
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
   const client = fleet.cluster(context);
-  const state = await readState(fleet, { name, cluster, channel, client, functionOutage: functionFailure });
+  const state = await readState(fleet, { name, cluster, channel, client, ...ofFunction });
   const { reported, copy, version: reportedVersion } = state.observed;
   const version = async (): Promise<string> => {
     const { server, version } = reported
@@ -133,6 +136,7 @@ async function clusterChecks(
     ['probe', probe],
     ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
+    ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', warningText(warning))),
     ...snapshotChecks(state.observed),
     ...(await missingParams(fleet, state, client)).map((text) => warningCheck('param', text)),
     ...(await orderChecks(fleet, state, client)),

@@ -3,7 +3,7 @@
  */
 import type { ClusterClient } from '#cluster-client';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
-import { canonicalJson } from '#runtime/bundle';
+import { canonicalJson, isInEffect } from '#runtime/bundle';
 import { isSecret, type MissingParam, missingParamsIn, paramScopeOf, readSnapshot, scopeOf } from '#runtime/facts';
 import { readFacts } from '#snapshots';
 import { unlessLost } from '../bundles/archive.ts';
@@ -13,7 +13,7 @@ import type { ClusterState } from '../state/cluster-state.ts';
 /** One sentence for each binding. It is not a failure: a param may be meant only for other clusters. */
 export async function missingParams(
   { archive }: Fleet,
-  { cluster, observed: { snapshot }, wanted }: ClusterState,
+  { cluster, observed: { snapshot }, wanted, now }: ClusterState,
   client: ClusterClient | undefined,
 ): Promise<readonly string[]> {
   const inSnapshot = snapshot?.kind === 'stored' ? snapshot.missingParams : [];
@@ -25,11 +25,18 @@ export async function missingParams(
   const view = viewOf(compiled, wanted);
   const missing = liveClient ? await missingInCluster(liveClient, view) : inSnapshot;
 
+  const suspended = (cluster.suspensions ?? [])
+    .filter((suspension) => isInEffect(suspension, now))
+    .map(({ policy }) => policy);
+
   return [...view.validating, ...view.mutating].flatMap((policy) =>
     policy.bindings.flatMap((binding) => {
       const { paramKind, failurePolicy } = policy;
       const sentence = (isError: boolean, cause: string): string => {
-        const effect = isError && failurePolicy !== 'Ignore' ? 'denies all that it matches' : 'does nothing';
+        const denial = suspended.includes(policy.name)
+          ? 'will deny all that it matches once the suspension of its policy ends'
+          : 'denies all that it matches';
+        const effect = isError && failurePolicy !== 'Ignore' ? denial : 'does nothing';
         return `the binding ${binding.name} ${effect}, because ${cause}`;
       };
       if (paramKind && !paramKind.resource)

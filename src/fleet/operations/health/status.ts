@@ -5,12 +5,14 @@ import pMap from 'p-map';
 import { webhooksOf } from '#compiler/webhook';
 import type { Labels } from '#engine/kubernetes';
 import { viewOf } from '#engine/policy';
+import { once } from '#engine/values';
 import { type Channel, type Cluster, isCanary, isInEffect, type PolicySuspension, readChannel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { readClusters, relevantChannelNames } from '../documents/clusters.ts';
 import { connectionOf, contextOf, declaredIn, hasLeft } from '../documents/connection.ts';
 import type { ConnectionSummary } from '../documents/connection-summary.ts';
 import { connectionSummary } from '../documents/connection-summary.ts';
+import { formatOfFunction } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isExportSuspended } from '../gitops/suspend.ts';
 import { deliveryFor, NO_ACCESS_FIX, removedText, syncFix } from '../hints.ts';
@@ -79,6 +81,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     askFunction(fleet),
     functionOutage(fleet),
   ]);
+  const functionFormat = once(async () => outage ?? formatOfFunction(fleet));
   const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
     fleet.progress(`probing ${name}`);
     const { isRotating, labels = {}, record, sender } = connectionOf(name, cluster);
@@ -98,7 +101,14 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     // A sender's report takes the place of kubectl's error, so kubectl need not start for each cluster just to fail.
     const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
     const running = typeof instance === 'string' ? undefined : instance.get(name);
-    const request = { name, cluster, client, functionOutage: outage, functionFailure: running?.failure };
+    const request = {
+      name,
+      cluster,
+      client,
+      functionOutage: outage,
+      functionFailure: running?.failure,
+      functionFormat,
+    };
     const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
     const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
     const tokens = isRotating ? cluster.tokens.filter((one) => one !== record.callerDigest).length : 1;
@@ -125,7 +135,8 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     const delivery = deliveryFor(project, [[name, cluster]]);
     if (delivery.kind !== 'export' || !(await isExportSuspended(fleet, join(delivery.folder, name)))) return status;
     const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
-    return { ...without(status, 'outage', 'unmet'), state: 'failing', failClosed: false, suspended: true, reason };
+    const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
+    return { ...rest, state: 'failing', failClosed: false, suspended: true, reason };
   };
   const unconnected = Object.entries(project.clusters).filter(
     ([name]) => !stored.clusters.has(name) && !stored.unreadable.has(name),

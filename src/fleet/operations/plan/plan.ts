@@ -6,12 +6,11 @@
 import { join } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
-import { hasRange } from '#engine/webhook';
 import { credentialsModeOf, hasAccess } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
 import { clusterFormatOf } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
-import { NAME_RANGES_FORMAT } from '../bundles/routings.ts';
+import { newestFeatureOf } from '../bundles/entry-formats.ts';
 import type { Changes } from '../diff/diff.ts';
 import { diff } from '../diff/diff.ts';
 import type { ClusterTarget, Present } from '../diff/sides.ts';
@@ -37,9 +36,6 @@ import { platformWarnings } from './platform-namespaces.ts';
 import { missingRights, readPresent, requireSwitchRights } from './present.ts';
 import { readPublished } from './published.ts';
 import { secretsFor } from './secrets.ts';
-
-const CARRIED_ACCESS_FORMAT = 7;
-const CONVERSION_WORDS_FORMAT = 8;
 
 export interface Plan extends ClusterTarget, Pick<RenderInput, 'published'> {
   /** The cluster's document in the store. Absent for a new cluster. */
@@ -73,13 +69,9 @@ export async function planCluster(
   const before = await readCluster(fleet.store, request.name);
   const plan = await planDelivery(fleet, request, before, channel, options);
 
-  // An older function does not tell the webhooks for access checks from the others, and would run mutations twice.
-  const { entries } = await fleet.archive.routing(plan.served.routing);
-  if (entries.some(({ phase, carried }) => phase === 'mutate' && carried?.length))
-    await refuseOlderFunction(fleet, CARRIED_ACCESS_FORMAT);
-  if (entries.some(({ phase, name }) => phase === 'mutate' && /\b(?:events|rules)-/.test(name)))
-    await refuseOlderFunction(fleet, CONVERSION_WORDS_FORMAT);
-  if (entries.some(({ name }) => hasRange(name))) await refuseOlderFunction(fleet, NAME_RANGES_FORMAT);
+  // An older function would misread the names in the URLs of the new webhooks.
+  const feature = newestFeatureOf((await fleet.archive.routing(plan.served.routing)).entries);
+  if (feature) await refuseOlderFunction(fleet, feature.format);
 
   // The deployed function must be able to read the cluster's new document.
   const format = clusterFormatOf(plan.document);

@@ -20,6 +20,7 @@ import { aksAutomaticWarnings } from './aks-automatic.ts';
 import type { RenderInput } from './input.ts';
 import { inversionWarnings, switchWarning } from './mutation-order.ts';
 import { unseenNamespaceWarning } from './namespace-roles.ts';
+import { patchWarnings } from './outage-risks.ts';
 import { podLookupWarning } from './pod-lookup-warning.ts';
 import { noNodeWarning, usageWarning } from './snapshot-warnings.ts';
 import type { Wanted } from './wanted.ts';
@@ -85,6 +86,7 @@ export function warningsOf(
 
   return [
     ...made.diagnostics,
+    ...patchWarnings(made.routing, view, nativeCopies.policies, connection),
     ...(document.kubernetes ? clusterWarnings(view, document.kubernetes) : []),
     ...(wanted.lacksSecrets ? [secretsWarning(request.name)] : []),
     ...(given.lacksFlowControl && facts.source !== 'none' && facts.objects.length > 0 ? [NO_FLOW_SCHEMA] : []),

@@ -8,7 +8,7 @@ import { mayDenyFirstConfiguration } from '#compiler/native';
 import { type CommentedDocument, inversionsIn, NO_AKS_EXEMPTIONS, type Routing } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
-import { NAME_RANGES_FORMAT } from '../bundles/routings.ts';
+import { NAME_RANGES_FORMAT } from '../bundles/entry-formats.ts';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
 import { ORDER_PAGE } from '../objects/neighbours.ts';

@@ -4,6 +4,7 @@ import type { Channel, Cluster, Pin } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
 import type { ClusterOutage } from '../objects/outage.ts';
 import type { Observation } from '../observe/observation.ts';
+import type { OutageRisks } from '../render/outage-risks.ts';
 import type { Drift } from './drift.ts';
 import type { SourceReaders } from './source-problems.ts';
 
@@ -39,6 +40,9 @@ export interface ClusterState extends ObservedCluster {
   readonly drift?: Drift | undefined;
   /** By the routing in the cluster, if that has a prefilter. */
   readonly outage?: ClusterOutage | undefined;
+  readonly risks?: OutageRisks;
+  /** What goes wrong because the function is too old for its webhooks or suspensions, with the fix. */
+  readonly olderFunction?: string | undefined;
   /** Its files have other webhooks than the cluster. Another sync would then change nothing. */
   readonly lacksFiles: boolean;
 }

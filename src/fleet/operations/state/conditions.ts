@@ -52,6 +52,7 @@ function storeProblem(state: ClusterState): Problem | undefined {
   const { cluster, channel, now } = state;
   if (isExpired(channel, now)) return failing(`channel ${cluster.channel} expired: publish it again`);
   if (state.storeProblem !== undefined) return failing(state.storeProblem);
+  if (state.olderFunction !== undefined) return failing(state.olderFunction);
   const { lostRevision } = state.observed.sender ?? {};
   if (lostRevision !== undefined)
     return failing(

@@ -1,8 +1,10 @@
 /** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
 
 import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
+import { webhooksOf } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { type Channel, type Cluster, pinFor } from '#runtime/bundle';
+import { PROBE_FORMAT } from '#runtime/review';
 import { readRetired } from '#runtime/serve';
 import { connectionOf, declaredIn, lastDeliveryOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
@@ -10,16 +12,18 @@ import { fixFor } from '../hints.ts';
 import { endpointOf, failsClosed, type Installed, installedIn, nativeObjectsIn } from '../objects/installed.ts';
 import { areNativeCopiesDue, wantedNativeCopies } from '../objects/native-copies.ts';
 import { joinReferences } from '../objects/objects.ts';
-import { type ClusterOutage, outageIn } from '../objects/outage.ts';
+import { outageIn } from '../objects/outage.ts';
 import { uidOf } from '../observe/directly.ts';
 import { observeInStore } from '../observe/in-store.ts';
 import type { Observation } from '../observe/observation.ts';
 import { type ProbeResult, probeCluster, SETTLE_MS } from '../observe/probe.ts';
 import { explainFailure } from '../observe/probe-cause.ts';
+import { type OutageRisks, outageRisksIn } from '../render/outage-risks.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, wantedView } from '../rollout/views.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { type Drift, driftOf } from './drift.ts';
+import { type FormatQuestion, olderFunctionProblem } from './older-function.ts';
 import { hasOldWebhooks } from './older-webhooks.ts';
 import { type SourceReaders, sourceReadersOf } from './source-problems.ts';
 
@@ -33,6 +37,8 @@ export interface StateRequest {
   readonly functionOutage: string | undefined;
   /** Why the function says that its last check of the store failed for this cluster. */
   readonly functionFailure?: string | undefined;
+  /** Asks for the newest store format that the function reads. All clusters of a command share the answer. */
+  readonly functionFormat: FormatQuestion['functionFormat'];
 }
 
 const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';
@@ -57,7 +63,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     fix: lacksFiles ? APPLY_FILES : await fixFor(fleet, name, cluster, { followed: channel }),
     functionProblem: functionFailure ?? (isBehindService ? undefined : functionOutage),
     wanted: wantedView(channel, name, firstLabels(name, cluster)),
-    outage: await installedOutage(fleet, request, observed.installed),
+    ...(await installedOutage(fleet, request, observed.installed)),
     lacksFiles,
   };
   try {
@@ -71,6 +77,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
       ...state,
       ...(isRolledBack && { fix: await fixFor(fleet, name, cluster, { followed: channel, isRolledBack }) }),
       drift,
+      olderFunction: await readOlderFunction(fleet, request, observed),
       sourceReaders: await readSourceReaders(fleet, state),
       newest,
       areNativeCopiesDue: areCopiesDue,
@@ -124,15 +131,17 @@ async function observeReached(
 /** The function may have read the store, and the API server its webhooks, a moment before they changed. */
 async function probeSettled(
   fleet: Fleet,
-  { cluster, channel }: StateRequest,
+  { name, cluster, channel }: StateRequest,
   client: ClusterClient,
 ): Promise<ProbeResult> {
-  const probed = await probeCluster(client, 'installed');
+  // Only a probe can ask a server in the cluster for its format.
+  const question = connectionOf(name, cluster).service === undefined ? undefined : PROBE_FORMAT;
+  const probed = await probeCluster(client, 'installed', question);
   if (probed.kind === 'failed' || probed.kind === 'unknown') return probed;
   const report = probed.kind === 'answered' ? probed.report : undefined;
   if (report?.revision === channel.revision && report.routing === cluster.routings?.at(-1)?.routing) return probed;
   await fleet.sleep(SETTLE_MS);
-  return probeCluster(client, 'installed');
+  return probeCluster(client, 'installed', question);
 }
 
 /** Without the right to list them, it gets by name those that the cluster has had, and those that it should have. */
@@ -195,21 +204,32 @@ export function lastRouting(name: string, cluster: Cluster): string | undefined 
   return newest?.exportedAt ? newest.routing : connectionOf(name, cluster).record.applied;
 }
 
+function readOlderFunction(fleet: Fleet, request: StateRequest, observed: Observation): Promise<string | undefined> {
+  const installed = observed.installed?.routings ?? [lastRouting(request.name, request.cluster)];
+  const routings = installed.filter((id) => id !== undefined);
+  return olderFunctionProblem(fleet, { ...request, observed, routings });
+}
+
 async function installedOutage(
   fleet: Fleet,
   { name, cluster, channel }: StateRequest,
   installed: Installed | undefined,
-): Promise<ClusterOutage | undefined> {
+): Promise<Pick<ClusterState, 'outage' | 'risks'>> {
   const routing = installed ? installed.routings.at(-1) : lastRouting(name, cluster);
-  if (routing === undefined) return undefined;
-  const served =
+  if (routing === undefined) return {};
+
+  const pin =
     pinFor(channel, name, cluster, routing) ??
     (await readRetired(fleet.store, channel, name, cluster, routing).catch(() => undefined));
-  const { outage } =
-    (served && (await outageIn(fleet, name, cluster, { ...served, routing }).catch(() => undefined))) ?? {};
-  if (!installed) return outage && { ...outage, isAssumed: true };
+  if (!pin) return {};
+
+  const served = { ...pin, routing };
+  const { outage } = (await outageIn(fleet, name, cluster, served).catch(() => undefined)) ?? {};
+  const risks = await outageRisksIn(fleet, name, cluster, served).catch((): OutageRisks => ({}));
+  if (!installed) return { outage: outage && { ...outage, isAssumed: true }, risks };
+
   // A sync that cannot reach the function opens the webhooks in place.
-  const isOpened =
-    !failsClosed(installed.configurations) && (outage?.refusesViolators.length || outage?.refusesAll.length);
-  return isOpened ? undefined : outage;
+  const planned = await fleet.archive.routing(routing).catch(() => undefined);
+  const wasClosed = planned?.entries.flatMap(webhooksOf).some(({ failurePolicy }) => failurePolicy === 'Fail');
+  return wasClosed && !failsClosed(installed.configurations) ? {} : { outage, risks };
 }

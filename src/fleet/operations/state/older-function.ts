@@ -1,0 +1,71 @@
+/**
+ * Notices a function that is too old for what a cluster has now, as after `wrangler rollback`. Such a function still
+ * reads the cluster's documents, so no probe fails.
+ */
+import { someOf } from '#authoring/output';
+import { type Cluster, isInEffect } from '#runtime/bundle';
+import { unlessLost } from '../bundles/archive.ts';
+import { type EntryFeature, newestFeatureOf } from '../bundles/entry-formats.ts';
+import { connectionOf } from '../documents/connection.ts';
+import { SOURCES_FORMAT } from '../facts/readers.ts';
+import type { Fleet } from '../fleet.ts';
+import type { Observation } from '../observe/observation.ts';
+import { LOCAL_SERVICE } from '../pods/local-copy.ts';
+import { SUSPENSION_FORMAT } from '../publish/suspension-gaps.ts';
+
+export interface FormatQuestion {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly observed: Observation;
+  /** The ids of the routings that the cluster has. */
+  readonly routings: readonly string[];
+  /** Asks the function at the project's `url` for the newest store format that it reads. A string says why it did not tell. */
+  readonly functionFormat: () => Promise<number | string>;
+}
+
+type Need = Omit<EntryFeature, 'isUsedBy'>;
+
+/** What goes wrong, with the fix. `undefined` if nothing does, or if the version is not known. Rejects with `StoreError`. */
+export async function olderFunctionProblem(fleet: Fleet, question: FormatQuestion): Promise<string | undefined> {
+  const { name, cluster, observed } = question;
+  const needs = [...(await webhookNeeds(fleet, question)), ...suspensionNeeds(cluster, fleet.now())];
+  if (needs.length === 0) return undefined;
+
+  const { service } = connectionOf(name, cluster);
+  const format = service === undefined ? await question.functionFormat() : serverFormat(observed);
+  const unmet = needs.filter((need) => typeof format === 'number' && format < need.format);
+  const [newest] = unmet.toSorted((a, b) => b.format - a.format);
+  if (!newest) return undefined;
+
+  const harms = [...new Set(unmet.map(({ harm }) => harm))].join(', and ');
+  return `${serverText(service)} is older than ${newest.release}, so it ${harms}: ${fixFor(service, newest.release)}`;
+}
+
+async function webhookNeeds({ archive }: Fleet, { routings }: FormatQuestion): Promise<readonly Need[]> {
+  const found = await Promise.all(routings.map((id) => unlessLost(archive.routing(id))));
+  return found.flatMap((routing) => (routing && newestFeatureOf(routing.entries)) ?? []);
+}
+
+function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly Need[] {
+  const policies = suspensions.filter((suspension) => isInEffect(suspension, now)).map(({ policy }) => policy);
+  const harm = `ignores the suspension of ${someOf(policies, 'policies')}`;
+  return policies.length === 0 ? [] : [{ format: SUSPENSION_FORMAT, release: '0.8.0', harm }];
+}
+
+/** Before `SOURCES_FORMAT`, a server does not state its format to a probe, and a sender does not ask for it. */
+function serverFormat({ probed, reported, sender }: Observation): number | undefined {
+  if (probed?.kind !== 'answered') return undefined;
+
+  const wasAsked = !reported || (sender?.format ?? 0) >= SOURCES_FORMAT;
+  return probed.report.format ?? (wasAsked ? SOURCES_FORMAT - 1 : undefined);
+}
+
+function serverText(service: string | undefined): string {
+  if (service === undefined) return 'the function';
+  return service === LOCAL_SERVICE ? 'its local copy' : `the server ${service}`;
+}
+
+function fixFor(service: string | undefined, release: string): string {
+  const action = service === LOCAL_SERVICE ? 'sync with an `image` of' : 'deploy';
+  return `${action} ${release} or newer (docs/operate/upgrade.md)`;
+}
