@@ -1,9 +1,10 @@
 /**
- * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --floor --write]`: admission in a real API server, native and by webhook. Needs Go for
+ * `npm run bench -- cluster [--rounds 7 --requests 200 --distances 10,40 --platforms --peers --floor --mutations 20 --write]`: admission in a real API server, native and by webhook. Needs Go for
  * the first run, and `npm run build`. `--peers` adds Kyverno and Gatekeeper, and leaves out policies that they cannot run as postern does.
  * `--platforms` adds the Worker and the Lambda handler. `--distances` are round-trip times in milliseconds.
  * `--floor` compares only the prefilter with its floor, and writes nothing.
- * `--write` puts the figures into docs/maintainers/benchmarks.md, and without `--peers` into its chart.
+ * `--mutations` replaces the shipped policies by one validation and so many mutations that must run in order.
+ * `--write` puts the figures into docs/maintainers/benchmarks.md, and for the shipped policies into its chart.
  */
 import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
@@ -20,6 +21,7 @@ const { values } = parseArgs({
     peers: { type: 'boolean', default: false },
     platforms: { type: 'boolean', default: false },
     floor: { type: 'boolean', default: false },
+    mutations: { type: 'string', default: '0' },
     write: { type: 'boolean', default: false },
   },
 });
@@ -35,9 +37,11 @@ const peers = values.peers ? await buildPeers(programs, console.error) : [];
 /** Peers get what validates in the one webhook with `failurePolicy: Fail`. Kyverno does not report violations of `resource-limits`. */
 const NOT_FOR_PEERS = /^kind: Mutating|^ {2}(failurePolicy: Ignore|name: resource-limits)/m;
 const forPods = shippedForPods((text) => !(values.peers && NOT_FOR_PEERS.test(text)));
-const policies = sized(forPods, ['image-digests', 'default-resource-requests']);
+const mutations = Number(values.mutations);
+const policies = mutations > 0 ? ['image-digests'] : sized(forPods, ['image-digests', 'default-resource-requests']);
 const figures = await measureCluster(programs, {
   policies,
+  mutations,
   peers,
   platforms: values.platforms,
   isFloorOnly: values.floor,
@@ -93,7 +97,7 @@ const cells = [
 ];
 const base = at('no policies', 'small');
 const note = [
-  `${policies.length} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${number(loadavg()[1])}.`,
+  `${policies.length + mutations} policies, medians of ${values.rounds} rounds of ${values.requests} Pods, load average ${number(loadavg()[1])}.`,
   `Without policies a small Pod takes ${number(base.latency)} ms.`,
 ].join(' ');
 
@@ -102,8 +106,9 @@ for (const [mode, ...rest] of [head, ...cells])
   console.log(mode.padEnd(40) + rest.map((cell) => cell.padStart(22)).join(''));
 
 if (values.write && !values.floor) {
-  writeTable(values.peers ? 'bench:peers' : 'bench:cluster', [head, ...cells], note);
-  if (!values.peers)
+  const special = values.peers ? 'bench:peers' : mutations > 0 && 'bench:mutations';
+  writeTable(special || 'bench:cluster', [head, ...cells], note);
+  if (!special)
     writeFileSync(
       join(root, 'docs/maintainers/benchmarks.svg'),
       chart(

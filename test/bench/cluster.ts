@@ -5,13 +5,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compilePolicies } from '#compiler/compile';
 import type { Manifest } from '#compiler/manifest';
-import { type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
+import { type RoutingOptions, type WebhookConfiguration, webhookConfigurations } from '#compiler/webhook';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type Cluster, startCluster } from '../cluster/harness/cluster.ts';
 import { type Client, connect } from '../compiler/webhook/api-client.ts';
 import { shippedDocuments } from '../support/fixtures/shipped.ts';
 import { cpuTime, median } from './measuring.ts';
+import { orderedMutations } from './ordered-mutations.ts';
 import type { Peer } from './peers.ts';
 import { portable, startPeer } from './run-peers.ts';
 import { sized } from './size.ts';
@@ -36,6 +37,8 @@ export interface Figures {
 export interface Options {
   /** Folders below `policies/`. */
   readonly policies: readonly string[];
+  /** How many `orderedMutations` are added. With any, the webhooks have `mutateFirst`, and only the small Pod is sent. */
+  readonly mutations: number;
   /** Others to compare with. Then all policies must be such that they can run them, and that `BAD` breaks. */
   readonly peers: readonly Peer[];
   /** Whether to add the Worker and the Lambda handler. */
@@ -113,7 +116,7 @@ const BAD = {
 export async function measureCluster(programs: string, options: Options): Promise<readonly Figures[]> {
   const cluster = await startCluster(programs);
   const client = connect({ url: cluster.url, token: 'admin' });
-  const written = shippedDocuments(options.policies);
+  const written = [...shippedDocuments(options.policies), ...orderedMutations(options.mutations)];
   const documents = options.peers.length === 0 ? written : portable(written);
   const { compiled } = compilePolicies(documents);
   if (!compiled) throw new Error('the policies do not compile');
@@ -130,17 +133,20 @@ export async function measureCluster(programs: string, options: Options): Promis
     lanes[`postern, ${delay} ms away`] = distant;
     filtered[`prefilter, ${delay} ms away`] = distant;
   }
-  const pods = options.isFloorOnly ? ['small'] : Object.keys(KINDS);
+  const mutateFirst = options.mutations > 0;
+  const configurations = (lane: Webhook, failMode: FailMode = FAIL_CLOSED): readonly WebhookConfiguration[] =>
+    configurationsFor(compiled, lane, { ...failMode, mutateFirst });
+  const pods = options.isFloorOnly || mutateFirst ? ['small'] : Object.keys(KINDS);
   const kinds = pods.filter((name) => compiled.mutating.length > 0 || name !== 'needs a patch');
   const apiServer = cluster.processes['kube-apiserver'] ?? 0;
   try {
-    await client.create('api/v1/namespaces', { metadata: { name: 'shop' } });
+    await client.create('api/v1/namespaces', { metadata: { name: 'shop', labels: { env: 'prod' } } });
     const engines: Setting[] = [
       ...Object.entries(filtered).map(([mode, lane]) =>
-        webhook(client, mode, lane.pid, configurations(compiled, lane, PREFILTER)),
+        webhook(client, mode, lane.pid, configurations(lane, PREFILTER)),
       ),
-      webhook(client, 'prefilter and failClosed', postern.pid, configurations(compiled, postern, BOTH)),
-      ...Object.entries(lanes).map(([mode, lane]) => webhook(client, mode, lane.pid, configurations(compiled, lane))),
+      webhook(client, 'prefilter and failClosed', postern.pid, configurations(postern, BOTH)),
+      ...Object.entries(lanes).map(([mode, lane]) => webhook(client, mode, lane.pid, configurations(lane))),
       {
         mode: 'native policies',
         pid: 0,
@@ -157,8 +163,8 @@ export async function measureCluster(programs: string, options: Options): Promis
     if (options.peers.length > 0) await compareDecisions(client, engines, policies.length);
     const floors: readonly Setting[] = [
       { mode: 'no policies', pid: 0, start: async () => {}, end: async () => {} },
-      webhook(client, 'a webhook that does nothing', idle.pid, configurations(compiled, idle)),
-      webhook(client, FLOOR, 0, withFalseConditions(configurations(compiled, idle, PREFILTER))),
+      webhook(client, 'a webhook that does nothing', idle.pid, configurations(idle)),
+      webhook(client, FLOOR, 0, withFalseConditions(configurations(idle, PREFILTER))),
     ];
     const modes = [...floors, ...engines]
       .filter(({ mode }) => !options.isFloorOnly || ['no policies', FLOOR, 'prefilter'].includes(mode))
@@ -200,12 +206,14 @@ const PREFILTER = { prefilter: true };
 const BOTH = { prefilter: true, failClosed: true };
 const FAIL_CLOSED = { failClosed: true };
 
-function configurations(
+type FailMode = Pick<RoutingOptions, 'prefilter' | 'failClosed'>;
+
+function configurationsFor(
   compiled: CompiledPolicies,
   { url, certificate }: Webhook,
-  failMode: { readonly prefilter?: boolean; readonly failClosed?: boolean } = FAIL_CLOSED,
+  settings: Omit<RoutingOptions, 'service'>,
 ): readonly WebhookConfiguration[] {
-  const options = { url, caBundle: certificate, name: 'bench', kubernetes: DEFAULT_VERSION, ...failMode };
+  const options = { url, caBundle: certificate, name: 'bench', kubernetes: DEFAULT_VERSION, ...settings };
   return webhookConfigurations(compiled, options).documents.map(({ object }) => object);
 }
 

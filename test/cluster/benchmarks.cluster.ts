@@ -12,6 +12,7 @@ const RUNS = [
   ['cel --ms 0.01', /geomean postern: \d/],
   ['check --count 5 --only library,memory', /5 objects.*MB, [\d.]+ times/s],
   ['cluster --rounds 1 --requests 2 --distances 1', /prefilter ÷ native/],
+  ['cluster --rounds 1 --requests 2 --distances 1 --mutations 6', /prefilter, 1 ms away .* \(1\)/],
   ['facts 5', /'1 of 1'/],
   ['growth', /\d+ MB/],
   ['images', /five new images .* 35 requests/],
