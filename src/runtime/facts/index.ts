@@ -62,6 +62,7 @@ export {
   type MissingParam,
   missingParamsIn,
   NotInSnapshot,
+  REFUSED_SNAPSHOT,
   readSnapshot,
   type Snapshot,
   TOO_LARGE_MESSAGE,

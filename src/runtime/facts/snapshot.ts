@@ -66,6 +66,9 @@ export const TOO_LARGE_SNAPSHOT = { facts: 5, isTooLarge: true } as const;
 export const TOO_LARGE_MESSAGE =
   'the snapshot is too large: bind fewer params, or look up fewer fields, and run `postern sync --forget-previous`';
 
+/** How a probe's report begins if the instance keeps an earlier snapshot. `status` knows the case by these words. */
+export const REFUSED_SNAPSHOT = "an instance of the function refuses the store's snapshot";
+
 /** Reads a snapshot. Throws `FactError`. */
 export function readSnapshot(document: Json): Snapshot {
   if (!isObject(document)) throw malformed('it is not an object');

@@ -19,6 +19,11 @@ export function deadlineOf(timeout: string | undefined, arrivedAt: number, now: 
   return Math.max(arrivedAt + budgetMs(timeout), now + MARGIN_MS / 2);
 }
 
+/** Milliseconds for a decision. One that has waited for the store until the deadline may use half of the margin too. */
+export function decisionBudgetMs(deadline: number, now: number): number {
+  return Math.max(deadline - now, MARGIN_MS / 2);
+}
+
 /** Whether an API server can still be waiting for a request of that time. A replayed event has an older one. */
 export function isPlausibleArrival(arrivedAt: number, now: number): boolean {
   return arrivedAt <= now && now - arrivedAt <= MAX_SECONDS * 1000;

@@ -43,6 +43,7 @@ export function createInstance(options: AppOptions): Instance {
     refreshSeconds,
     shareReads: platform.sharesReads ?? false,
     maxSnapshotReads: platform.limits?.maxSnapshotReads,
+    onRefusal: (cluster, message) => log({ event: 'refused-snapshot', cluster, message }),
     onCheck: (event) => {
       metrics.checked(event.cluster, event.result);
       if (event.result !== 'unchanged') log({ event: 'check', ...event });

@@ -670,7 +670,7 @@ describe('the current bundle', () => {
     expect(await served(post)).toBe('one');
     get = () => new Promise(() => undefined);
     tick(16);
-    expect((await post(`${VALIDATE}?timeout=1s`, review())).status).toBe(504);
+    expect((await post(`${VALIDATE}?timeout=1s`, review())).status).toBe(200);
     get = inner.get;
     await publish(inner, 'stable', await bundleOf('two'), '2026-01-01T00:00:01Z');
     tick(16);

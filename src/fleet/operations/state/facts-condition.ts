@@ -2,7 +2,8 @@
 
 import { age, oneLine } from '#authoring/output';
 import type { Cluster } from '#runtime/bundle';
-import { holdsScope } from '#runtime/facts';
+import { holdsScope, REFUSED_SNAPSHOT } from '#runtime/facts';
+import { MAX_SKEW_MS } from '#runtime/serve';
 import { iso } from '../documents/channels.ts';
 import { connectionOf } from '../documents/connection.ts';
 import { providedScope } from '../facts/send.ts';
@@ -17,7 +18,12 @@ import { readersText, sourceProblems, withNextStep } from './source-problems.ts'
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
   const problem = needsFacts(name, cluster, observed.installed)
-    ? (uploadProblem(state) ?? snapshotProblem(state, observed.snapshot) ?? sourcesProblem(state) ?? gapProblem(state))
+    ? (refusalProblem(state) ??
+      uploadProblem(state) ??
+      snapshotProblem(state, observed.snapshot) ??
+      futureProblem(state) ??
+      sourcesProblem(state) ??
+      gapProblem(state))
     : undefined;
   if (problem !== undefined) return failing(problem);
   const { facts } = observed.probed?.kind === 'answered' ? observed.probed.report : {};
@@ -41,6 +47,25 @@ export function snapshotProblem(
   if (isStale(snapshot.time, cluster, now))
     return `its facts are stale, ${age(iso(snapshot.time), now)} old: ${hasSender ? silentSenderFix(name, cluster) : fix} ${OLD_FACTS_RUNBOOK}`;
   return undefined;
+}
+
+/** An instance keeps its newer facts until a snapshot has a later date. A writer with a correct clock always gives it one. */
+function refusalProblem({ name, observed: { probed } }: ObservedCluster): string | undefined {
+  const facts = probed?.kind === 'answered' ? probed.report.facts : undefined;
+  if (!facts?.startsWith(REFUSED_SNAPSHOT)) return undefined;
+
+  const [refusal = ''] = facts.split(';');
+  return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind. ${clockFix(name)}`;
+}
+
+/** A new instance takes such a snapshot for current until its date has passed, also if the sender has stopped. */
+function futureProblem({ name, now, observed: { snapshot } }: ObservedCluster): string | undefined {
+  if (snapshot?.kind !== 'stored' || snapshot.time <= now + MAX_SKEW_MS) return undefined;
+  return `its facts are dated ${iso(snapshot.time)}, in the future, so their age is unknown. The clock of the sender is ahead, or that of this machine is behind. ${clockFix(name)}`;
+}
+
+function clockFix(name: string): string {
+  return `Correct a wrong clock, and then wait a minute for the sender's next snapshot, or run \`postern facts push ${name}\``;
 }
 
 /** A sender that still reports is not away, and its report says why its snapshots do not arrive. */

@@ -11,14 +11,16 @@
  */
 
 import { timeSince } from '#engine/values';
-import type { BundleStore, Channel } from '#runtime/bundle';
+import { abortable, type BundleStore, type Channel } from '#runtime/bundle';
 import { after, withDeadline } from '../deadline.ts';
 import type { Decider } from '../decide/decider.ts';
+import { refusalText } from '../decide/old-facts.ts';
 import { createCache } from './cache.ts';
 import { createHeadWatch, followsHead } from './head-watch.ts';
 import { createLookups } from './lookups.ts';
 import { newerFacts } from './newer-facts.ts';
-import { readCluster } from './read-cluster.ts';
+import { patienceFor } from './patience.ts';
+import { type ReadContext, readCluster } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
 import { LONGEST_WAIT_MS, reserveWaitMs } from './reserve-wait.ts';
 import { createRoutingUse } from './routing-use.ts';
@@ -46,6 +48,8 @@ export interface ClustersOptions {
   readonly expected: readonly string[];
   readonly maxSnapshotReads?: number | undefined;
   readonly onCheck: (event: CheckEvent) => void;
+  /** Called once for each snapshot of the store that this instance does not take. */
+  readonly onRefusal?: (cluster: string, message: string) => void;
 }
 
 export interface CheckEvent {
@@ -78,9 +82,22 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
 interface RunningCheck {
   readonly since: number;
   readonly deadline: number | undefined;
+  /** A review has begun it, and has limited its reads. */
+  readonly hasLimits: boolean;
   /** Only where requests may share it. */
   readonly done?: Promise<ClusterState>;
 }
+
+/** What ends a check early, besides its signal. */
+interface CheckLimits extends Partial<Pick<ReadContext, 'deadline' | 'documentsSignal' | 'snapshotSignal'>> {
+  /** Whether the head has confirmed the state meanwhile. Nobody waits for the check then, so its failure does not count. */
+  readonly isSuperseded?: () => boolean;
+}
+
+/** If the head of the store has not come within this time, the documents are read beside it, and not after it. */
+const HEDGE_MS = 100;
+/** A check whose last read is cut off still has a result, such as a new bundle. It needs a moment to return that. */
+const WIND_UP_MS = 20;
 
 /** Names without a document are remembered too, but not more of them. */
 const MAX_UNKNOWN = 10_000;
@@ -128,6 +145,9 @@ export function createClusters(options: ClustersOptions): Clusters {
 
     const facts = read.facts && newerFacts(isEvicted ? undefined : held?.facts, read.facts, now());
     const state = facts && facts !== read.facts ? { ...read, facts } : read;
+    if (facts?.refused && facts.refused.etag !== held?.facts?.refused?.etag)
+      options.onRefusal?.(name, refusalText(facts.refused.time));
+
     if (state.document) {
       unknown.delete(name);
       states.set(name, state);
@@ -159,13 +179,27 @@ export function createClusters(options: ClustersOptions): Clusters {
     maxReads: options.maxSnapshotReads,
   });
 
-  const run = async (name: string, signal: AbortSignal, deadline?: number): Promise<ClusterState> => {
+  const run = async (name: string, signal: AbortSignal, limits: CheckLimits): Promise<ClusterState> => {
+    const { isSuperseded, deadline, ...signals } = limits;
     const before = peek(name);
     // A local copy may read only its own channel, so it does not guess one.
     const isFirst = states.size + unknown.size === 0 && store.cluster === undefined;
-    const reading = { store, cache, now, refreshMs, channels, routings: use.recent(name), isFirst, deadline };
-    const watching = followsHead(before) && head.refresh(refreshMs / 2, signal);
-    const after = keep(name, await readCluster(reading, name, before, signal));
+    const reading = {
+      store,
+      cache,
+      now,
+      refreshMs,
+      channels,
+      routings: use.recent(name),
+      isFirst,
+      deadline,
+      ...signals,
+    };
+    const watching = followsHead(before) && head.refresh(refreshMs / 2, signals.documentsSignal ?? signal);
+    const read = await readCluster(reading, name, before, signal);
+    if (isSuperseded?.() && isFailing(read)) return peek(name) ?? read;
+
+    const after = keep(name, read);
     await watching;
     if (after.document && !before?.document) lookups.refund();
     // Only of these: anybody can make up names.
@@ -187,12 +221,49 @@ export function createClusters(options: ClustersOptions): Clusters {
   };
 
   /** `deadline` is that of a request which cannot be answered without this check. */
-  const begin = (name: string, signal: AbortSignal, deadline?: number): Promise<ClusterState> => {
+  const begin = (name: string, signal: AbortSignal, limits: CheckLimits = {}): Promise<ClusterState> => {
+    const { deadline } = limits;
     const running = checking.get(name)?.done;
     if (running && isChecking(name) && !isTooPatient(name, deadline)) return running;
-    const done = run(name, signal, deadline).finally(() => checking.delete(name));
-    checking.set(name, { since: now(), deadline, ...(shareReads ? { done } : {}) });
+    const done = run(name, signal, limits).finally(() => checking.delete(name));
+    const hasLimits = limits.documentsSignal !== undefined;
+    checking.set(name, { since: now(), deadline, hasLimits, ...(shareReads ? { done } : {}) });
     return done;
+  };
+
+  /** Renews a state that can still answer. Resolves to the last good one if the store does not answer in time. */
+  const renew = async (
+    name: string,
+    held: ClusterState,
+    budgetMs: number,
+    mayConfirm: boolean,
+  ): Promise<ClusterState> => {
+    const { documentsMs, snapshotMs } = patienceFor(held, budgetMs, refreshMs, now());
+    const startedAt = now();
+    const until = (totalMs: number): AbortSignal => after(totalMs - Math.max(0, now() - startedAt));
+    let isConfirmed = false;
+
+    const check = (): Promise<ClusterState> => {
+      const signals = { documentsSignal: until(documentsMs), snapshotSignal: until(snapshotMs) };
+      // A check that began after a response has its own, longer timeout.
+      const isInBackground = shareReads && isChecking(name) && !checking.get(name)?.hasLimits;
+      const overdue = isInBackground ? signals.documentsSignal : until(budgetMs + WIND_UP_MS);
+
+      const done = begin(name, until(budgetMs), { ...signals, isSuperseded: () => isConfirmed });
+      return abortable(done, overdue).catch(() => peek(name) ?? held);
+    };
+    if (!mayConfirm) return check();
+
+    const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
+    await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
+    if (timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs) return (await confirming) ?? check();
+
+    const checked = check();
+    const confirmed = confirming.then((state) => {
+      isConfirmed = state !== undefined;
+      return state ?? checked;
+    });
+    return Promise.race([confirmed, checked]);
   };
 
   const current: Clusters['current'] = async (name, budgetMs, ageSeconds) => {
@@ -201,30 +272,27 @@ export function createClusters(options: ClustersOptions): Clusters {
       held && (ageSeconds === undefined ? stalenessOf(held) <= refreshMs : ageOf(held) <= ageSeconds * 1000);
     if (held && (isFresh || isPausing(held))) return held;
 
+    if (held && mainServing(held)) {
+      // While the store fails, one request looks after it and the others go on.
+      if (isFailing(held) && isChecking(name)) return held;
+      return renew(name, held, budgetMs, ageSeconds === undefined && followsHead(held));
+    }
+
     // Without a state to fall back on, the request waits for the store.
     const signal = after(budgetMs);
     const deadline = now() + budgetMs;
     if (!held?.document && !expected.includes(name)) await lookups.take(name, signal);
-    if (!held || !mainServing(held)) {
-      const check = () =>
-        withDeadline(begin(name, shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal, deadline), signal);
-      let checked: ClusterState | undefined;
-      await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
-        checked = await check();
-      });
 
-      // The other request's check can have failed for its own deadline.
-      const latest = peek(name);
-      return checked ?? (latest && mainServing(latest) ? latest : check());
-    }
+    const check = () =>
+      withDeadline(begin(name, shareReads ? AbortSignal.timeout(CHECK_TIMEOUT_MS) : signal, { deadline }), signal);
+    let checked: ClusterState | undefined;
+    await loadInTurn(`cluster ${name}`, budgetMs / 4, async () => {
+      checked = await check();
+    });
 
-    // While the store fails, one request looks after it and the others go on.
-    if (isFailing(held) && isChecking(name)) return held;
-
-    // After half of its time, the request is decided from the last good state.
-    const half = after(budgetMs / 2);
-    const mayConfirm = ageSeconds === undefined && followsHead(held);
-    return (mayConfirm && (await confirm(name, refreshMs, budgetMs / 4))) || withDeadline(begin(name, half), signal);
+    // The other request's check can have failed for its own deadline.
+    const latest = peek(name);
+    return checked ?? (latest && mainServing(latest) ? latest : check());
   };
 
   const through: Clusters['through'] = async (name, routing, budgetMs) => {
@@ -242,10 +310,10 @@ export function createClusters(options: ClustersOptions): Clusters {
     const signal = after(budgetMs / 2);
     const deadline = now() + budgetMs / 2;
     // A check that was under way does not know of this routing.
-    const checked = await withDeadline(begin(name, signal, deadline), signal);
+    const checked = await withDeadline(begin(name, signal, { deadline }), signal);
     return checked.serving?.has(routing) || isFailing(checked)
       ? checked
-      : withDeadline(begin(name, signal, deadline), signal);
+      : withDeadline(begin(name, signal, { deadline }), signal);
   };
 
   return {

@@ -2,6 +2,7 @@
  * The facts of a running instance never go back. The store can: it is restored from a backup, or a sender of 0.7.0 that has
  * lost its API server overwrites its replacement. And of two reads that overlap, the older one can end last.
  */
+import { timeSince } from '#engine/values';
 import type { KeptSource } from '../decide/fact-sources.ts';
 import type { FactsState } from './state.ts';
 
@@ -10,16 +11,28 @@ const TOLERANCE_MS = 1_000;
 
 /** What an instance uses that `held` some facts, and has `read` others. `now` is in milliseconds since the epoch. */
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
-  const { id, time, etag, maxAgeSeconds } = read;
+  const { id, time, etag = '', maxAgeSeconds } = read;
   if (read === held || time === undefined) return read;
   if (held?.time === undefined || held.isFromReserve) return { ...read, readAt: now };
 
+  // The clock was set back since the held facts came, so their time cannot be compared with that of a later snapshot.
   const { readAt = now } = held;
+  if (held.hasWrongTime || readAt > now + TOLERANCE_MS) {
+    if (id !== held.id) return { ...read, readAt: now };
+    const { refused: _, ...same } = read;
+    return { ...same, readAt: Math.min(readAt, now), hasWrongTime: true };
+  }
+
   if (id === held.id) return { ...read, readAt, ...(held.kept && { kept: held.kept }) };
 
   // A writer whose clock is ahead must not lock the next one out.
   const heldTime = Math.min(held.time, readAt);
-  if (time < heldTime) return { ...held, ...(maxAgeSeconds !== undefined && { maxAgeSeconds }), refusedEtag: etag };
+  if (time < heldTime) {
+    const isOvertaken = timeSince(read.seenInStoreAt ?? now, now) > timeSince(held.seenInStoreAt ?? now, now);
+    return isOvertaken
+      ? held
+      : { ...held, ...(maxAgeSeconds !== undefined && { maxAgeSeconds }), refused: { etag, time } };
+  }
 
   const kept = [...(read.behind ?? [])].flatMap(([name, confirmedAt]) => {
     const source = sourceIn(held, name, heldTime);

@@ -59,7 +59,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
       needsBase = key !== factsKey(name);
       return needsBase ? { kind: 'missing' } : store.get(key, options);
     };
-    const facts = cluster && (await readFacts({ get }, cache, name, cluster, held.facts, signal));
+    const facts = cluster && (await readFacts({ store: { get }, cache, now }, name, cluster, held.facts, signal));
     if (needsBase) return;
 
     const latest = states.get(name);
@@ -79,9 +79,10 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     let bytes = 0;
     for (const name of names) {
       const state = states.get(name) ?? {};
-      const { etag, size = 0 } = state.facts ?? {};
-      if (etag && etag === etags?.get(factsKey(name))) keep(name, { ...state, factsReadAt: listedAt });
-      else if (reads.length < maxReads && bytes + size <= MAX_BYTES) {
+      const { etag, size = 0, refused } = state.facts ?? {};
+      if (etag && !refused && etag === etags?.get(factsKey(name))) {
+        keep(name, { ...state, facts: { ...state.facts, seenInStoreAt: listedAt }, factsReadAt: listedAt });
+      } else if (reads.length < maxReads && bytes + size <= MAX_BYTES) {
         bytes += size;
         reads.push(read(name, state, signal));
       }

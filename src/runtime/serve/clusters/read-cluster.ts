@@ -45,6 +45,9 @@ export interface ReadContext {
   readonly isFirst: boolean;
   /** The deadline of the request that waits for the first bundle of the cluster, if one does. */
   readonly deadline: number | undefined;
+  /** These end the reads of the first round trip, and of the snapshot, before the check's own signal does. */
+  readonly documentsSignal?: AbortSignal;
+  readonly snapshotSignal?: AbortSignal;
 }
 
 /**
@@ -59,7 +62,7 @@ export async function readCluster(
   before: ClusterState | undefined,
   signal: AbortSignal,
 ): Promise<ClusterState> {
-  const { now, cache, channels, deadline } = reading;
+  const { now, cache, channels, deadline, documentsSignal = signal, snapshotSignal = signal } = reading;
   let state = before ?? {};
   let checkedAt = now();
   let failure = state.failure;
@@ -81,8 +84,8 @@ export async function readCluster(
     },
   };
 
-  const readChannel = async (channel: string): Promise<Stored<Channel> | undefined> => {
-    const found = await readDocument(store, channelKey(channel), channels.get(channel), decodeChannel, signal);
+  const readChannel = async (channel: string, until: AbortSignal): Promise<Stored<Channel> | undefined> => {
+    const found = await readDocument(store, channelKey(channel), channels.get(channel), decodeChannel, until);
     if (found) channels.set(channel, found);
     return found;
   };
@@ -91,11 +94,11 @@ export async function readCluster(
     // The channel is most likely the one of the last check, or the usual one: both documents come in one round trip.
     // Only the first check guesses, because anybody can ask for clusters that do not exist.
     const guess = state.channel?.name ?? (reading.isFirst ? USUAL_CHANNEL : undefined);
-    const guessed = guess && readChannel(guess);
+    const guessed = guess && readChannel(guess, documentsSignal);
     if (guessed) guessed.catch(() => undefined);
 
     // Read the cluster's document.
-    const document = await readDocument(store, clusterKey(name), state.document, decodeCluster, signal);
+    const document = await readDocument(store, clusterKey(name), state.document, decodeCluster, documentsSignal);
     if (!document) {
       if (!state.document) return { checkedAt };
       throw new BundleError(
@@ -110,9 +113,9 @@ export async function readCluster(
     if ('removed' in document.value) return { document, checkedAt, documentReadAt: checkedAt };
 
     const channelName = document.value.channel;
-    const reads = readFacts(store, cache, name, document.value, state.facts, signal);
+    const reads = readFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
     const isGuessed = guess === channelName;
-    const channel = await (isGuessed ? guessed : readChannel(channelName));
+    const channel = await (isGuessed ? guessed : readChannel(channelName, signal));
     if (!channel) throw new BundleError('missing', `the channel \`${channelName}\` does not exist`);
     refuseOlder(`the channel \`${channelName}\``, isGuessed ? state.channel?.value : undefined, channel.value);
 

@@ -18,8 +18,11 @@ import type { FactsState } from './state.ts';
  * The facts that the cluster's document asks for. Never rejects: a cluster without them still decides what needs none.
  */
 export async function readFacts(
-  store: Pick<BundleStore, 'get'>,
-  cache: Cache,
+  {
+    store,
+    cache,
+    now,
+  }: { readonly store: Pick<BundleStore, 'get'>; readonly cache: Cache; readonly now: () => number },
   name: string,
   cluster: Cluster,
   before: FactsState | undefined,
@@ -46,11 +49,12 @@ export async function readFacts(
   };
 
   try {
+    const seenInStoreAt = now();
     const got = await store.get(factsKey(name), {
-      ...(held.etag && { ifNoneMatch: held.refusedEtag ?? held.etag }),
+      ...(held.etag && { ifNoneMatch: held.refused?.etag ?? held.etag }),
       ...options,
     });
-    if (got.kind === 'unchanged') return { ...held, ...limit };
+    if (got.kind === 'unchanged') return { ...held, ...limit, ...(!held.refused && { seenInStoreAt }) };
     if (got.kind === 'missing')
       return { ...held, ...limit, failure: "the store has no snapshot of the cluster's facts" };
 
@@ -62,6 +66,7 @@ export async function readFacts(
       ...(base && { baseId: await loadBase(base) }),
       etag: got.etag,
       size,
+      seenInStoreAt: got.reserve?.time ?? seenInStoreAt,
       ...(behind && { behind }),
       ...(got.reserve && { isFromReserve: true }),
       ...(time === undefined ? {} : { time }),

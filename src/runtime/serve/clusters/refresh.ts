@@ -4,12 +4,14 @@ import { after } from '../deadline.ts';
 import { createPrefetch, type PrefetchParts } from './prefetch.ts';
 import { readFacts } from './read-facts.ts';
 import type { LoadInTurn, LoadOnce } from './shared-load.ts';
-import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt } from './state.ts';
+import { type ClusterState, clusterOf, type FactsState, factsCheckedAt, freshAt, isFailing } from './state.ts';
 
 export interface SnapshotRead {
   /** A read that began less than this time ago will do. */
   readonly maxAgeMs: number;
   readonly budgetMs: number;
+  /** A longer time, which counts unless the store has let such a wait pass since its last answer. */
+  readonly patientMs?: number;
   /** The snapshot is read in any case, and also if it has not changed. */
   readonly isEvicted: boolean;
 }
@@ -23,8 +25,11 @@ export interface RefreshParts extends PrefetchParts {
 
 /** None of these rejects. */
 export interface Refresh {
-  /** The state, no older than `maxAgeMs`; `undefined` when its documents must be read. */
-  confirm(name: string, maxAgeMs: number, budgetMs: number): Promise<ClusterState | undefined>;
+  /**
+   * The state, no older than `maxAgeMs`; `undefined` when its documents must be read. The head and the snapshots of
+   * other clusters get `budgetMs`, and its own snapshot `snapshotMs`.
+   */
+  confirm(name: string, maxAgeMs: number, budgetMs: number, snapshotMs?: number): Promise<ClusterState | undefined>;
   /** The facts of a cluster, after a recent read of its snapshot. */
   recentFacts(name: string, read: SnapshotRead): Promise<FactsState | undefined>;
 }
@@ -32,6 +37,14 @@ export interface Refresh {
 export function createRefresh(parts: RefreshParts): Refresh {
   const { store, cache, head, now, loadOnce, loadInTurn, peek, keep, onConfirmed } = parts;
   const prefetch = createPrefetch(parts);
+  /** By cluster: when a patient wait for its snapshot last ended without an answer. */
+  const timedOutAt = new Map<string, number>();
+
+  const isStoreDown = (name: string): boolean => {
+    const state = peek(name) ?? {};
+    const sinceAnswerMs = timeSince(state.facts?.seenInStoreAt ?? 0, now());
+    return isFailing(state) || timeSince(timedOutAt.get(name) ?? Number.NEGATIVE_INFINITY, now()) < sinceAnswerMs;
+  };
 
   const loadSnapshot = async (name: string, isEvicted: boolean, signal: AbortSignal): Promise<void> => {
     const held = peek(name);
@@ -41,7 +54,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
     // Without an etag, the store sends the snapshot also if it has not changed.
     const known = isEvicted ? { ...held.facts, etag: '' } : held.facts;
     const factsReadAt = now();
-    const facts = await readFacts(store, cache, name, cluster, known, signal);
+    const facts = await readFacts({ store, cache, now }, name, cluster, known, signal);
 
     const latest = peek(name);
     if (!facts || !latest) return;
@@ -60,7 +73,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
   };
 
   return {
-    async confirm(name, maxAgeMs, budgetMs) {
+    async confirm(name, maxAgeMs, budgetMs, snapshotMs = budgetMs) {
       const held = peek(name);
       if (!held || head.confirmedAt(held) === undefined) return undefined;
 
@@ -72,7 +85,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
       // With those of other clusters, this one and the head are read early. All are then due together the next time.
       const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;
       const isSnapshotDue = factsCheckedAt(held) < now() - allowedAgeMs;
-      const ownSnapshot = isSnapshotDue ? readSnapshot(name, signal) : undefined;
+      const ownSnapshot = isSnapshotDue ? readSnapshot(name, after(snapshotMs)) : undefined;
       await Promise.all([head.refresh(allowedAgeMs, signal), ownSnapshot, otherSnapshots]);
 
       const latest = peek(name);
@@ -86,12 +99,21 @@ export function createRefresh(parts: RefreshParts): Refresh {
       return state;
     },
 
-    async recentFacts(name, { maxAgeMs, budgetMs, isEvicted }) {
-      const isDue = timeSince(factsCheckedAt(peek(name) ?? {}), now()) >= maxAgeMs;
-      if (isEvicted || isDue) {
-        const signal = after(budgetMs);
-        await loadInTurn(`facts ${name} ${isEvicted}`, budgetMs / 2, () => readSnapshot(name, signal, isEvicted));
-      }
+    async recentFacts(name, { maxAgeMs, budgetMs, patientMs, isEvicted }) {
+      const askedAt = now();
+      const checkedAt = (): number => factsCheckedAt(peek(name) ?? {});
+      if (!isEvicted && timeSince(checkedAt(), askedAt) < maxAgeMs) return peek(name)?.facts;
+
+      const isPatient = patientMs !== undefined && !isStoreDown(name);
+      const signal = after(isPatient ? patientMs : budgetMs);
+      const read = (): Promise<void> =>
+        loadInTurn(`facts ${name} ${isEvicted}`, budgetMs / 2, () => readSnapshot(name, signal, isEvicted));
+
+      await read();
+      // It has shared a slow read, which began too long ago to have the newest snapshot.
+      if (isPatient && !signal.aborted && checkedAt() < askedAt - maxAgeMs) await read();
+
+      if (isPatient && signal.aborted) timedOutAt.set(name, now());
       return peek(name)?.facts;
     },
   };

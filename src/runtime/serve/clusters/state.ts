@@ -36,13 +36,12 @@ export interface Serving extends Served {
 
 /** The snapshot in use, with why the last read gave no newer one. */
 export interface FactsState extends FactsReference {
+  /** All times are in milliseconds since the epoch. */
   readonly time?: number;
-  /** When it was read. All times are in milliseconds since the epoch. */
-  readonly readAt?: number;
+  /** The clock was set back since it was read, so any other snapshot replaces it. */
+  readonly hasWrongTime?: true;
   /** When each source was confirmed that is older than the snapshot, by its name. */
   readonly behind?: ReadonlyMap<string, number>;
-  /** Of an older snapshot that the store has now, so that it is not downloaded again. */
-  readonly refusedEtag?: string | undefined;
   /** Bytes of its JSON. */
   readonly size?: number;
 }

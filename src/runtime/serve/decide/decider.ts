@@ -189,7 +189,12 @@ export function createDecider({
             : [];
         const stored = storedFacts && probeSource(storedFacts);
         const [namespace] = snapshot?.created?.keys() ?? [];
-        const report = await answerProbe({ ...probe, registries }, text, liveSource ?? stored, namespace);
+        const report = await answerProbe(
+          { ...probe, registries, refused: facts?.refused },
+          text,
+          liveSource ?? stored,
+          namespace,
+        );
         return stored?.reads.isEvicted ? { ...report, snapshotUse: { isEvicted: true } } : report;
       }
 

@@ -29,6 +29,12 @@ export interface FactsReference {
   readonly isFromReserve?: true;
   /** Names the stored snapshot in the log. */
   readonly etag?: string;
+  /** When this instance first read it. All times are in milliseconds since the epoch. */
+  readonly readAt?: number;
+  /** When the last read or listing began that found it in the store. */
+  readonly seenInStoreAt?: number;
+  /** The snapshot that the store has instead, if that is dated earlier. It is not downloaded again. */
+  readonly refused?: { readonly etag: string; readonly time: number };
   readonly failure?: string;
   /** Set when the failure is that the newest snapshot exceeds a size limit. */
   readonly isTooLarge?: true;

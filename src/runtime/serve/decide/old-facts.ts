@@ -1,6 +1,7 @@
 /** When a source of a snapshot counts as old, and how a user is told of that. */
 import type { Facts, Needs } from '#engine/policy';
-import { FactError, paramSource, type Snapshot, stateOfSource } from '#runtime/facts';
+import { FactError, paramSource, REFUSED_SNAPSHOT, type Snapshot, stateOfSource } from '#runtime/facts';
+import type { FactsReference } from './fact-sources.ts';
 
 export interface OldSource {
   readonly name: string;
@@ -17,11 +18,13 @@ export class OldSourceError extends FactError {}
 
 /** `undefined` for a source that is current. `now` is in milliseconds since the epoch. */
 export function oldSource(
-  { time = 0, sender }: Snapshot,
+  { time: dated = 0, sender }: Snapshot,
   name: string,
-  maxAgeSeconds: number | undefined,
+  { maxAgeSeconds, readAt = dated }: FactsReference,
   now: number,
 ): OldSource | undefined {
+  // A snapshot is at least as old as its first read, whatever its writer's clock says.
+  const time = Math.min(dated, readAt);
   const isBeyondLimit = (since: number): boolean => maxAgeSeconds !== undefined && now - since > maxAgeSeconds * 1000;
 
   // Without a time, the state is about a list that the snapshot lacks. The other lists of the source are current.
@@ -35,10 +38,35 @@ export function oldSource(
   return isOld ? { name, ageMs: now - confirmedAt, failure, failsAlone } : undefined;
 }
 
-/** For a request that the old state has decided. */
-export function oldSourceText({ name, ageMs, failure }: OldSource): string {
-  const cause = failure === undefined ? "the cluster's sender has not renewed it" : `it cannot be listed: ${failure}`;
-  return `decided by the last state of the source "${name}", which is ${ageText(ageMs)} old, because ${cause}`;
+/** If the store had no newer snapshot so recently, it is not the reason why a source is minutes old. */
+const RECENT_READ_MS = 30_000;
+
+/** For a request that the old state has decided. `now` is in milliseconds since the epoch. */
+export function oldSourceText({ name, ageMs, failure }: OldSource, reference: FactsReference, now: number): string {
+  const text = `decided by the last state of the source "${name}", which is ${ageText(ageMs)} old`;
+  if (failure !== undefined) return `${text}, because it cannot be listed: ${failure}`;
+
+  // The store may have a newer snapshot. `review/late-facts.ts` then adds why this instance lacks it.
+  const { seenInStoreAt = now, refused } = reference;
+  if (refused || now - seenInStoreAt > RECENT_READ_MS) return text;
+  return `${text}, because the cluster's sender has not renewed it`;
+}
+
+/**
+ * For a source that is not old yet, although its snapshot says that it is behind the others: its watch lags, or it is
+ * being listed again. `undefined` for any other.
+ */
+export function lagText({ sender }: Snapshot, name: string, now: number): string | undefined {
+  const confirmedAt = stateOfSource(sender, name)?.confirmedAt;
+  if (confirmedAt === undefined) return undefined;
+
+  const age = ageText(now - Date.parse(confirmedAt));
+  return `the source "${name}" may be out of date by up to ${age}, because the cluster's sender has not caught up with the API server`;
+}
+
+/** For the log and for probes, of a snapshot that an instance does not take. `time` is in milliseconds since the epoch. */
+export function refusalText(time: number): string {
+  return `${REFUSED_SNAPSHOT}, because its date ${new Date(time).toISOString()} is before that of the one in use`;
 }
 
 /** For a request that must not be decided by the old state. */
@@ -64,7 +92,7 @@ export function withOldAbsences(facts: Facts, needs: Needs, oldOf: (source: stri
   return { ...facts, params };
 }
 
-function ageText(ms: number): string {
+export function ageText(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} seconds`;
   return seconds < 7_200 ? `${Math.round(seconds / 60)} minutes` : `${Math.round(seconds / 3_600)} hours`;

@@ -13,24 +13,29 @@ import {
   registryWarnings,
 } from '#runtime/review';
 import type { ReviewAnswer } from './answer-review.ts';
-import { OldSourceError } from './old-facts.ts';
+import type { FactsReference } from './fact-sources.ts';
+import { OldSourceError, refusalText } from './old-facts.ts';
 
 export interface ProbeTask {
   readonly report: ProbeReport;
   readonly scope?: FactsScope | undefined;
   readonly registries?: readonly RegistryReport[];
+  readonly refused?: FactsReference['refused'] | undefined;
 }
+
+type FactFailures = Pick<ProbeReport, 'facts' | 'old'>;
 
 /** `namespace` is one that the cluster has. */
 export async function answerProbe(
-  { report, scope, registries = [] }: ProbeTask,
+  { report, scope, registries = [], refused }: ProbeTask,
   text: string,
   source: FactSource | undefined,
   namespace = 'default',
 ): Promise<ReviewAnswer> {
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
-  const facts = scope && (await failuresOf(source, sampleOf(scope, namespace)));
+  const failures = scope && (await failuresOf(source, sampleOf(scope, namespace)));
+  const facts = failures && refused ? withRefusal(failures, refused.time) : failures;
   const format = text.includes(PROBE_FORMAT) && { format: DOCUMENT_FORMAT };
   const warnings = [...probeWarnings({ ...report, ...facts, ...format }), ...registryWarnings(registries)];
   return {
@@ -41,8 +46,14 @@ export async function answerProbe(
   };
 }
 
+/** The refusal comes first, because it can be the cause of the rest. By itself it leaves each source a last state. */
+function withRefusal(failures: FactFailures, time: number): FactFailures {
+  if (failures.facts === undefined) return { facts: refusalText(time), old: true };
+  return { ...failures, facts: `${refusalText(time)}; ${failures.facts}` };
+}
+
 /** Each source is asked alone, and named if it fails. If there are several and all fail, the cause is the cluster's, and is said once. */
-async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<Pick<ProbeReport, 'facts' | 'old'>> {
+async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<FactFailures> {
   if (!facts) return { facts: 'the cluster has no facts' };
 
   const asked = separateNeeds(needs).map(async (need) => ({

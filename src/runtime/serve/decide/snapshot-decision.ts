@@ -1,7 +1,7 @@
 /** Decides by a snapshot, and says whether a newer one could change the answer. */
 import type { Skipped, Undecided } from '#engine/policy';
 import { decide, type FinalOutcome, isDenial, type Question } from '#runtime/review';
-import { type OldSource, oldSourceText } from './old-facts.ts';
+import { oldSourceText } from './old-facts.ts';
 import { admitUndecided, grantsSenderRights } from './repair.ts';
 import { type StoredFacts, snapshotSource } from './snapshot-source.ts';
 import { decideWithUnknownRights, withCause } from './unknown-rights.ts';
@@ -13,6 +13,8 @@ const AHEAD_MS = 1_000;
 export interface SnapshotUse {
   /** It must be read from the store again, also if it has not changed. */
   readonly isEvicted?: boolean;
+  /** Why a source that has answered can be behind, although it is not old. */
+  readonly lag?: string | undefined;
   /** Set if the next snapshot could end a denial, or bring the request's namespace. */
   readonly awaited?: {
     /** This one has every change before that time, in milliseconds since the epoch. */
@@ -67,7 +69,7 @@ export async function decideBySnapshot(
   if (isDenied && (await deniesWithoutFacts(question))) return { result };
 
   if (reads.old && (isDenied || failsOpen)) {
-    result = byLastState(result, reads.old);
+    result = byLastState(result, oldSourceText(reads.old, stored.reference, stored.now));
   } else if (reads.old) {
     const current = snapshotSource(stored, () => false);
     result = await decideWithUnknownRights({ ...question, source: current }, current.reads, isStrict);
@@ -77,13 +79,13 @@ export async function decideBySnapshot(
 
   const snapshot = stored.reference.etag;
   if (!reads.isRenewed || !(isDenied || reads.lacksNamespace))
-    return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted } };
+    return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted, lag: reads.lag } };
 
   // A snapshot without the request's namespace is behind, whatever its time and its sender say.
   const { time = 0, sender } = stored.snapshot ?? {};
   const completeUntil = time > stored.now + AHEAD_MS ? 0 : time;
   const age = reads.lacksNamespace ? { completeUntil: 0 } : { completeUntil, delayMs: sender?.delayMs };
-  const snapshotUse = { awaited: { ...age, isRepeatable: !question.images } };
+  const snapshotUse = { lag: reads.lag, awaited: { ...age, isRepeatable: !question.images } };
 
   // Anybody who may create a namespace can get ahead of the snapshot, so that must not count as an outage.
   const strict = !isDenied && 'kind' in result ? result.skipped?.find(isStrict) : undefined;
@@ -91,8 +93,7 @@ export async function decideBySnapshot(
 }
 
 /** A denial names the source and its age. An admission keeps its patch, and counts as undecided. */
-function byLastState(result: FinalOutcome | Undecided, old: OldSource): FinalOutcome | Undecided {
-  const message = oldSourceText(old);
+function byLastState(result: FinalOutcome | Undecided, message: string): FinalOutcome | Undecided {
   if (isDenial(result)) return withCause(result, message);
   return 'kind' in result ? result : { kind: 'undecided', message, partial: result.outcome };
 }

@@ -19,7 +19,7 @@ import {
   sourcesOf,
 } from '#runtime/facts';
 import type { FactsReference } from './fact-sources.ts';
-import { type OldSource, oldSource, oldSourceError, withOldAbsences } from './old-facts.ts';
+import { lagText, type OldSource, oldSource, oldSourceError, withOldAbsences } from './old-facts.ts';
 
 export interface SnapshotReads {
   /** A policy has asked for a fact, whether it got one or not. */
@@ -32,6 +32,8 @@ export interface SnapshotReads {
   unknownRight: AccessNeed | undefined;
   /** The first old source that has answered. */
   old: OldSource | undefined;
+  /** Why the first source that has answered can be behind, although it is not old. */
+  lag: string | undefined;
   /** The next snapshot can bring another answer, because a source that was read is current. */
   isRenewed: boolean;
 }
@@ -53,8 +55,10 @@ export interface StoredFacts {
 export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => boolean): SnapshotSource {
   const { reference, snapshot, kept, now } = stored;
   const { id, maxAgeSeconds } = reference;
-  const oldOf = (name: string): OldSource | undefined => snapshot && oldSource(snapshot, name, maxAgeSeconds, now);
-  const hasCurrentNamespaces = oldOf(NAMESPACES_SOURCE) === undefined && !kept?.has(NAMESPACES_SOURCE);
+  const oldOf = (name: string): OldSource | undefined => snapshot && oldSource(snapshot, name, reference, now);
+  const lagOf = (name: string): string | undefined =>
+    snapshot && !oldOf(name) ? lagText(snapshot, name, now) : undefined;
+  const hasCurrentNamespaces = !oldOf(NAMESPACES_SOURCE) && !lagOf(NAMESPACES_SOURCE) && !kept?.has(NAMESPACES_SOURCE);
 
   const reads: SnapshotReads = {
     isRead: false,
@@ -62,6 +66,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
     lacksNamespace: false,
     unknownRight: undefined,
     old: undefined,
+    lag: undefined,
     isRenewed: false,
   };
   // The snapshot of a file has no limit to its age, and no newer one follows it.
@@ -88,6 +93,7 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
       const refused = states.find((old) => old && !mayUse(old));
       if (refused) throw oldSourceError(refused, maxAgeSeconds);
       if (states.includes(undefined)) onCurrentRead();
+      reads.lag ??= sourcesOf(needs).map(lagOf).find(Boolean);
 
       try {
         const current = withNewNamespace(withAssumedNamespaces(snapshot, needs), request);

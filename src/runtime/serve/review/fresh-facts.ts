@@ -5,8 +5,11 @@
  * 2. A denial that rests on a fact waits once for the next snapshot. One apply may have labelled a namespace, and then
  *    created the Pod that this label allows.
  */
+import type { SnapshotRead } from '../clusters/refresh.ts';
+import { decisionBudgetMs } from '../deadline.ts';
 import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
+import type { FactsReference } from '../decide/fact-sources.ts';
 import type { Instance } from '../instance.ts';
 import { type Wait, waitAtCaller } from './repeat-call.ts';
 import type { ReviewRequest } from './review-request.ts';
@@ -19,7 +22,7 @@ const POLL_MS = 200;
 const LONGEST_WAIT_MS = 4_000;
 
 /** An answer, and the snapshot that gave it. */
-interface Attempt {
+export interface Attempt {
   readonly task: ReviewTask;
   readonly answer: ReviewAnswer;
 }
@@ -28,25 +31,39 @@ export async function decideWithFreshFacts(
   instance: Instance,
   review: ReviewRequest,
   task: ReviewTask,
-): Promise<ReviewAnswer> {
+): Promise<Attempt> {
   const first = { task, answer: await instance.decider.decide(task) };
   review.waits.add(first.answer.waited);
-  if (!first.answer.snapshotUse) return first.answer;
+  if (!first.answer.snapshotUse) return first;
 
   const current = await review.waits.during('store', () => recheck(instance, review, first));
-  if (!awaitsSnapshot(review, current)) return current.answer;
+  if (!awaitsSnapshot(review, current)) return current;
 
-  const wait = await waitAtCaller(instance, review, current, waitOf(review, current));
-  if (!('until' in wait)) return wait;
+  // A slow store has taken the time for a wait already.
+  const wanted = waitOf(review, current);
+  if (instance.now() >= review.arrivedAt + wanted.longestMs) return current;
 
-  return (await review.waits.during('snapshot', () => pollUntil(instance, review, current, wait.until))).answer;
+  const wait = await waitAtCaller(instance, review, current, wanted);
+  if (!('until' in wait)) return { ...current, answer: wait };
+
+  return review.waits.during('snapshot', () => pollUntil(instance, review, current, wait.until));
 }
 
-/** Rule 1. After a third of the time that is left, the snapshot in memory decides. */
+/**
+ * Rule 1. A request that would pass waits for the store until its deadline, as it would in a new instance. A denial
+ * waits for a third of the time that is left, and so does any review while the store is known not to answer.
+ */
 function recheck(instance: Instance, review: ReviewRequest, attempt: Attempt): Promise<Attempt> {
-  const isAdmitted = isVerdict(attempt.answer) && attempt.answer.subject?.allowed;
-  const budgetMs = (review.deadline - instance.now()) / 3;
-  return decideAgain(instance, review, attempt, { maxAgeMs: isAdmitted ? RECHECK_MS : POLL_MS, budgetMs });
+  const { subject, rejection, body } = attempt.answer;
+  const isAdmitted = isVerdict(attempt.answer) && subject?.allowed;
+  const isDenied = body !== undefined && (subject?.allowed === false || rejection !== undefined);
+  const leftMs = review.deadline - instance.now();
+
+  return decideAgain(instance, review, attempt, {
+    maxAgeMs: isAdmitted ? RECHECK_MS : POLL_MS,
+    budgetMs: leftMs / 3,
+    ...(!isDenied && { patientMs: leftMs }),
+  });
 }
 
 function awaitsSnapshot({ arrivedAt }: ReviewRequest, { answer: { snapshotUse } }: Attempt): boolean {
@@ -88,20 +105,25 @@ async function decideAgain(
   { clusters, decider, now }: Instance,
   { cluster, deadline, waits }: ReviewRequest,
   last: Attempt,
-  limits: { readonly maxAgeMs: number; readonly budgetMs: number },
+  limits: Omit<SnapshotRead, 'isEvicted'>,
 ): Promise<Attempt> {
   const isEvicted = last.answer.snapshotUse?.isEvicted === true;
   const facts = await clusters.recentFacts(cluster, { ...limits, isEvicted });
-  const isSame = facts?.id === last.task.facts?.id && facts?.isTooLarge === last.task.facts?.isTooLarge;
-  if (!facts || (isSame && !isEvicted)) return last;
+  if (!facts || (facts === last.task.facts && !isEvicted)) return last;
 
-  const task = { ...last.task, facts, budgetMs: deadline - now() };
+  const task = { ...last.task, facts, budgetMs: decisionBudgetMs(deadline, now()) };
+  if (isSameSnapshot(facts, last.task.facts) && !isEvicted) return { task, answer: last.answer };
+
   const answer = await decider.decide(task);
   waits.add(answer.waited);
 
   // A denial is not given up for a run that had too little time, or that an overloaded server has shed.
   const isUnfinished = !isVerdict(answer) && (now() >= deadline || !answer.snapshotUse);
   return isUnfinished && isVerdict(last.answer) ? last : { task, answer };
+}
+
+function isSameSnapshot(facts: FactsReference, other: FactsReference | undefined): boolean {
+  return facts.id === other?.id && facts.isTooLarge === other?.isTooLarge;
 }
 
 function isVerdict({ body, subject }: ReviewAnswer): boolean {

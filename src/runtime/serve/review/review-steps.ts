@@ -3,6 +3,7 @@ import type { Served } from '#runtime/bundle';
 import { headOf, type Rejection, reject } from '#runtime/review';
 import { TooManyLookups } from '../clusters/lookups.ts';
 import { type ClusterState, freshAt, isFailing, servedAt } from '../clusters/state.ts';
+import { decisionBudgetMs } from '../deadline.ts';
 import { type ReviewAnswer, tooMuch } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import { sharesOf } from '../decide/memory.ts';
@@ -12,6 +13,7 @@ import type { Instance } from '../instance.ts';
 import { stackOf } from '../telemetry/log.ts';
 import { createAuthenticate } from './authenticate.ts';
 import { decideWithFreshFacts } from './fresh-facts.ts';
+import { withLateFactsWarning } from './late-facts.ts';
 import type { InBackground, ReviewRequest, ReviewResult } from './review-request.ts';
 import { taskOf } from './review-task.ts';
 import { compareShadow } from './shadow.ts';
@@ -73,17 +75,18 @@ async function decideBody(
   // each object, which slows all code that reads it. Four such places took a quarter of a review's time.
   const task = {
     text,
-    budgetMs: review.deadline - now(),
+    budgetMs: decisionBudgetMs(review.deadline, now()),
     listsMatches: instance.violations !== undefined,
     ...taskOf(review, state, served, now()),
   };
-  const answer = await decideWithFreshFacts(instance, review, task);
-  if (answer.isPostponed) return answer;
+  const decided = await decideWithFreshFacts(instance, review, task);
+  if (decided.answer.isPostponed) return decided.answer;
 
   const budgetMs = Math.min(LONGEST_SHADOW_MS, review.deadline - now());
   if (served.shadow !== undefined && !task.probe && budgetMs > 0)
-    await inBackground(logShadow(instance, { ...task, budgetMs }, served.shadow, answer));
+    await inBackground(logShadow(instance, { ...task, budgetMs }, served.shadow, decided.answer));
 
+  const answer = withLateFactsWarning(decided, review.arrivedAt, now());
   return task.suspensions ? withSuspendedWarnings(instance, task, answer, review.deadline) : answer;
 }
 

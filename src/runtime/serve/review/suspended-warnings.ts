@@ -9,6 +9,7 @@ import type { ReviewAnswer } from '../decide/answer-review.ts';
 import type { ReviewTask } from '../decide/decider.ts';
 import type { Instance } from '../instance.ts';
 import { stackOf } from '../telemetry/log.ts';
+import { addWarnings } from './add-warnings.ts';
 
 /** The response waits at most this long for the warnings, and at most half of the time that it has left. */
 const LONGEST_WAIT_MS = 2_000;
@@ -35,7 +36,7 @@ export async function withSuspendedWarnings(
   const [workload] = results.flatMap((result) => result.subject?.workload ?? []);
   return {
     ...answer,
-    body: withWarnings(body, warnings),
+    body: addWarnings(body, warnings),
     ...(matched && { matched: [...matched, ...results.flatMap((result) => result.matched ?? [])] }),
     subject: {
       ...subject,
@@ -102,13 +103,4 @@ function warningsOf(decisions: readonly Decision[]): readonly string[] {
 
   const excepted = texts.filter((text) => notedExceptions(text).length > 0);
   return quietWarnings({ real: texts.filter((text) => !excepted.includes(text)), excepted });
-}
-
-/** `body` is an AdmissionReview that this function has encoded. */
-function withWarnings(body: string, warnings: readonly string[]): string {
-  if (warnings.length === 0) return body;
-
-  const review = JSON.parse(body) as { readonly response: { warnings?: readonly string[] } };
-  review.response.warnings = [...(review.response.warnings ?? []), ...warnings];
-  return JSON.stringify(review);
 }

@@ -13,6 +13,8 @@ export type LogRecord =
   | { readonly event: 'rejected-source'; readonly cluster: string; readonly count: number; readonly address: string }
   /** Failed reads of the store, and the last reason. */
   | { readonly event: 'store-failure'; readonly count: number; readonly message: string }
+  /** The store has a snapshot that is dated before the one in use. */
+  | { readonly event: 'refused-snapshot'; readonly cluster: string; readonly message: string }
   /** So many bundles and snapshots were decoded yet again, because they do not fit into memory. */
   | { readonly event: 'cache-misses'; readonly count: number }
   /** So many violations could not be written. */
@@ -52,6 +54,8 @@ export interface ReviewSubject {
   readonly overloaded?: true;
   /** The etag of the snapshot whose facts were read. */
   readonly snapshot?: string;
+  /** Why those facts may be out of date, if the response warns of that. */
+  readonly lateFacts?: string;
   /** How often facts were fetched. */
   readonly rounds?: number;
 }

@@ -1,0 +1,33 @@
+/**
+ * How long a review waits for the store when the instance has an older state to fall back on.
+ *
+ * A new instance waits until the deadline, and needs two round trips: the documents, then the bundle and the snapshot
+ * that they name. An instance with an older state must not give up where a new one would succeed. But while the store
+ * is down, waiting gains nothing, so a read that has just failed gets only half of the time.
+ */
+import { timeSince } from '#engine/values';
+import { type ClusterState, freshAt, isFailing } from './state.ts';
+
+/** Milliseconds from now. */
+export interface Patience {
+  /** For the first round trip: the cluster's document and its channel. */
+  readonly documentsMs: number;
+  readonly snapshotMs: number;
+}
+
+/** A store that does not answer at all leaves this much time to decide by the older state. */
+const FALLBACK_MS = 500;
+
+/** `budgetMs` is the time that the review has left. `now` is in milliseconds since the epoch. */
+export function patienceFor(held: ClusterState, budgetMs: number, refreshMs: number, now: number): Patience {
+  const halfMs = budgetMs / 2;
+  if (isFailing(held)) return { documentsMs: halfMs, snapshotMs: halfMs };
+
+  // A busy instance has many reviews that would wait, and a state that is only seconds old. Half of the time is enough
+  // for the first of two round trips.
+  const wasIdle = timeSince(freshAt(held) ?? 0, now) > 2 * refreshMs;
+  return {
+    documentsMs: wasIdle ? Math.max(halfMs, budgetMs - FALLBACK_MS) : halfMs,
+    snapshotMs: held.facts?.failure === undefined ? budgetMs : halfMs,
+  };
+}

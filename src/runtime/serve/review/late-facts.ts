@@ -1,0 +1,54 @@
+/**
+ * Warns of an answer whose facts can be older than the three seconds that docs/reference/differences.md states, and
+ * names the cause. The verdict stays. A source that counts as old has its own message (`decide/old-facts.ts`).
+ */
+import type { ReviewAnswer } from '../decide/answer-review.ts';
+import type { FactsReference } from '../decide/fact-sources.ts';
+import { ageText } from '../decide/old-facts.ts';
+import { addWarnings } from './add-warnings.ts';
+import type { Attempt } from './fresh-facts.ts';
+
+/** An instance asks the store each second. The other half of the three seconds is the sender's. */
+const LATE_READ_MS = 1_500;
+
+/** `arrivedAt` is that of the review. Both times are in milliseconds since the epoch. */
+export function withLateFactsWarning({ task, answer }: Attempt, arrivedAt: number, now: number): ReviewAnswer {
+  const { body, subject, rejection, snapshotUse } = answer;
+  if (!snapshotUse || snapshotUse.isEvicted || !subject) return answer;
+
+  const text = (task.facts && lateReadText(task.facts, arrivedAt, now)) ?? snapshotUse.lag;
+  if (text === undefined) return answer;
+
+  // An error has no warnings.
+  if (body === undefined && rejection)
+    return { ...answer, rejection: { ...rejection, message: `${rejection.message}; ${text}` } };
+
+  return {
+    ...answer,
+    ...(body !== undefined && { body: addWarnings(body, [`postern: ${text}`]) }),
+    subject: { ...subject, warnings: (subject.warnings ?? 0) + 1, lateFacts: text },
+  };
+}
+
+/** `undefined` if the store had no newer snapshot shortly before the review. */
+function lateReadText(facts: FactsReference, arrivedAt: number, now: number): string | undefined {
+  const { seenInStoreAt } = facts;
+  if (seenInStoreAt === undefined) return undefined;
+
+  const wasClockSetBack = seenInStoreAt > now + LATE_READ_MS;
+  if (!wasClockSetBack && arrivedAt - seenInStoreAt <= LATE_READ_MS) return undefined;
+
+  const age = wasClockSetBack ? '' : ` by up to ${ageText(now - seenInStoreAt)}`;
+  return `the facts may be out of date${age}, because ${causeOf(facts)}`;
+}
+
+function causeOf({ refused, failure }: FactsReference): string {
+  if (failure === undefined && refused)
+    return 'the store now has a snapshot with an earlier date, after a restore or from a wrong clock';
+
+  // A provider's own message follows a semicolon, and can name roles and hosts. The API server drops a warning with a
+  // control character.
+  const [reason = 'no answer in time'] = failure?.split(';') ?? [];
+  const detail = reason.replace("the cluster's facts cannot be read: ", '').replace(/\p{Cc}+/gu, ' ');
+  return `the function could not read a newer snapshot from the store: ${detail}`;
+}
