@@ -14,7 +14,15 @@ export { type ClusterInfo, clusterInfo, providerByMarks } from './cluster-info.t
 export { toolEnvironment, withoutGitHookVariables } from './environment.ts';
 export { contextNames, getObjects } from './kubectl.ts';
 export { kubectlClient } from './kubectl-client.ts';
-export { FIRST_PAGE, limitAfter, pagesOf, SNAPSHOT_LIMITS, withoutManagedFields } from './listing.ts';
+export {
+  FIRST_PAGE,
+  limitAfter,
+  pagesOf,
+  presentVersion,
+  SNAPSHOT_LIMITS,
+  type VersionKind,
+  withoutManagedFields,
+} from './listing.ts';
 export { type PodApi, podApi, StatusError } from './pod-api.ts';
 export { podClient, readerOf } from './pod-client.ts';
 export { pathOf } from './pod-discovery.ts';

@@ -144,6 +144,24 @@ export async function* pagesOf(read: ReadText, path: string): AsyncGenerator<Who
   } while (token !== undefined);
 }
 
+/** `stored` is the version of etcd. `cached` is that of the API server's watch cache, which feeds watches and informers. */
+export type VersionKind = 'stored' | 'cached';
+
+/** The `resourceVersion` of a list, at the cost of one object at most. `path` has a `?`, and any selectors after it. */
+export async function presentVersion(read: ReadText, path: string, kind: VersionKind): Promise<string> {
+  const [collection, query] = path.split('?');
+  const parameters = new URLSearchParams(query);
+  parameters.set('limit', '1');
+
+  // The cache ignores the limit, so a name keeps its answer short. A list that has a name may be allowed only with that.
+  if (kind === 'cached') {
+    parameters.set('resourceVersion', '0');
+    if (!parameters.has('fieldSelector')) parameters.set('fieldSelector', nameSelector('postern-probe'));
+  }
+
+  return (await wholePageAt(read, `${collection}?${parameters}`, MAX_RESPONSE_BYTES)).resourceVersion;
+}
+
 /**
  * For all look-ups of a snapshot together; `length` is in characters of JSON. A Worker reads snapshots of up to 16 MB, which also hold
  * namespaces and params.

@@ -9,8 +9,8 @@ const TYPES = ['ADDED', 'MODIFIED', 'DELETED', 'BOOKMARK'] as const;
 const LEAST_SHARE = 0.95;
 /** A watch that lasts so many times longer than asked has lost its connection without a sign. */
 const MOST_SHARE = 1.5;
-/** The least `timeoutSeconds` that the API server takes. */
-const SHORTEST_SECONDS = 1;
+/** The shortest watch that gets a bookmark: kube-apiserver sends one two seconds before the end. */
+const SHORTEST_SECONDS = 3;
 
 interface WatchEvent {
   readonly type: (typeof TYPES)[number];
@@ -22,13 +22,12 @@ export interface WatchOptions {
   readonly signal: AbortSignal;
   /** The server ends each watch after this time. */
   readonly seconds: number;
-  /**
-   * Called when the server has accepted the first watch. `confirmSoon` replaces the running watch by one of a second, so
-   * that `onConfirmed` comes early.
-   */
-  readonly onOpen?: (confirmSoon: () => void) => void;
-  /** Called when it has ended one on time. Every change until so many milliseconds ago has then been delivered. */
-  readonly onConfirmed?: (agoMs: number) => void;
+  /** Called when the server has accepted the first watch. `hastenBookmark` replaces the running watch by a short one. */
+  readonly onOpen?: (hastenBookmark: () => void) => void;
+  /** Called with the version of each bookmark, and of each event that the caller has taken. */
+  readonly onDelivered?: (version: string) => void;
+  /** Called when the server has ended a watch on time. It can still have changes for the next one. */
+  readonly onEnd?: () => void;
 }
 
 /** The server has ended a watch before its time, for example because it shuts down. */
@@ -42,13 +41,13 @@ export async function* eventsSince(
   api: PodApi,
   path: string,
   firstVersion: string,
-  { signal, seconds, onOpen, onConfirmed }: WatchOptions,
+  { signal, seconds, onOpen, onDelivered, onEnd }: WatchOptions,
 ): AsyncGenerator<WatchEvent> {
   const [timeoutMs, place] = [seconds * 1000 * MOST_SHARE, path.replace(/\?.*/, '')];
   let resourceVersion = firstVersion;
   let isUrgent = false;
   let longWatch: IncomingMessage | undefined;
-  const confirmSoon = (): void => {
+  const hastenBookmark = (): void => {
     isUrgent = true;
     longWatch?.destroy();
   };
@@ -67,13 +66,14 @@ export async function* eventsSince(
     const started = performance.now();
     const response = await opened(api, `${path}&${parameters}`, { signal, timeoutMs });
     longWatch = isShort ? undefined : response;
-    if (isUrgent) confirmSoon();
-    if (isFirst) onOpen?.(confirmSoon);
+    if (isUrgent) hastenBookmark();
+    if (isFirst) onOpen?.(hastenBookmark);
 
     try {
       for await (const event of eventsIn(response.setEncoding('utf8'), path)) {
         resourceVersion = stringAt(event.object, 'metadata', 'resourceVersion');
         if (event.type !== 'BOOKMARK') yield event;
+        onDelivered?.(resourceVersion);
       }
     } catch (error) {
       if (isUrgent && !isShort) continue;
@@ -83,7 +83,7 @@ export async function* eventsSince(
 
     const lastedMs = performance.now() - started;
     if (lastedMs < lengthMs * LEAST_SHARE) throw new WatchEnded('other', `the watch of ${place} ended early`);
-    onConfirmed?.(Math.max(0, lastedMs - lengthMs));
+    onEnd?.();
   }
 }
 

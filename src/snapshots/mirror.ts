@@ -7,18 +7,19 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventsSince, type PodApi, pagesOf, pathOf, readerOf, StatusError, WatchEnded } from '#cluster-client';
+import { type PodApi, pagesOf, pathOf, readerOf, StatusError, WatchEnded } from '#cluster-client';
 import { type JsonObject, timeSince } from '#engine/values';
 import { backoffMs, isBrokenConnection, retryAfterOf } from '#runtime/retry';
 import type { Budget } from './budget.ts';
 import { awaitedConfirmation } from './confirmation.ts';
+import { ListAgain, watchConfirmed } from './confirmed-watch.ts';
 import { isLasting } from './contents.ts';
 import { type ListState, tablesOf } from './listing.ts';
 import type { FactList } from './lists.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface MirrorTimes {
-  /** The API server ends each watch after this time, which confirms the copy. A watch that stalls is noticed half as long after that. */
+  /** The length of a watch, in which the copy is confirmed once. A watch that stalls is noticed half as long after that. */
   readonly watchSeconds: number;
   /** The pause before the next listing, after a listing or a watch has failed. */
   readonly retryMs: number;
@@ -28,8 +29,10 @@ export interface MirrorTimes {
   readonly tooLargeRetryMs: number;
   /** How long the first listing may hold up the other lists of the snapshot. */
   readonly firstListingMs: number;
-  /** The same for a confirmation that was asked for. It takes a second. */
+  /** The same for a confirmation that was asked for. */
   readonly confirmMs: number;
+  /** A list that was read within this time is read again for such a confirmation, unless its watch is at the newest version. */
+  readonly quickListingMs: number;
 }
 
 export const MIRROR_TIMES: MirrorTimes = {
@@ -39,6 +42,7 @@ export const MIRROR_TIMES: MirrorTimes = {
   tooLargeRetryMs: 60_000,
   firstListingMs: 20_000,
   confirmMs: 4_000,
+  quickListingMs: 1_000,
 };
 
 /** While listings or watches fail, the pause doubles up to so many times `retryMs`. That is 30 seconds, as in client-go. */
@@ -68,14 +72,20 @@ export interface MirrorOptions {
   readonly times?: MirrorTimes | undefined;
 }
 
-/** Ends a watch that works. */
-class ListAgain extends Error {}
+interface Listing {
+  readonly version: string;
+  /** When it began, in milliseconds since the epoch. */
+  readonly listedAt: number;
+  readonly isQuickToList: boolean;
+  /** False if it has only confirmed the copy, which needs no new snapshot. */
+  readonly isNews: boolean;
+}
 
 /** Runs until the signal. */
 export function startMirror(api: PodApi, list: FactList, options: MirrorOptions): Mirror {
   const { onChange, budget, signal, now, times = MIRROR_TIMES } = options;
   let tables: readonly ObjectTable[] | undefined;
-  let confirmedAt = now();
+  let confirmed = { time: now(), monotonicTime: performance.now() };
   let isWatching = false;
   let failure: { readonly error: Error; readonly since: number; readonly at: number } | undefined;
   /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
@@ -83,7 +93,10 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
   /** Listings in a row that have not succeeded. */
   let failedListings = 0;
 
-  /** Shortens the running watch, or the pause after a refusal. */
+  /** The list is being read again although its watch worked. */
+  let isRelisting = false;
+
+  /** Asks for a confirmation, or ends the pause after a refusal. */
   let askNow = (): void => undefined;
   const confirmation = awaitedConfirmation(times.confirmMs, onChange);
 
@@ -92,6 +105,13 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     endStart = resolve;
     setTimeout(resolve, times.firstListingMs).unref();
   });
+
+  /** After the clock was set back, the noted time would lie in the future, and pass for a confirmation of the present. */
+  const confirmedAt = (): number => {
+    const { time, monotonicTime } = confirmed;
+    if (time > now()) confirmed = { monotonicTime, time: now() - Math.ceil(performance.now() - monotonicTime) };
+    return confirmed.time;
+  };
 
   const fail = (error: Error): void => {
     const isNew = failure === undefined;
@@ -112,7 +132,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
   };
 
   const listAndWatch = async (): Promise<void> => {
-    const listedAt = now();
+    const [listedAt, startedAt] = [now(), performance.now()];
     failedListings += 1;
     const path = await pathOf(api, list.query);
 
@@ -126,51 +146,54 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     }
     const listed = await tablesOf(list, pages(), budget);
     failedListings = 0;
-    listings += 1;
+    if (!isRelisting) listings += 1;
 
     // Readers keep the identity of a table, so that only the differences count as changes.
-    for (const [index, table] of listed.entries()) tables?.[index]?.replaceBy(table);
+    const changed = listed.filter((table, index) => tables?.[index]?.replaceBy(table));
     tables ??= listed;
-    confirmedAt = listedAt;
+    confirmed = { time: listedAt, monotonicTime: startedAt };
     budget.count(tables);
 
-    await watch(tables, path, version, listedAt);
+    const isQuickToList = performance.now() - startedAt < times.quickListingMs;
+    await watch(tables, path, { version, listedAt, isQuickToList, isNews: !isRelisting || changed.length > 0 });
   };
 
   /** It ends only by rejecting. */
-  const watch = async (
-    into: readonly ObjectTable[],
-    path: string,
-    version: string,
-    listedAt: number,
-  ): Promise<void> => {
-    const events = eventsSince(api, path, version, {
-      signal,
+  const watch = (into: readonly ObjectTable[], path: string, listing: Listing): Promise<void> =>
+    watchConfirmed(api, path, {
+      listedVersion: listing.version,
+      isQuickToList: listing.isQuickToList,
       seconds: times.watchSeconds,
+      signal,
+      now,
+
       // Not before: an account that may list and not watch would have a copy that counts for a moment, again and again.
-      onOpen(confirmSoon) {
-        [isWatching, failure, askNow] = [true, undefined, confirmSoon];
-        confirmation.onAnswer(listedAt);
-        if (confirmation.isAwaited()) confirmSoon();
+      onOpen(confirmNow) {
+        [isWatching, failure, askNow] = [true, undefined, confirmNow];
+        confirmation.onAnswer(confirmedAt());
+        if (confirmation.isAwaited()) confirmNow();
         endStart();
+        if (listing.isNews) onChange();
+      },
+
+      onChange(object, isDeleted) {
+        const changed = into.filter((table) => table.put(object, isDeleted));
+        if (changed.length === 0) return;
+        budget.enforce();
         onChange();
       },
-      onConfirmed(agoMs) {
-        confirmedAt = now() - agoMs;
-        confirmation.onAnswer(confirmedAt);
+
+      onConfirmed(time, agoMs) {
+        confirmed = { time, monotonicTime: performance.now() - agoMs };
+        confirmation.onAnswer(confirmedAt());
+      },
+
+      onEnd() {
         listings = 1;
         const isIncomplete = into.some(({ leftOut }) => leftOut.size > 0);
-        if (isIncomplete && timeSince(listedAt, now()) >= times.tooLargeRetryMs) throw new ListAgain();
+        if (isIncomplete && timeSince(listing.listedAt, now()) >= times.tooLargeRetryMs) throw new ListAgain();
       },
     });
-
-    for await (const { type, object } of events) {
-      const changed = into.filter((table) => table.put(object, type === 'DELETED'));
-      if (changed.length === 0) continue;
-      budget.enforce();
-      onChange();
-    }
-  };
 
   const recover = async (error: Error): Promise<void> => {
     const wasWatching = isWatching;
@@ -181,7 +204,8 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     // An API server restarts, a connection is cut, or a version expires. It counts as a failure only if it happens again.
     const isExpired = error instanceof StatusError && error.status === 410;
     const isOrdinary = error instanceof WatchEnded || isExpired || isBrokenConnection(error);
-    if (error instanceof ListAgain || (isOrdinary && wasWatching && listings === 1)) return;
+    isRelisting = error instanceof ListAgain;
+    if (isRelisting || (isOrdinary && wasWatching && listings === 1)) return;
     fail(error);
 
     const isCheap = failedListings > 0 && (isBrokenConnection(error) || isLasting(error));
@@ -207,13 +231,13 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     async confirm(since) {
       // A list that the server fails to give keeps its backoff, and reports by itself when it works again.
       if (failure && !isLasting(failure.error)) return;
-      if ((failure?.at ?? confirmedAt) < since) await confirmation.waitFor(since, askNow);
+      if ((failure?.at ?? confirmedAt()) < since) await confirmation.waitFor(since, askNow);
     },
 
     state() {
       const isPastGrace = failure && performance.now() - failure.since >= times.graceMs;
       const error = failure && (isPastGrace || isLasting(failure.error) || !tables) ? failure.error : undefined;
-      return { list, tables, confirmedAt, error, failedAt: failure?.at };
+      return { list, tables, confirmedAt: confirmedAt(), error, failedAt: failure?.at };
     },
   };
 }

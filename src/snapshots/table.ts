@@ -1,4 +1,5 @@
 /** The objects of one part of a snapshot, as JSON. It knows its size in each namespace, and what has changed since the last base. */
+import { isDeepStrictEqual } from 'node:util';
 import { isNestedWithin, type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
 import { isSecret, objectKey } from '#runtime/facts';
 import type { Part } from './lists.ts';
@@ -109,15 +110,19 @@ export class ObjectTable {
     this.bytes -= bytes;
   }
 
-  /** Takes the contents of a new listing. Only what differs counts as changed. */
-  replaceBy(listed: ObjectTable): void {
-    for (const [key] of this.#allEntries()) if (listed.#textOf(key) === undefined) this.changed.add(key);
-    for (const [key, text] of listed.#allEntries()) if (this.#textOf(key) !== text) this.changed.add(key);
+  /** Takes the contents of a new listing. Only what differs counts as changed. Returns whether anything does. */
+  replaceBy(listed: ObjectTable): boolean {
+    const differing: string[] = [];
+    for (const [key] of this.#allEntries()) if (listed.#textOf(key) === undefined) differing.push(key);
+    for (const [key, text] of listed.#allEntries()) if (this.#textOf(key) !== text) differing.push(key);
+    for (const key of differing) this.changed.add(key);
+    const isChanged = differing.length > 0 || !isDeepStrictEqual(this.leftOut, listed.leftOut);
 
     this.#groups = listed.#groups;
     this.bytes = listed.bytes;
     this.leftOut = listed.leftOut;
     this.tooDeep = listed.tooDeep;
+    return isChanged;
   }
 
   #textOf(key: string): ByteText | undefined {

@@ -33,7 +33,8 @@ export async function startApiServer() {
     else objects.set(key, object);
     events.push({ type, object });
     for (const [response, kind] of watches)
-      if (kind === object.kind && !api.isStalled && !response.writableEnded) response.write(line(events.at(-1)));
+      if (kind === object.kind && !api.isStalled && !api.hasBacklog && !response.writableEnded)
+        response.write(line(events.at(-1)));
   };
   const line = (event) => `${JSON.stringify(event)}\n`;
 
@@ -53,7 +54,7 @@ export async function startApiServer() {
     if (!kind) return status(404);
     if (searchParams.has('watch')) {
       response.flushHeaders();
-      const missed = events.slice(Number(searchParams.get('resourceVersion')));
+      const missed = api.hasBacklog ? [] : events.slice(Number(searchParams.get('resourceVersion')));
       for (const event of missed) if (event.object.kind === kind) response.write(line(event));
       const timer = setTimeout(() => api.isStalled || response.end(), searchParams.get('timeoutSeconds') * 1000);
       watches.set(
@@ -61,6 +62,12 @@ export async function startApiServer() {
         kind,
       );
       return undefined;
+    }
+    if (searchParams.get('limit') === '1' && !searchParams.has('continue')) {
+      // The watch cache knows only the changes of its own resource.
+      const isCached = searchParams.get('resourceVersion') === '0';
+      const version = isCached ? events.findLastIndex(({ object }) => object.kind === kind) + 1 : events.length;
+      return { apiVersion, kind: `${kind}List`, metadata: { resourceVersion: String(version) }, items: [] };
     }
     if (!searchParams.has('continue')) api.listings.push(resource);
     const all = [...objects.values()].filter((one) => one.kind === kind);
@@ -92,7 +99,9 @@ export async function startApiServer() {
     token: 'first',
     /** Open watches get no event, and do not end. */
     isStalled: false,
-    /** The resource of each listing that was begun. */
+    /** Watches get no event, and end on time. */
+    hasBacklog: false,
+    /** The resource of each listing that was begun, but for those that only ask for a version. */
     listings: [],
     /** Returns the body that replaces the right answer, if any. Its `code` is the status. */
     fault: (_url, _response) => undefined,

@@ -1,6 +1,7 @@
 /** How a sender in a Pod reads its cluster: one listing, then watches. No failure may read as "no objects". */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { podApi, podClient } from '#cluster-client';
 import { startMirrors } from '#snapshots';
@@ -27,12 +28,14 @@ const pod = (name, labels = {}, spec = { nodeName: 'a' }) => ({
 });
 const soon = (check) => expect.poll(check, { timeout: 30_000, interval: 10 });
 
-async function start(pods = [pod('a'), pod('b')], times = {}) {
+const nextMoment = () => sleep(5).then(() => Date.now());
+
+async function start(pods = [pod('a'), pod('b')], times = {}, now = Date.now) {
   const api = await startApiServer();
   api.put(...pods);
   const [stop, onChange] = [new AbortController(), vi.fn()];
   onTestFinished(() => stop.abort());
-  const options = { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times: { ...TIMES, ...times } };
+  const options = { signal: stop.signal, now, maxBytes: 2 ** 25, times: { ...TIMES, ...times } };
   const mirrors = startMirrors(podApi(api.env), podClient(podApi(api.env)), options);
   const { client, dropUnused } = mirrors;
   void client.watch({}, onChange, stop.signal);
@@ -70,7 +73,7 @@ it('a plain watch starts from a listing, and rejects at an error event', async (
   await soon(() => api.watches().length).toBe(1);
   api.watches()[0].end(JSON.stringify({ type: 'ERROR', object: status(500, 'no progress') }));
   await expect(watching).rejects.toThrow('no progress');
-  expect([api.listings, onChange.mock.calls.length]).toEqual([['pods'], 1]);
+  expect([api.listings, onChange.mock.calls.length]).toEqual([[], 1]);
 });
 
 it.each([
@@ -92,7 +95,7 @@ it.each([
   expect(api.listings).toEqual(['pods', 'pods']);
 });
 
-it('only a watch that lasts its time confirms the copy, and one that stalls ends it', async () => {
+it('a watch that stalls confirms nothing, and ends', async () => {
   const { api, names, confirmedAt, watched } = await start(undefined, { watchSeconds: 1 });
   await names();
   const listedAt = await confirmedAt();
@@ -302,7 +305,7 @@ it('gets a confirmation when asked, long before its watch ends, and without a li
   const { api, confirm, names, watched } = await start(undefined, { confirmMs: 600_000 });
   await names();
   await watched();
-  const since = Date.now() + 1;
+  const since = await nextMoment();
 
   expect((await confirm(since)).confirmedAt).toBeGreaterThanOrEqual(since);
 
@@ -316,7 +319,7 @@ it('a confirmation that comes too late counts as a change', async () => {
   await names();
   await watched();
   onChange.mockClear();
-  const since = Date.now() + 1;
+  const since = await nextMoment();
 
   expect((await confirm(since)).confirmedAt).toBeLessThan(since);
   await soon(() => onChange.mock.calls.length).toBe(1);
@@ -328,5 +331,58 @@ it('asks again at once for a list that was refused', async () => {
   expect(await names()).toContain('forbidden');
 
   api.fault = () => undefined;
-  expect((await confirm(Date.now() + 1)).error).toBeUndefined();
+  expect((await confirm(await nextMoment())).error).toBeUndefined();
+});
+
+it.each([
+  ['its regular turn', { watchSeconds: 1 }, false],
+  ['a question, if it is quick to list', { quickListingMs: 600_000 }, true],
+  ['a question, if it is slow to list', { watchSeconds: 2, quickListingMs: 0 }, true],
+])(
+  'a copy whose watches end on time with a backlog is confirmed only by a new listing, at %s',
+  async (_, times, asks) => {
+    const { api, confirm, names, watched } = await start(undefined, { confirmMs: 0, ...times });
+    await names();
+    await watched();
+
+    api.hasBacklog = true;
+    api.put(pod('c'));
+    const since = await nextMoment();
+    const objectsOnceConfirmed = async () => {
+      const { confirmedAt, tables } = await confirm(asks ? since : 0);
+      return confirmedAt >= since ? [...tables[0].entries()].length : undefined;
+    };
+
+    let objects: number | undefined;
+    await soon(async () => (objects ??= await objectsOnceConfirmed())).toBeDefined();
+    expect([objects, api.listings]).toEqual([3, ['pods', 'pods']]);
+  },
+);
+
+it.each([
+  ['quick', 600_000, ['pods', 'pods']],
+  ['slow', 0, ['pods']],
+])(
+  'a list that never changes and is %s to list is confirmed, which is no change',
+  async (_, quickListingMs, listings) => {
+    const { api, confirm, names, watched, onChange } = await start(undefined, { quickListingMs, confirmMs: 600_000 });
+    await names();
+    await watched();
+    onChange.mockClear();
+    api.put(object('ConfigMap', 'other'));
+    const since = await nextMoment();
+
+    expect((await confirm(since)).confirmedAt).toBeGreaterThanOrEqual(since);
+    expect([api.listings, onChange.mock.calls]).toEqual([listings, []]);
+  },
+);
+
+it('a confirmation from before the clock was set back is not one of the present', async () => {
+  let errorMs = 3_600_000;
+  const { confirmedAt, names } = await start(undefined, {}, () => Date.now() + errorMs);
+  await names();
+  const correctedAt = await nextMoment();
+
+  errorMs = 0;
+  expect(await confirmedAt()).toBeLessThan(correctedAt);
 });

@@ -4,12 +4,15 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { type ClusterClient, kubectlClient, type PodApi, podApi, podClient } from '#cluster-client';
 import { observe } from '#fleet/operations/observe/directly.ts';
 import { probeCluster } from '#fleet/operations/observe/probe.ts';
 import { senderManifests } from '#fleet/operations/pods/sender.ts';
 import { type Mirrors, readFacts, startMirrors } from '#snapshots';
+import { listsOf } from '#snapshots/lists.ts';
+import { MIRROR_TIMES } from '#snapshots/mirror.ts';
 import { documentOf } from '../../snapshots/mirrored.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { namespace, object } from '../../support/fixtures/manifests.ts';
@@ -136,6 +139,101 @@ it('a watch reports what exists, and then a change', async () => {
   await expect.poll(() => count, { timeout: 30_000 }).toBe(2);
   stop.abort();
   await ended;
+});
+
+describe('a confirmation', () => {
+  const LOOKUP = { namespaces: false, access: false, params: [], lookups: SCOPE.lookups.slice(0, 1) };
+
+  /** `through` can replace the calls of the API. `listings` counts the first pages. */
+  async function startMirrored(scope, times, through = api) {
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    const mirrored = { listings: 0, read: (since = 0) => mirrors.read(listsOf(scope), since) };
+
+    const counting = (path, options) => {
+      if (/limit=25$/.test(path)) mirrored.listings++;
+      return through(path, options);
+    };
+    const options = { signal: stop.signal, now: Date.now, maxBytes: 2 ** 25, times: { ...MIRROR_TIMES, ...times } };
+    const mirrors = startMirrors(counting, podClient(api), options);
+    await mirrored.read();
+    return Object.assign(mirrored, { listings: 0 });
+  }
+
+  const confirmedAt = async ({ read }, since = 0) => Math.min(...(await read(since)).map((list) => list.confirmedAt));
+  const createAll = (objects) => cluster.kubectl(['create', '--validate=false', '-f', '-'], listOf(objects));
+
+  it('comes for lists that never change, with the generated rights and without a listing', async () => {
+    const mirrored = await startMirrored({ ...SCOPE, lookups: LOOKUP.lookups }, { watchSeconds: 5, quickListingMs: 0 });
+    // The version of etcd moves on.
+    await createAll([object('ServiceAccount', 'other', 'default')]);
+
+    const regularlySince = Date.now();
+    await soon(() => confirmedAt(mirrored)).toBeGreaterThan(regularlySince);
+    const askedSince = Date.now();
+    await soon(() => confirmedAt(mirrored, askedSince)).toBeGreaterThanOrEqual(askedSince);
+    expect(mirrored.listings).toBe(0);
+  });
+
+  it('comes for a list that always changes, without a listing', async () => {
+    const mirrored = await startMirrored(LOOKUP, { watchSeconds: 5, quickListingMs: 0 });
+    let isChanging = true;
+    const changeAlways = async () => {
+      for (let round = 0; isChanging; round++)
+        await createAll(Array.from({ length: 50 }, (_, at) => map(`busy-${round}-${at}`)));
+    };
+    const changing = changeAlways();
+    onTestFinished(async () => {
+      isChanging = false;
+      await changing;
+    });
+
+    const regularlySince = Date.now();
+    await soon(() => confirmedAt(mirrored)).toBeGreaterThan(regularlySince);
+    const askedSince = Date.now();
+    await soon(() => confirmedAt(mirrored, askedSince)).toBeGreaterThanOrEqual(askedSince);
+    expect(mirrored.listings).toBe(0);
+  });
+
+  it.each([
+    ['regular', false],
+    ['asked for', true],
+  ])('that is %s does not come while watches end on time with a backlog', async (_, asks) => {
+    const LARGE = Array.from({ length: 60 }, (_, at) =>
+      object('ConfigMap', `large-${at}`, 'default', { labels: { large: 'yes' }, data: { text: 'x'.repeat(500_000) } }),
+    );
+    onTestFinished(() =>
+      cluster.kubectl(['delete', '--raw', '/api/v1/namespaces/default/configmaps?labelSelector=large']),
+    );
+
+    // The first watch begins after the changes. Each is read only when its time is nearly over.
+    let since = Number.POSITIVE_INFINITY;
+    const lagging = async (path, options) => {
+      const seconds = Number(/timeoutSeconds=(\d+)/.exec(path)?.[1]);
+      if (seconds && since === Number.POSITIVE_INFINITY) {
+        await createAll(LARGE);
+        await sleep(1_000);
+        since = Date.now();
+      }
+      const response = await api(path, { ...options, timeoutMs: 60_000 });
+      if (seconds) await sleep(1_000 * seconds + 200);
+      return response.on('error', () => undefined);
+    };
+    const mirrored = await startMirrored(
+      LOOKUP,
+      { watchSeconds: 1, quickListingMs: 0, confirmMs: 0, firstListingMs: 600_000 },
+      lagging,
+    );
+
+    let countOnceConfirmed: number | undefined;
+    await soon(async () => {
+      const [{ tables, confirmedAt: time }] = await mirrored.read(asks ? since : 0);
+      const count = [...tables[0].entries()].filter(([key]) => key.includes('large-')).length;
+      if (time >= since) countOnceConfirmed ??= count;
+      return countOnceConfirmed;
+    }).toBeDefined();
+    expect(countOnceConfirmed).toBe(LARGE.length);
+  });
 });
 
 describe('snapshots', { shuffle: false }, () => {

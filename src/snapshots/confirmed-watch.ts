@@ -1,0 +1,99 @@
+/**
+ * The watches of one listing, with the confirmations that they have delivered everything (`delivery.ts`). Where no
+ * confirmation comes, they end, and a new listing is the proof.
+ *
+ * | when | it asks for | and if the watch does not reach that version |
+ * |---|---|---|
+ * | once in each watch | the version of the watch cache | it ends, one watch later |
+ * | after another writer's snapshot | the version of etcd | it ends at once, if the list is quick to read again |
+ *
+ * The version of etcd moves with each change of any resource, so the watch of a list that never changes may never
+ * reach it. If such a list is slow to read, the version of the watch cache must do after a second without a change.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { eventsSince, type PodApi, presentVersion, readerOf } from '#cluster-client';
+import type { JsonObject } from '#engine/values';
+import { createDeliveryCheck, type DeliveryOptions } from './delivery.ts';
+
+/** Ends a watch that works, so that the list is read again. */
+export class ListAgain extends Error {}
+
+export interface ConfirmedWatchOptions extends Pick<DeliveryOptions, 'listedVersion' | 'now' | 'onConfirmed'> {
+  readonly signal: AbortSignal;
+  /** The API server ends each watch after this time. */
+  readonly seconds: number;
+  readonly isQuickToList: boolean;
+  /** Called when the first watch is open. `confirmNow` asks for a confirmation outside the regular turn. */
+  readonly onOpen: (confirmNow: () => void) => void;
+  readonly onChange: (object: JsonObject, isDeleted: boolean) => void;
+  /** Called when a watch has run its time. It may throw `ListAgain`. */
+  readonly onEnd: () => void;
+}
+
+/** kube-apiserver sends a bookmark two or three seconds before a watch ends. The question must come before that. */
+const ASKING_SHARE = 0.6;
+/** A list without a change for so long counts as one that does not change. */
+const QUIET_MS = 1_000;
+
+/** `path` is from `pathOf`. Ends only by rejecting, with `ListAgain` or as `eventsSince` does. */
+export async function watchConfirmed(api: PodApi, path: string, options: ConfirmedWatchOptions): Promise<void> {
+  const { listedVersion, now, seconds, isQuickToList } = options;
+  const end = new AbortController();
+  const { signal } = end;
+  const stop = (): void => end.abort();
+  options.signal.throwIfAborted();
+  options.signal.addEventListener('abort', stop);
+
+  const delivery = createDeliveryCheck({
+    listedVersion,
+    now,
+    askVersion: (kind) => presentVersion(readerOf(api, signal), path, kind),
+    onConfirmed: (time, agoMs) => signal.aborted || options.onConfirmed(time, agoMs),
+  });
+  let changes = 0;
+  let regularTurn: NodeJS.Timeout | undefined;
+
+  const scheduleRegularTurn = (): void => {
+    const ask = (): unknown => delivery.awaitedForMs() === undefined && delivery.ask('cached');
+    clearTimeout(regularTurn);
+    regularTurn = setTimeout(ask, seconds * 1000 * ASKING_SHARE).unref();
+  };
+
+  const confirmNow = async (hastenBookmark: () => void): Promise<void> => {
+    if (await delivery.ask('stored')) return;
+    if (isQuickToList) return end.abort(new ListAgain());
+
+    const changesBefore = changes;
+    hastenBookmark();
+    await sleep(QUIET_MS, undefined, { ref: false });
+    if (changes === changesBefore && delivery.awaitedForMs() !== undefined) await delivery.ask('cached');
+  };
+
+  const events = eventsSince(api, path, listedVersion, {
+    signal,
+    seconds,
+    onDelivered: delivery.onDelivered,
+    onOpen(hastenBookmark) {
+      scheduleRegularTurn();
+      options.onOpen(() => void (signal.aborted || confirmNow(hastenBookmark)));
+    },
+    onEnd() {
+      options.onEnd();
+      if ((delivery.awaitedForMs() ?? 0) >= seconds * 1000) throw new ListAgain();
+      scheduleRegularTurn();
+    },
+  });
+
+  try {
+    for await (const { type, object } of events) {
+      changes += 1;
+      options.onChange(object, type === 'DELETED');
+    }
+  } catch (error) {
+    throw signal.reason instanceof ListAgain ? signal.reason : error;
+  } finally {
+    clearTimeout(regularTurn);
+    options.signal.removeEventListener('abort', stop);
+    stop();
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * Proves that a watch has delivered every change up to some time: it asks the API server for the list's present
+ * `resourceVersion`, and waits until the watch has reached that by an event or a bookmark.
+ *
+ * The end of a watch proves nothing. The API server ends one on time also with changes in its queue. A bookmark alone
+ * is not enough either: a watch that is at the newest version gets none.
+ */
+import type { VersionKind } from '#cluster-client';
+
+export interface DeliveryOptions {
+  /** The version of the listing that the watch continues. */
+  readonly listedVersion: string;
+  /** Asks the API server for the list's present version. */
+  readonly askVersion: (kind: VersionKind) => Promise<string>;
+  readonly now: () => number;
+  /** Every change before `time`, in milliseconds since the epoch, has been delivered. `agoMs` is by a monotonic clock. */
+  readonly onConfirmed: (time: number, agoMs: number) => void;
+}
+
+export interface DeliveryCheck {
+  /** Call it after an event or a bookmark has been applied. */
+  onDelivered(version: string): void;
+  /**
+   * Asks for a version, in place of the one that is awaited. Resolves to whether the watch had reached it when the
+   * answer came. If not, it is confirmed as soon as it does. Never rejects.
+   */
+  ask(kind: VersionKind): Promise<boolean>;
+  /** How long ago the awaited version was asked for. `undefined` if none is awaited. */
+  awaitedForMs(): number | undefined;
+}
+
+interface Question {
+  readonly time: number;
+  /** By `performance.now()`. */
+  readonly startedAt: number;
+  /** Absent until the API server has answered. */
+  version?: string | undefined;
+}
+
+export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirmed }: DeliveryOptions): DeliveryCheck {
+  let delivered = listedVersion;
+  let awaited: Question | undefined;
+
+  const confirmIfReached = (): void => {
+    if (awaited?.version === undefined || !hasReached(delivered, awaited.version)) return;
+
+    const { time, startedAt } = awaited;
+    awaited = undefined;
+    onConfirmed(time, performance.now() - startedAt);
+  };
+
+  return {
+    awaitedForMs: () => awaited && performance.now() - awaited.startedAt,
+
+    onDelivered(version) {
+      delivered = version;
+      confirmIfReached();
+    },
+
+    async ask(kind) {
+      const question: Question = { time: now(), startedAt: performance.now() };
+      awaited = question;
+      question.version = await askVersion(kind).catch(() => undefined);
+
+      confirmIfReached();
+      return awaited === undefined;
+    },
+  };
+}
+
+/** Kubernetes' own servers count versions up. Those of another server are opaque, so only an equal one is reached. */
+function hasReached(delivered: string, wanted: string): boolean {
+  const areNumbers = /^\d+$/.test(delivered) && /^\d+$/.test(wanted);
+  return areNumbers ? BigInt(delivered) >= BigInt(wanted) : wanted !== '' && delivered === wanted;
+}
