@@ -63,12 +63,12 @@ export async function startProvider(folder, onEnd) {
 }
 
 export async function startApiServer(flags, onEnd) {
-  const { auditedIn, ...audit } = await createAuditLog(onEnd);
+  const { auditOf, ...audit } = await createAuditLog(onEnd);
   const server = await startCluster(inject('programs'), { ...flags, ...audit.flags });
   const api = connect({ url: server.url, token: 'admin' });
   onEnd(server.stop);
   onEnd(api.close);
 
   await server.kubectl(['create', '-f', '-'], listOf(FIRST_OBJECTS));
-  return { ...server, api: { ...api, auditedIn } };
+  return { ...server, api: { ...api, auditOf } };
 }

@@ -18,7 +18,10 @@ const POLICY = {
   ],
 };
 
-/** `auditedIn` resolves to `<policy>: <message>` for each failure of the request with an audit id. */
+/**
+ * `auditOf` resolves to what the log says of the request with an audit id. `audited` has `<policy>: <message>` for each
+ * failure, and `failedOpen` has `mutating` or `validating` for each call that the API server has ignored for an error.
+ */
 export async function createAuditLog(onEnd) {
   const folder = await mkdtemp(join(tmpdir(), 'postern-audit-'));
   const [policy, log] = ['policy.json', 'audit.log'].map((name) => join(folder, name));
@@ -29,7 +32,7 @@ export async function createAuditLog(onEnd) {
   const annotationsById = new Map();
   let unfinishedLine = '';
 
-  function failuresIn(id) {
+  function entryOf(id) {
     // A read of a descriptor goes on where the last one ended.
     const lines = (unfinishedLine + readFileSync(file, 'utf8')).split('\n');
     unfinishedLine = lines.pop();
@@ -38,11 +41,18 @@ export async function createAuditLog(onEnd) {
     if (!annotationsById.has(id)) throw new Error(`the audit log lacks ${id}`);
 
     // The API server puts the name of a webhook before its keys.
-    const annotations = Object.entries(annotationsById.get(id)).filter(([key]) => key.endsWith('validation_failure'));
-    const failures = annotations.flatMap(([, value]) => JSON.parse(value));
-    return [...new Set(failures.map(({ policy, message }) => `${policy}: ${message}`))];
+    const annotations = Object.entries(annotationsById.get(id));
+    const failures = annotations.flatMap(([key, value]) =>
+      key.endsWith('validation_failure') ? JSON.parse(value) : [],
+    );
+    return {
+      audited: [...new Set(failures.map(({ policy, message }) => `${policy}: ${message}`))],
+      failedOpen: annotations.flatMap(
+        ([key]) => /^failed-open\.(\w+)\./.exec(key)?.[1].replace('mutation', 'mutating') ?? [],
+      ),
+    };
   }
 
   const flags = { 'audit-policy-file': policy, 'audit-log-path': log, 'audit-log-maxsize': '2000' };
-  return { flags, auditedIn: (id) => soon(async () => failuresIn(id)) };
+  return { flags, auditOf: (id) => soon(async () => entryOf(id)) };
 }

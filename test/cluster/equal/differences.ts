@@ -30,8 +30,13 @@ const LEAST_WAIT_MS = 1_000;
 const REMARK = /^postern: /;
 const EXCEPTED = /allowed by exception/;
 
-/** A watch can be so far behind when it ends, on a busy machine. A snapshot that is dated later must have a change. */
-const WATCH_LAG_MS = 10_000;
+/** The remarks that the facts can be late, because of the store or of the sender's watch. */
+const LATE_READ = /facts may be out of date.* could not read a newer snapshot from the store/;
+const LAGGING_SOURCE = /may be out of date.* has not caught up with the API server/;
+const OUT_OF_TIME = /the deadline of the request passed/;
+
+/** A confirmation is one of the API server's watch cache, which can be so far behind. A later snapshot must have a change. */
+const CACHE_LAG_MS = WINDOW_MS;
 /** `FACTS_MAX_AGE_SECONDS`. */
 const MAX_AGE_MS = 300_000;
 
@@ -80,43 +85,51 @@ export async function differenceOf(native, joined, fault, cluster) {
 
   const excuse = await excuseFor({ native, joined, fault, remarks }, cluster);
   const hasRow = BOUNDS.has(excuse?.row) || excuse?.row === UNCONFIRMED;
-  return { native, joined, ...(hasRow ? excuse : { snapshots: await cluster.snapshotsOf(joined) }) };
+  if (!hasRow) return { native, joined, snapshots: await cluster.snapshotsOf(joined) };
+
+  // A burst beyond Lambda's quota holds up the sender too, and does so in each replay.
+  return { native, joined, ...excuse, ...(cluster.wasThrottled(joined) && { isLoad: false }) };
 }
 
 async function isAdmittedByOldSource(joined, fault, cluster) {
-  if (!joined.stored || !OLD_SOURCES[fault] || cluster.wasThrottled(joined) || isLate(joined)) return false;
+  if (!joined.stored || !OLD_SOURCES[fault] || joined.failedOpen.length > 0) return false;
 
   const snapshots = await cluster.snapshotsOf(joined);
-  const isOld = ({ time, failing }) =>
-    joined.sentAt - time > MAX_AGE_MS || (/Limit params/.test(failing) && cluster.readsFact('custom', joined.request));
+  const isOld = (snapshot) =>
+    isExpired(snapshot, joined) ||
+    (/Limit params/.test(snapshot.failing) && cluster.readsFact('custom', joined.request));
   return snapshots.length > 0 && snapshots.every(isOld);
+}
+
+function isExpired({ time }, { sentAt }) {
+  return sentAt - time > MAX_AGE_MS;
 }
 
 export function isLate({ tookMs }) {
   return tookMs >= boundMs('late answer') - MARGIN_MS;
 }
 
-/** The result is right for an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
+/** A denial is right for an old snapshot, but the store had a newer one. That is no row, and must be rare and pass. */
 export const UNCONFIRMED = 'unconfirmed';
 
 async function excuseFor(difference, cluster) {
-  const { native, joined, fault, remarks } = difference;
-  if (cluster.wasThrottled(joined)) return { row: 'throttled call' };
-  if (isLate(joined)) return { row: 'late answer', isLoad: true };
+  const { native, joined, fault } = difference;
+  if (cluster.wasThrottled(joined) && isByFailedCall(difference)) return { row: 'throttled call' };
+  if (isLate(joined) && isByFailedCall(difference)) return { row: 'late answer', isLoad: true };
+
+  // A remark of late facts says why they can be old. It excuses no result by itself.
+  const lateRow = lateRowOf(joined);
+  const remarks = difference.remarks.filter((remark) => !LATE_READ.test(remark) && !LAGGING_SOURCE.test(remark));
 
   const snapshots = await cluster.snapshotsOf(joined);
-  if (isByExpiredSnapshot(difference, snapshots)) return { row: UNCONFIRMED, isLoad: true };
+  const lacking = snapshots.filter(({ facts }) => !facts);
+  if (lacking.length > 0 && (await isForLackOfNamespace({ ...difference, remarks }, snapshots, cluster)))
+    return rowForDelay(difference, lacking, joined.changes[0].at);
 
   const isOfFault = (remark) =>
     OLD_SOURCES[fault]?.test(/last state of the source \\?"(.+?)\\?"/.exec(remark)?.[1] ?? '');
-  if (snapshots.some(({ facts }) => !facts) && isForLackOfNamespace(difference, cluster))
-    return rowForDelay(
-      difference,
-      snapshots.filter(({ facts }) => !facts),
-      joined.changes[0].at,
-    );
   if (!remarks.every(isOfFault)) return undefined;
-  if (haveSameOutcome(native, joined)) return { row: 'old source' };
+  if (haveSameOutcome(native, joined)) return remarks.length > 0 ? { row: 'old source' } : lateRow;
 
   const current = factsAt(joined);
   for (const facts of possibleFacts(difference, snapshots, cluster)) {
@@ -136,25 +149,52 @@ async function excuseFor(difference, cluster) {
 }
 
 /**
- * A frozen instance can still have the hour-old snapshot of an earlier story. If the store then answers too late, that snapshot
- * decides nothing about a new namespace, and the request gets a warning.
+ * Whether a call that failed explains the result. The API server notes each one that it has ignored, and a denial by a
+ * validation is lost only with a validating call.
  */
-function isByExpiredSnapshot({ joined, remarks }, snapshots) {
-  const isExpired = ({ facts, time, replacedAt }) =>
-    !facts && joined.sentAt - time > MAX_AGE_MS && replacedAt < joined.sentAt;
-  const isUndecided = remarks.length > 0 && remarks.every((remark) => /not decided: .* are older than/.test(remark));
+function isByFailedCall({ native, joined, remarks }) {
+  if (joined.denial)
+    return /failed calling webhook|context deadline exceeded/.test(joined.denial) || joined.failedOpen.length > 0;
+  if (remarks.some((remark) => OUT_OF_TIME.test(remark))) return true;
 
-  return isUndecided && joined.tookMs >= LEAST_WAIT_MS && snapshots.some(isExpired);
+  const isByValidation = /ValidatingAdmissionPolicy/.test(native.denial);
+  return isByValidation ? joined.failedOpen.includes('validating') : joined.failedOpen.length > 0;
 }
 
-/** Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. */
-function isForLackOfNamespace({ native, joined, remarks }, { mayBeSkipped }) {
+/** The row for a response that warns of late facts. No story makes the store or a watch slow, so only load can. */
+function lateRowOf({ warnings }) {
+  if (warnings.some((text) => LATE_READ.test(text))) return { row: 'slow store', isLoad: true };
+  return warnings.some((text) => LAGGING_SOURCE.test(text)) ? { row: 'slow sender', isLoad: true } : undefined;
+}
+
+/**
+ * Only a policy that would not deny may be skipped for a namespace that the snapshot lacks. Any may be if that snapshot
+ * has expired, and the store has not given the instance a newer one in time.
+ */
+async function isForLackOfNamespace(difference, snapshots, cluster) {
+  const { native, joined, remarks } = difference;
   if (joined.denial) return /not in the cluster's facts yet/.test(joined.denial);
   // A binding that only warns or audits is skipped without a remark.
   if (remarks.length === 0) return haveSameOutcome({ ...native, ...commonNotices(native, joined) }, joined);
 
+  const isStranded =
+    lateRowOf(joined)?.row === 'slow store' &&
+    joined.tookMs >= LEAST_WAIT_MS &&
+    snapshots.some((snapshot) => !snapshot.facts && isExpired(snapshot, joined));
+  const mayBeSkipped = (name) => isStranded || cluster.mayBeSkipped(name);
+
   const skipped = remarks.flatMap((remark) => [...remark.matchAll(/policy '(.+?)'/g)].map(([, name]) => name));
-  return skipped.length > 0 && skipped.every(mayBeSkipped);
+  if (skipped.length === 0 || !skipped.every(mayBeSkipped)) return false;
+  if (!native.denial) return true;
+
+  // The policy that denies natively must be one of the skipped, or admit by the facts that the function had.
+  const denying = denyingPolicy(native);
+  const hasUnnamed = remarks.some((remark) => /more were not decided/.test(remark));
+  if (skipped.includes(denying) || (hasUnnamed && mayBeSkipped(denying))) return true;
+
+  for (const facts of possibleFacts(difference, snapshots, cluster))
+    if ((await cluster.nativeUnder({ ...facts, only: denying }, joined.request)).stored) return true;
+  return false;
 }
 
 function commonNotices(native, joined) {
@@ -164,17 +204,23 @@ function commonNotices(native, joined) {
 
 /**
  * The function decided by `snapshots` that lack a change of the time `changedAt`. That is the sender's delay only if they
- * are from before the change, and the store had no newer one.
+ * are from before the change, and the store had no newer one. If it had, an admission needs the warning that says so.
  */
-function rowForDelay({ native, joined, fault }, snapshots, changedAt) {
-  if (fault === 'the sender is away for an hour') return { row: 'old source' };
-  if (snapshots.some(({ time }) => time > changedAt + WATCH_LAG_MS)) return undefined;
+function rowForDelay({ native, joined, fault, remarks }, snapshots, changedAt) {
+  const isOldSource = snapshots.length > 0 && snapshots.every((snapshot) => isExpired(snapshot, joined));
+  if (fault === 'the sender is away for an hour' && isOldSource)
+    return joined.denial || remarks.length > 0 ? { row: 'old source' } : undefined;
+
+  // A source that lags has an earlier time than its snapshot.
+  const lateRow = lateRowOf(joined);
+  if (lateRow?.row !== 'slow sender' && snapshots.some(({ time }) => time > changedAt + CACHE_LAG_MS)) return undefined;
 
   const hasWaited = joined.denial === undefined || native.denial !== undefined || joined.tookMs >= LEAST_WAIT_MS;
   const dueBy = joined.denial ? joined.sentAt : joined.sentAt - RECHECK_MS;
   const wasNewest = snapshots.length > 0 && snapshots.every(({ replacedAt }) => replacedAt > dueBy);
-  if (!wasNewest || !hasWaited) return { row: UNCONFIRMED, isLoad: true };
-  return { row: 'slow sender', isLoad: !STOPS_SENDER.includes(fault) };
+  if (wasNewest && hasWaited) return { row: 'slow sender', isLoad: !STOPS_SENDER.includes(fault) };
+  if (lateRow?.row === 'slow store') return lateRow;
+  return joined.denial ? { row: UNCONFIRMED, isLoad: true } : undefined;
 }
 
 /** The API server itself evaluates selectors, and on a managed cluster rights. It follows them by an informer. */

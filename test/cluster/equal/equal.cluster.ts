@@ -95,6 +95,7 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
     expect(shareOf(excused)).toBeLessThan(2 * RUN.mostExcused);
 
     for (const [name, plant] of Object.entries(PLANTED)) expect(await shareCaught(plant), name).toBeGreaterThan(0.7);
+    expect(await shareCaught(PLANTED['admits a violator'])).toBe(1);
   },
   LONGEST_RUN_MS,
 );

@@ -130,5 +130,5 @@ export async function play(api, story, namespace, { settleMs, pauseMs = 0, fault
   }
 
   await endFault();
-  return Promise.all(results.map(async (result) => ({ ...result, audited: await api.auditedIn(auditIdOf(result)) })));
+  return Promise.all(results.map(async (result) => ({ ...result, ...(await api.auditOf(auditIdOf(result))) })));
 }
