@@ -1,21 +1,27 @@
 /** The real senders, commands and instances. Each of their calls waits until the simulation picks it. */
 import { ClusterError } from '#cluster-client';
 import { sendFactsOnce } from '#fleet/operations/facts/send.ts';
-import { signedStore } from '#runtime/bundle';
+import { abortable, StoreError, signedStore } from '#runtime/bundle';
 import { functionStore } from '#runtime/store/function.ts';
 import { snapshotSender } from '#sender';
 import { cachedStore } from '#sender/cached-store.ts';
-import { directReader } from '#snapshots';
+import { directReader, startMirrors } from '#snapshots';
 import { requestOf } from '../../support/fixtures/manifests.ts';
 import { REQUESTS } from './cluster.ts';
+import { namespaceApi, namespaceHistory } from './namespace-api.ts';
 
 /** A watch is confirmed so often. */
 const WATCH_MS = 10_000;
+/** The clock that all share can be so far ahead. */
+export const CLOCK_ERROR_MS = 3_600_000;
 
 export async function actorsOf(cluster, scheduler) {
   const { world, prod } = cluster;
   const { publicKeys: trusted, url } = world.project;
   const { signer } = await cluster.senderFleet();
+  const history = namespaceHistory(prod);
+  /** Each read by an instance takes `delayMs`. With `isScheduled`, that of a snapshot then waits for its turn too. */
+  const slowness = { delayMs: 0, isScheduled: true };
   let count = 0;
   const newActor = (kind) => ({ id: `${kind} ${++count}` });
 
@@ -29,9 +35,23 @@ export async function actorsOf(cluster, scheduler) {
     return Object.fromEntries(Object.keys(world.bucket).map((method) => [method, scheduled(method)]));
   }
 
+  function slowBucketFor(actor) {
+    const scheduled = bucketFor(actor);
+    const read = async (key, options) => {
+      if (slowness.delayMs > 0) await new Promise((resolve) => setTimeout(resolve, slowness.delayMs));
+      return (slowness.isScheduled ? scheduled : world.bucket).get(key, options);
+    };
+
+    const get = (key, options) =>
+      abortable(read(key, options), options?.signal).catch((error) => {
+        throw error instanceof StoreError ? error : new StoreError('unavailable', 'no answer in time');
+      });
+    return { ...scheduled, get };
+  }
+
   const startApp = (bucket) => world.startFunction({ store: signedStore(bucket, { trusted }) });
 
-  /** `network` is that to its API server: `up`, `down`, or `stalled` while it has not noticed. */
+  /** `network` is that to its API server: `up`, `down`, `stalled` while it has not noticed, or `backlog`. */
   function startSender(skewMs) {
     const sender = { ...newActor('sender'), network: 'up' };
     const now = () => world.now() + skewMs;
@@ -47,11 +67,19 @@ export async function actorsOf(cluster, scheduler) {
     const store = signedStore(cachedStore(raw, 'prod', now), { trusted, signer });
 
     const send = snapshotSender(world.fleet({ signer, store, now }), 'prod', { mirrors });
-    return Object.assign(sender, { send, receiveEvents: mirrors.receiveEvents });
+    return Object.assign(sender, { send, receiveEvents: mirrors.receiveEvents, stop: mirrors.stop });
   }
 
-  /** Real mirrors need real time. These have their states, and change their tables at any step, also during an upload. */
+  /**
+   * The namespaces have a real mirror. The other lists have a model of its states. All change their tables at any step,
+   * also during an upload.
+   */
   function mirrorsOf(sender, now) {
+    const stop = new AbortController();
+    const { api, deliverEvents } = namespaceApi(cluster, history, sender);
+    const real = startMirrors(api, {}, { signal: stop.signal, now, maxBytes: 2 ** 25 });
+    const isReal = ({ query }) => query.resource === 'namespaces';
+
     const states = new Map();
     const list = async (query) => {
       if (sender.network === 'down') throw new ClusterError('other', 'connection refused');
@@ -77,6 +105,8 @@ export async function actorsOf(cluster, scheduler) {
       states.clear();
       for (const state of known) {
         states.set(state.list.id, state);
+        // The clock was set back.
+        if (state.confirmedAt > now()) state.confirmedAt -= CLOCK_ERROR_MS;
         if (!state.tables || state.confirmedAt < dueAt) await update(state, dueAt);
       }
       return known.map((state) => ({ ...state }));
@@ -85,8 +115,22 @@ export async function actorsOf(cluster, scheduler) {
     return {
       maxBytes: 2 ** 25,
       isWatching: () => true,
-      read: (...args) => scheduler.call(sender, 'read its mirrors', () => read(...args)),
-      receiveEvents: () => Promise.all([...states.values()].map((state) => update(state, now() - WATCH_MS))),
+      stop: () => stop.abort(),
+
+      async read(lists, since) {
+        if (stop.signal.aborted) await scheduler.call(sender, 'is gone');
+        await real.read(lists.filter(isReal), since);
+        real.dropUnused();
+
+        const others = lists.filter((needed) => !isReal(needed));
+        const modelled = await scheduler.call(sender, 'read its mirrors', () => read(others, since));
+        return [...(await real.read(lists.filter(isReal))), ...modelled];
+      },
+
+      async receiveEvents() {
+        await deliverEvents();
+        await Promise.all([...states.values()].map((state) => update(state, now() - WATCH_MS)));
+      },
     };
   }
 
@@ -103,7 +147,7 @@ export async function actorsOf(cluster, scheduler) {
   }
 
   /** `ask` resolves to the response to one of the `REQUESTS`. Without `bucket`, its reads are scheduled. */
-  function startInstance(bucket = bucketFor(newActor('instance'))) {
+  function startInstance(bucket = slowBucketFor(newActor('instance'))) {
     const app = startApp(bucket);
 
     async function ask(name) {
@@ -119,5 +163,5 @@ export async function actorsOf(cluster, scheduler) {
     return { ask, seen: {} };
   }
 
-  return { startSender, startCommand, startInstance };
+  return { startSender, startCommand, startInstance, slowness };
 }

@@ -1,4 +1,4 @@
-/** The six rules of docs/maintainers/architecture.md#facts-never-go-back. Each function throws for a rule that is broken. */
+/** The rules of docs/maintainers/architecture.md#facts-never-go-back. Each function throws for a rule that is broken. */
 import { gunzipSync } from 'node:zlib';
 import { digestOf, factsBaseKey, factsKey } from '#runtime/bundle';
 import { selectWithChanges, snapshotWithChanges } from '#runtime/facts';
@@ -7,6 +7,9 @@ import { SECRET_VALUE, SOURCES } from './cluster.ts';
 
 const ABSENT = 'absent';
 const BY_OLD_SOURCE = /decided by the last state/;
+const WARNS_OF_AGE = /decided by the last state|may be out of date/;
+/** A snapshot that has been in the store for so long counts, or the answer warns. */
+const BOUND_MS = 2_000;
 
 function demand(holds, rule, text) {
   if (!holds) throw new Error(`rule ${rule}: ${text}`);
@@ -16,6 +19,8 @@ export function createJudge(cluster, count) {
   const { bucket, unsealingKey } = cluster.world;
   const judged = new Map();
   let stored = {};
+  /** What the store has had since the last restore, each with its time `at` by the monotonic clock. */
+  let history = [];
   /** The param's version when it was last unread. An instance then has no state of it, so a restored one may follow. */
   let [unreadAt, unreadBeforeRestore] = [0, 0];
 
@@ -40,6 +45,7 @@ export function createJudge(cluster, count) {
   return {
     onRestore() {
       stored = {};
+      history = [];
       unreadBeforeRestore = unreadAt;
     },
 
@@ -61,13 +67,16 @@ export function createJudge(cluster, count) {
         if (versions[source] === undefined) demand(mayBeUnread, 2, `the last state of the ${source} is gone`);
         else demandNewer(stored, source, versions[source], 'the store');
       }
+      history.push({ ...versions, at: performance.now() });
       return versions;
     },
 
     /** Resolves to the version in the answer. Reviews overlap, so only those count that ended before this one began. */
     async review({ ask, seen }, name) {
       const least = name === 'param' && seen.param <= unreadBeforeRestore ? 0 : (seen[name] ?? 0);
-      const { status, patch, warnings = [] } = (await ask(name)) ?? {};
+      const due = history.findLast(({ at }) => at < performance.now() - BOUND_MS);
+      const { allowed, status, patch, warnings = [] } = (await ask(name)) ?? {};
+      if (warnings.some((text) => text.includes('could not read a newer snapshot'))) count('answer after a late read');
       if (warnings.some((text) => BY_OLD_SOURCE.test(text))) count('answer by an old source');
       if (warnings.some((text) => text.includes('its param is not in'))) count('old absence');
 
@@ -76,7 +85,19 @@ export function createJudge(cluster, count) {
 
       const found = /no params found/.test(status?.message) ? ABSENT : patch && JSON.parse(atob(patch))[0].value[name];
       if (found) demandNewer(seen, name, found, 'an instance', least);
+
+      const isSilent = allowed && !warnings.some((text) => WARNS_OF_AGE.test(text) || text.includes('was not decided'));
+      demand(!isSilent || found, 7, `"${name}" passed without its patch, and without a warning`);
+      if (isSilent && history.includes(due))
+        demand(!(Number(found) < Number(due[name])), 7, `version ${found} of the ${name} counted in silence, not ${due[name]}`);
       return found;
+    },
+
+    /** Both instances read the same store at the same speed. */
+    async idleInstance(idle, fresh) {
+      const [byIdle, byNew] = await Promise.all([this.review(idle, 'label'), this.review(fresh, 'label')]);
+      if (byNew) count('comparison with a new instance');
+      demand(!byNew || Number(byIdle) >= Number(byNew), 8, `an idle instance has version ${byIdle}, and a new one ${byNew}`);
     },
 
     async reserve({ ask }) {

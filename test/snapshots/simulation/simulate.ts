@@ -1,11 +1,11 @@
 /** Two senders, `sync` and two instances, interleaved at each call, among faults. The judge looks after each step. */
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { InputError } from '#engine/diagnostics';
 import { StoreError } from '#runtime/bundle';
 import { withReserve } from '#runtime/store/reserve.ts';
 import { createScheduler } from '../../fleet/simulation/scheduler.ts';
 import { random } from '../../support/random.ts';
-import { actorsOf } from './actors.ts';
+import { actorsOf, CLOCK_ERROR_MS } from './actors.ts';
 import { ANSWERED, REQUESTS, RESOURCES, SOURCES, startCluster } from './cluster.ts';
 import { createJudge } from './judge.ts';
 
@@ -26,21 +26,23 @@ export async function simulate({ steps, seed }) {
     };
 
     try {
-      await playEpisode(await startCluster((cleanUp) => cleanUps.push(cleanUp)), random(seed + episode), note);
+      await playEpisode(await startCluster((cleanUp) => cleanUps.push(cleanUp)), random(seed + episode), note, (seed + episode) % 2 === 0);
     } catch (cause) {
       throw new Error(`seed ${seed + episode}: ${cause.message}, after\n${trace.slice(-80).join('\n')}`, { cause });
     } finally {
+      vi.clearAllTimers();
       for (const cleanUp of cleanUps) await cleanUp();
     }
   }
   return counts;
 }
 
-async function playEpisode(cluster, dice, note) {
+/** An instance cannot tell a restored snapshot after its clock was set back, so an episode has one fault or the other. */
+async function playEpisode(cluster, dice, note, hasWrongClock) {
   const { pick, chance, int } = dice;
   const { world } = cluster;
   const scheduler = createScheduler(dice);
-  const { startSender, startCommand, startInstance } = await actorsOf(cluster, scheduler);
+  const { startSender, startCommand, startInstance, slowness } = await actorsOf(cluster, scheduler);
   const judge = createJudge(cluster, note);
 
   const senders = [startSender(0), startSender(pick(SKEWS_MS))];
@@ -49,6 +51,15 @@ async function playEpisode(cluster, dice, note) {
   const errors = [];
   let backup = [];
   let reviews = 0;
+  let isClockAhead = false;
+
+  /** Moves the clock and the timers together. */
+  async function pass(seconds) {
+    for (let left = seconds; left > 0; left -= 2) {
+      world.tick(Math.min(left, 2));
+      await vi.advanceTimersByTimeAsync(1000 * Math.min(left, 2));
+    }
+  }
 
   async function takeTurn(writer) {
     if (writer.isBusy) return;
@@ -73,6 +84,7 @@ async function playEpisode(cluster, dice, note) {
 
   function kill(index) {
     senders[index].outcome = 'killed';
+    senders[index].stop();
     senders[index] = startSender(pick(SKEWS_MS));
     return senders[index].id;
   }
@@ -84,12 +96,34 @@ async function playEpisode(cluster, dice, note) {
 
   async function takeBackup() {
     backup = await objectsBelow(world, 'facts/');
-    world.tick(BEYOND_SKEW_SECONDS);
+    await pass(BEYOND_SKEW_SECONDS);
   }
 
   async function restore() {
     for (const [key, bytes] of backup) await world.bucket.putIfMatch(key, bytes, (await world.bucket.get(key)).etag);
     if (backup.length > 0) judge.onRestore();
+  }
+
+  function setClock(isAhead) {
+    if (isAhead !== isClockAhead) world.tick(((isAhead ? 1 : -1) * CLOCK_ERROR_MS) / 1000);
+    isClockAhead = isAhead;
+  }
+
+  /** An instance has a pause, in which the label changes. Then it and a new one meet a slow store. */
+  async function compareIdleInstance(delayMs) {
+    slowness.delayMs = 0;
+    await settle();
+    const [idle] = instances;
+    await settle(review(idle, 'label'));
+
+    await pass(pick([20, 200]));
+    await change('label');
+    await settle(takeTurn(senders[0]));
+
+    Object.assign(slowness, { delayMs, isScheduled: false });
+    await settle(judge.idleInstance(idle, startInstance()));
+    Object.assign(slowness, { delayMs: 0, isScheduled: true });
+    return `${delayMs} ms`;
   }
 
   /** By name: the weight of each event, and how to cause it. */
@@ -100,7 +134,8 @@ async function playEpisode(cluster, dice, note) {
     sync: [1, () => void takeTurn(startCommand(pick(SKEWS_MS)))],
     kill: [2, () => kill(int(2))],
     partition: [3, () => setNetwork(pick(senders), pick(['down', 'stalled']))],
-    reconnection: [6, () => setNetwork(pick(senders), 'up')],
+    backlog: [4, () => setNetwork(pick(senders), 'backlog')],
+    reconnection: [8, () => setNetwork(pick(senders), 'up')],
     'failing list': [3, () => [...cluster.failing.add(pick(RESOURCES))].join()],
     'lists work': [2, () => cluster.failing.clear()],
     'deleted namespace': [2, cluster.deleteNamespace],
@@ -108,9 +143,13 @@ async function playEpisode(cluster, dice, note) {
     'new policy': [1, cluster.addPolicy],
     'other size': [1, () => cluster.setLarge(chance(0.8))],
     'new instance': [1, () => void instances.splice(1, 1, startInstance())],
-    pause: [2, () => world.tick(pick([15, 60, 400]))],
-    backup: [1, takeBackup],
-    restore: [1, restore],
+    pause: [2, () => pass(pick([15, 60, 400]))],
+    'slow store': [2, () => Object.assign(slowness, { delayMs: pick([0, 0, 0, 1_400, 60_000]) }).delayMs],
+    'idle instance': [1, () => compareIdleInstance(int(4_500))],
+    'clock ahead': [hasWrongClock ? 2 : 0, () => setClock(true)],
+    'corrected clock': [hasWrongClock ? 2 : 0, () => setClock(false)],
+    backup: [hasWrongClock ? 0 : 2, takeBackup],
+    restore: [hasWrongClock ? 0 : 2, restore],
   };
   const weighted = Object.entries(events).flatMap(([name, [weight]]) => Array(weight).fill(name));
 
@@ -122,16 +161,26 @@ async function playEpisode(cluster, dice, note) {
 
   /** Resolves to the next call, once all actors wait. */
   async function endStep() {
+    await pass(0.1);
     const call = await scheduler.next();
     await judge.store();
     if (errors.length > 0) throw errors[0];
-    world.tick(0.1);
     return call;
   }
 
-  async function settle(running) {
-    for (let call = await endStep(); call; call = await endStep()) await finishCall(call, false);
-    return running;
+  /** Goes on without faults until all that has begun has ended. Some of that waits for a timer, and for no call. */
+  async function settle(running = Promise.resolve()) {
+    let isRunning = true;
+    const end = () => {
+      isRunning = false;
+    };
+    running.then(end, end);
+
+    for (;;) {
+      const call = await endStep();
+      if (call) await finishCall(call, false);
+      else if (!isRunning && reviews === 0 && !senders.some(({ isBusy }) => isBusy)) return running;
+    }
   }
 
   cluster.setLarge(true);
@@ -143,20 +192,24 @@ async function playEpisode(cluster, dice, note) {
   }
 
   // Nothing is frozen: once the faults end, one turn of a sender brings each fact to the store and to each instance.
+  slowness.delayMs = 0;
   await settle();
-  world.tick(BEYOND_SKEW_SECONDS);
+  setClock(false);
   cluster.failing.clear();
   cluster.hasRole = true;
   setNetwork(senders[0], 'up');
+  await pass(BEYOND_SKEW_SECONDS);
   for (const source of SOURCES) cluster.change(source);
+  await senders[0].receiveEvents();
   await settle(takeTurn(senders[0]));
 
-  world.tick(2);
+  await pass(2);
   for (const source of SOURCES) expect(Number((await judge.store())[source]), source).toBe(cluster.versions[source]);
   for (const instance of instances)
     for (const source of ANSWERED)
       expect(Number(await settle(judge.review(instance, source))), source).toBe(cluster.versions[source]);
 
+  for (const sender of senders) sender.stop();
   world.tick(3_600);
   await judge.reserve(startInstance(reserve));
 }

@@ -1,5 +1,6 @@
 /** `POSTERN_TEST_STEPS` and `POSTERN_TEST_SEED` make it longer, or another one. */
-import { beforeAll, expect, it, vi } from 'vitest';
+import { syncBuiltinESMExports } from 'node:module';
+import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { controlThreads } from '../../fleet/simulation/scheduler.ts';
 import { simulate } from './simulate.ts';
 
@@ -8,13 +9,31 @@ const seed = Number(process.env.POSTERN_TEST_SEED ?? 1);
 
 beforeAll(controlThreads);
 
+/** In real time, the speed of the machine would change a run. So would the jitter of a backoff. */
+function useVirtualTimers() {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.useRealTimers();
+    syncBuiltinESMExports();
+  });
+
+  vi.spyOn(Math, 'random').mockReturnValue(0.5);
+  vi.spyOn(AbortSignal, 'timeout').mockImplementation((milliseconds) => {
+    const timer = new AbortController();
+    setTimeout(() => timer.abort(new DOMException('timed out', 'TimeoutError')), milliseconds);
+    return timer.signal;
+  });
+}
+
 it('facts never go back, and a Secret never leaves unsealed', { timeout: 300_000 + 30 * steps }, async () => {
-  // Deadlines run in real time, which would let the speed of the machine change a run.
-  vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => new AbortController().signal);
+  useVirtualTimers();
 
   const counts = await simulate({ steps, seed });
 
   console.log(JSON.stringify(counts));
-  for (const what of ['base', 'restore', 'new policy', 'lost call or answer', 'answer by an old source', 'old absence'])
+  const faults = ['restore', 'new policy', 'lost call or answer', 'backlog', 'corrected clock'];
+  const results = ['base', 'answer by an old source', 'old absence', 'answer after a late read', 'comparison with a new instance'];
+  for (const what of [...faults, ...results])
     expect(counts[what], what).toBeGreaterThan(0);
 });

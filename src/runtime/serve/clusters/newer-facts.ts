@@ -15,6 +15,10 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
   if (read === held || time === undefined) return read;
   if (held?.time === undefined || held.isFromReserve) return { ...read, readAt: now };
 
+  const sinceRead = ({ seenInStoreAt = now }: FactsState): number => timeSince(seenInStoreAt, now);
+  const isOvertaken = id !== held.id && sinceRead(read) > sinceRead(held);
+  if (isOvertaken) return held;
+
   // The clock was set back since the held facts came, so their time cannot be compared with that of a later snapshot.
   const { readAt = now } = held;
   if (held.hasWrongTime || readAt > now + TOLERANCE_MS) {
@@ -28,10 +32,7 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
   // A writer whose clock is ahead must not lock the next one out.
   const heldTime = Math.min(held.time, readAt);
   if (time < heldTime) {
-    const isOvertaken = timeSince(read.seenInStoreAt ?? now, now) > timeSince(held.seenInStoreAt ?? now, now);
-    return isOvertaken
-      ? held
-      : { ...held, ...(maxAgeSeconds !== undefined && { maxAgeSeconds }), refused: { etag, time } };
+    return { ...held, ...(maxAgeSeconds !== undefined && { maxAgeSeconds }), refused: { etag, time } };
   }
 
   const kept = [...(read.behind ?? [])].flatMap(([name, confirmedAt]) => {
