@@ -38,7 +38,9 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
         send,
       });
 
-      lastSendMs = timeSince(started, fleet.now());
+      // If the clock was set back meanwhile, the time is unknown. JSON has no `Infinity`, so readers would refuse the note.
+      const tookMs = timeSince(started, fleet.now());
+      lastSendMs = Number.isFinite(tookMs) ? tookMs : undefined;
       failingSince = sent.failures.length > 0 ? (failingSince ?? started) : undefined;
       return sent;
     } catch (error) {
