@@ -4,6 +4,7 @@ import { ClusterError } from '#cluster-client';
 import { sendFacts } from '#fleet/operations';
 import { factsBaseKey, factsKey, StoreError } from '#runtime/bundle';
 import { createProber } from '#sender';
+import { sendProbe } from '#sender/send-probe.ts';
 import { createWorld } from '../fleet/operations/world.ts';
 import { exception, mutation, namespace, object, policy, withParam } from '../support/fixtures/manifests.ts';
 import {
@@ -174,6 +175,31 @@ describe('after a restore, while the namespaces cannot be listed,', () => {
     await (await cluster.startSender())();
     expect(await verdictsIn(cluster, 'shop')).toMatchObject({ label: 'denied', param: 'denied' });
   });
+});
+
+it('`status` names an instance that refuses the snapshots of a clock that is behind, and its fix works', async () => {
+  const cluster = await joinedCluster(tenant('shop'));
+  const { world } = cluster;
+  const factsProblem = async () => {
+    await sendProbe(await cluster.senderFleet(), 'prod');
+    return (await cluster.status()).reason ?? '';
+  };
+  await verdictsIn(cluster, 'shop');
+
+  cluster.prod.put(namespace('shop', { frozen: 'yes' }));
+  await sendFacts(world.fleet({ now: () => world.now() - 3_600_000 }), 'prod');
+  world.tick(2);
+  expect(await verdictsIn(cluster, 'shop')).toMatchObject({ label: 'warned' });
+  expect(await factsProblem()).toMatch(/refuses the store's snapshot.*clock is behind.*postern facts push prod/);
+
+  await sendFacts(world.fleet({ now: () => world.now() + 3_600_000 }), 'prod');
+  world.tick(2);
+  expect(await factsProblem()).toMatch(/in the future.*postern facts push prod/);
+
+  await sendFacts(world.fleet(), 'prod');
+  world.tick(2);
+  expect(await verdictsIn(cluster, 'shop')).toMatchObject({ label: 'denied' });
+  expect(await factsProblem()).not.toContain('clock');
 });
 
 it.each([120_000, 86_400_000])('a command whose clock is %d ms ahead does not freeze the facts', async (aheadMs) => {

@@ -89,7 +89,11 @@ export function createJudge(cluster, count) {
       const isSilent = allowed && !warnings.some((text) => WARNS_OF_AGE.test(text) || text.includes('was not decided'));
       demand(!isSilent || found, 7, `"${name}" passed without its patch, and without a warning`);
       if (isSilent && history.includes(due))
-        demand(!(Number(found) < Number(due[name])), 7, `version ${found} of the ${name} counted in silence, not ${due[name]}`);
+        demand(
+          !(Number(found) < Number(due[name])),
+          7,
+          `version ${found} of the ${name} counted in silence, not ${due[name]}`,
+        );
       return found;
     },
 
@@ -97,7 +101,11 @@ export function createJudge(cluster, count) {
     async idleInstance(idle, fresh) {
       const [byIdle, byNew] = await Promise.all([this.review(idle, 'label'), this.review(fresh, 'label')]);
       if (byNew) count('comparison with a new instance');
-      demand(!byNew || Number(byIdle) >= Number(byNew), 8, `an idle instance has version ${byIdle}, and a new one ${byNew}`);
+      demand(
+        !byNew || Number(byIdle) >= Number(byNew),
+        8,
+        `an idle instance has version ${byIdle}, and a new one ${byNew}`,
+      );
     },
 
     async reserve({ ask }) {

@@ -67,7 +67,12 @@ export function namespaceApi(cluster, history, sender) {
     if (searchParams.has('watch')) return openWatch(searchParams, options);
 
     const { events, listed } = await history();
-    return reply({ apiVersion: 'v1', kind: 'NamespaceList', metadata: { resourceVersion: String(events.length) }, items: listed });
+    return reply({
+      apiVersion: 'v1',
+      kind: 'NamespaceList',
+      metadata: { resourceVersion: String(events.length) },
+      items: listed,
+    });
   }
 
   return { api, deliverEvents };

@@ -26,7 +26,12 @@ export async function simulate({ steps, seed }) {
     };
 
     try {
-      await playEpisode(await startCluster((cleanUp) => cleanUps.push(cleanUp)), random(seed + episode), note, (seed + episode) % 2 === 0);
+      await playEpisode(
+        await startCluster((cleanUp) => cleanUps.push(cleanUp)),
+        random(seed + episode),
+        note,
+        (seed + episode) % 2 === 0,
+      );
     } catch (cause) {
       throw new Error(`seed ${seed + episode}: ${cause.message}, after\n${trace.slice(-80).join('\n')}`, { cause });
     } finally {

@@ -1,5 +1,6 @@
 /** `POSTERN_TEST_STEPS` and `POSTERN_TEST_SEED` make it longer, or another one. */
 import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { controlThreads } from '../../fleet/simulation/scheduler.ts';
 import { simulate } from './simulate.ts';
@@ -12,8 +13,12 @@ beforeAll(controlThreads);
 /** In real time, the speed of the machine would change a run. So would the jitter of a backoff. */
 function useVirtualTimers() {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const sleep = vi.spyOn(timers, 'setTimeout').mockImplementation((milliseconds) => {
+    return new Promise((resolve) => setTimeout(resolve, milliseconds));
+  });
   syncBuiltinESMExports();
   onTestFinished(() => {
+    sleep.mockRestore();
     vi.useRealTimers();
     syncBuiltinESMExports();
   });
@@ -33,7 +38,12 @@ it('facts never go back, and a Secret never leaves unsealed', { timeout: 300_000
 
   console.log(JSON.stringify(counts));
   const faults = ['restore', 'new policy', 'lost call or answer', 'backlog', 'corrected clock'];
-  const results = ['base', 'answer by an old source', 'old absence', 'answer after a late read', 'comparison with a new instance'];
-  for (const what of [...faults, ...results])
-    expect(counts[what], what).toBeGreaterThan(0);
+  const results = [
+    'base',
+    'answer by an old source',
+    'old absence',
+    'answer after a late read',
+    'comparison with a new instance',
+  ];
+  for (const what of [...faults, ...results]) expect(counts[what], what).toBeGreaterThan(0);
 });
