@@ -1,6 +1,6 @@
 /** The snapshot that the store has for a cluster. */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
-import { type JsonObject, stringifyJson } from '#engine/values';
+import { type Json, type JsonObject, parseJson, stringifyJson } from '#engine/values';
 import {
   BundleError,
   type BundleStore,
@@ -79,12 +79,12 @@ export async function readStored(store: BundleStore, name: string, cluster: Clus
   const got = await store.get(factsKey(name), options);
   if (got.kind !== 'object') return undefined;
 
-  const stored = await decodeSnapshot(got.bytes, '', unpackAtOnce);
+  const stored = await decodeSnapshot(got.bytes, '', parseWithZlib);
   if (!('base' in stored)) return stored;
 
   const found = await store.get(factsBaseKey(name, stored.base.slot), options);
   const isNamed = found.kind === 'object' && (await digestOf(found.bytes)) === stored.base.digest;
-  const base = isNamed ? await decodeSnapshot(found.bytes, '', unpackAtOnce) : undefined;
+  const base = isNamed ? await decodeSnapshot(found.bytes, '', parseWithZlib) : undefined;
   if (!base || 'base' in base) throw new BundleError('missing', 'the store lacks the base of its snapshot');
   return snapshotWithChanges(base, stored);
 }
@@ -93,10 +93,12 @@ export async function readStored(store: BundleStore, name: string, cluster: Clus
  * Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for
  * its error.
  */
-async function unpackAtOnce(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
+async function parseWithZlib(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<Json> {
+  let text: string;
   try {
-    return new TextDecoder().decode(gunzipSync(bytes, { maxOutputLength: maxBytes }));
+    text = new TextDecoder().decode(gunzipSync(bytes, { maxOutputLength: maxBytes }));
   } catch {
-    return gunzipText(bytes, maxBytes);
+    text = await gunzipText(bytes, maxBytes);
   }
+  return parseJson(text);
 }

@@ -10,7 +10,10 @@ import { putCluster, putFacts, review, TOKEN, testApp } from '../support/fixture
 it('the least recently used objects lose their decoded form, and then their bytes', async () => {
   const bytes = gzip(new Uint8Array(100));
   const cache = createObjectCache({ compressed: 4 * bytes.length, decoded: 300, decoding: 1_000 }, Date.now);
-  const section = cache.section({ decode: async (_, id) => ({ value: id, heapBytes: () => 100 }), isEvictable: true });
+  const section = cache.section({
+    decode: async (_, { id }) => ({ value: id, heapBytes: () => 100 }),
+    isEvictable: true,
+  });
   for (const id of 'abcde') {
     await section.add(id, bytes);
     section.peek('a');

@@ -41,12 +41,22 @@ function concat(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
 
 /** `gunzip` for UTF-8, without a buffer of the whole: V8 frees large buffers late. */
 export async function gunzipText(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<string> {
-  const decoder = new TextDecoder();
   let text = '';
-  await inflate(bytes, maxBytes, (chunk) => {
-    text += decoder.decode(chunk, { stream: true });
+  await gunzipTextInChunks(bytes, maxBytes, (chunk) => {
+    text += chunk;
   });
-  return text + decoder.decode();
+  return text;
+}
+
+/** `gunzipText` for a caller that never needs the whole text. */
+export async function gunzipTextInChunks(
+  bytes: Uint8Array<ArrayBuffer>,
+  maxBytes: number,
+  onText: (chunk: string) => void,
+): Promise<void> {
+  const decoder = new TextDecoder();
+  await inflate(bytes, maxBytes, (chunk) => onText(decoder.decode(chunk, { stream: true })));
+  onText(decoder.decode());
 }
 
 function transformed(

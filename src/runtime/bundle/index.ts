@@ -43,7 +43,7 @@ export { fromBase64, fromPem, toPem } from './encoding.ts';
 export { BundleError, type BundleErrorCode, StoreError, type StoreErrorCode } from './errors.ts';
 export { isName, MINOR_VERSION, NAME } from './fields.ts';
 export { hasGeneratedName, renamed, withoutGeneratedName } from './generated-records.ts';
-export { gunzip, gunzipText, gzip, unpackedSize } from './gzip.ts';
+export { gunzip, gunzipText, gunzipTextInChunks, gzip, unpackedSize } from './gzip.ts';
 export { HEAD_SETTLE_MS, withHead } from './head.ts';
 export {
   auditKey,

@@ -1,31 +1,152 @@
 /**
  * A snapshot in about a tenth of its memory, for a function whose snapshots do not all fit. It gives reviews the same
  * answers. A review reads one namespace, so the objects are kept in compressed shards by namespace.
+ *
+ * `packTables` returns plain data, and `openTables` makes a snapshot of that without ever seeing the whole one. So no
+ * closure can keep the whole snapshot in memory.
  */
-import { groupBy, type Json, type JsonObject, order, parseJson, stringAt, stringifyJson } from '#engine/values';
-import { NAMESPACES_SECTION, type NameMap, nameMap, objectKey, objectsSection, paramsSection } from './sections.ts';
-import { type ShardEntry, type Shards, shardsOf } from './shards.ts';
+import { groupBy, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
+import { NAMESPACES_SECTION, type NameMap, nameMap, objectsSection, paramsSection } from './sections.ts';
+import { SENDER_NOTE_KEY } from './sender-note.ts';
+import { shardedLists } from './sharded-lists.ts';
+import { jsonLength, type PackedShards, packShards, readShards, type ShardEntry, type Shards } from './shards.ts';
 import type { Snapshot } from './snapshot.ts';
 
 type Objects = readonly JsonObject[];
 
-export interface CompactSnapshot {
-  /** Only for reviews: it lacks `rbac.lists`, which writers read. */
-  readonly snapshot: Snapshot;
-  readonly packedBytes: number;
-  /** Characters of JSON of what is decoded. That grows with the first look-up across namespaces. */
-  unpackedLength(): number;
-  /** The compact form of another snapshot with the same `tablesText`. It shares the shards. */
-  renewed(whole: Snapshot): Snapshot;
-}
-
 /** The large parts of a snapshot. */
 type Tables = Pick<Snapshot, 'namespaces' | 'created' | 'rbac' | 'params' | 'objects'>;
 
-/** Equal for two snapshots that differ only in small fields, such as their time. */
-export function tablesText({ namespaces, created, rbac, params, objects, scope }: Snapshot): string {
-  const maps = [namespaces, created, rbac?.lists, params].map((map) => (map ? [...map] : null));
-  return stringifyJson([maps, objects ?? null, rbac?.otherAuthorizers === true, scope !== undefined]);
+export interface PackedTables {
+  readonly shards: PackedShards;
+  /** The characters of JSON of each list that is in the shards, by its section. */
+  readonly lengths: ReadonlyMap<string, number>;
+  /** The other lists, and an empty one for each of those. */
+  readonly kept: Pick<Snapshot, 'params' | 'objects'>;
+  readonly keptLength: number;
+  readonly hasNamespaces: boolean;
+  readonly hasCreated: boolean;
+  /** Without its roles and bindings. */
+  readonly rbac: Omit<NonNullable<Snapshot['rbac']>, 'lists' | 'roles' | 'bindings'> | undefined;
+}
+
+export interface CompactTables {
+  readonly packedBytes: number;
+  /** Characters of JSON of what is decoded. That grows when a look-up needs a whole list. */
+  unpackedLength(): number;
+  /** The heap of the indexes for look-ups across namespaces. */
+  indexBytes(): number;
+  /**
+   * The compact form of a snapshot with the same `tableTexts`. All of them share the shards. It is only for reviews: it
+   * lacks `rbac.lists`, which writers read.
+   */
+  snapshotOf(whole: Snapshot): Snapshot;
+}
+
+/** So many items make one text of `tableTexts`. */
+const ITEMS_PER_TEXT = 500;
+
+/** The tables as JSON, in pieces. They are equal for two snapshots that differ only in their time and their sender's note. */
+export function* tableTexts({ namespaces, created, rbac, params, objects, scope }: Snapshot): Generator<string> {
+  const flags = [namespaces, created, rbac, objects, scope, rbac?.otherAuthorizers].map(Boolean);
+  const lists: readonly (readonly [string, readonly unknown[]])[] = [
+    ['flags', flags],
+    [NAMESPACES_SECTION, [...(namespaces?.values() ?? [])]],
+    ['created', [...(created ?? [])]],
+    ...(rbac?.lists ?? []),
+    ...withoutNote(params),
+    ...(objects ?? []).map((list, index) => [objectsSection(index), list] as const),
+  ];
+
+  for (const [name, list] of lists) {
+    yield stringifyJson([name, list.length]);
+    for (let start = 0; start < list.length; start += ITEMS_PER_TEXT)
+      yield stringifyJson(list.slice(start, start + ITEMS_PER_TEXT));
+  }
+}
+
+/** The note changes with each heartbeat. Reviews read it as `sender`. */
+function withoutNote(params: Snapshot['params']): readonly (readonly [string, Objects])[] {
+  return [...params].filter(([type]) => type !== SENDER_NOTE_KEY);
+}
+
+/**
+ * `length` is that of the snapshot's JSON. What stays decoded is not copied, so `whole` should come from
+ * `createPieceParser`: a string from `parseJson` can keep the text of its whole document in memory.
+ */
+export function packTables(whole: Snapshot, length: number): PackedTables {
+  const { namespaces, created, rbac, params, objects } = whole;
+  const entries: ShardEntry[] = [];
+  const sharded: string[] = [];
+  let keptLength = 0;
+
+  const addAll = (section: string, values: Iterable<readonly [string, Json]> = []): void => {
+    for (const [group, value] of values) entries.push([section, group, value]);
+  };
+
+  /** What stays of a list. Objects without a namespace stay, and so do those of a file, which has no scope. */
+  const shardList = (section: string, list: Objects): Objects => {
+    const groups = groupBy(list, namespaceOf);
+    if (!whole.scope || groups.has('')) {
+      keptLength += jsonLength(list);
+      return list;
+    }
+
+    addAll(section, groups);
+    sharded.push(section);
+    return [];
+  };
+
+  // JSON has no `NaN`, which is the time of a namespace that is left out.
+  const creationTimes = Array.from(created ?? [], ([name, time]) => [name, time || 0] as const);
+  const allBindings = ['clusterrolebindings', 'rolebindings'].flatMap((name) => rbac?.lists.get(name) ?? []);
+  addAll(NAMESPACES_SECTION, namespaces);
+  addAll('created', creationTimes);
+  addAll('roles', rbac?.roles);
+  addAll('bindings', groupBy(allBindings, namespaceOf));
+
+  const kept = {
+    params: new Map(withoutNote(params).map(([type, list]) => [type, shardList(paramsSection(type), list)])),
+    ...(objects && { objects: objects.map((list, index) => shardList(objectsSection(index), list)) }),
+  };
+
+  const shards = packShards(entries, length);
+  return {
+    shards,
+    lengths: new Map(sharded.map((section) => [section, shards.lengths.get(section) ?? 0])),
+    kept,
+    keptLength,
+    hasNamespaces: namespaces !== undefined,
+    hasCreated: created !== undefined,
+    rbac: rbac && withoutRoles(rbac),
+  };
+}
+
+function withoutRoles({ lists, roles, bindings, ...rest }: NonNullable<Snapshot['rbac']>): PackedTables['rbac'] {
+  return rest;
+}
+
+/** `onGrowth` is called when more is kept decoded, with the characters of JSON that are about to be unpacked. */
+export function openTables(packed: PackedTables, onGrowth: (length: number) => void = () => undefined): CompactTables {
+  const { kept, keptLength, hasNamespaces, hasCreated, rbac } = packed;
+  const shards = readShards(packed.shards);
+  const { shardedList, unpackedLength, indexBytes } = shardedLists(shards, packed.lengths, onGrowth);
+
+  const roles = mapOf<JsonObject>(shards, 'roles');
+  const bindings = mapOf<Objects>(shards, 'bindings');
+  const tables: Tables = {
+    ...kept,
+    ...(hasNamespaces && { namespaces: mapOf<JsonObject>(shards, NAMESPACES_SECTION) }),
+    ...(hasCreated && { created: mapOf<number>(shards, 'created') }),
+    ...(rbac && { rbac: { ...rbac, lists: new Map(), roles, bindings } }),
+  };
+
+  return {
+    packedBytes: shards.packedBytes,
+    unpackedLength: () => keptLength + packed.shards.largeLength + unpackedLength(),
+    indexBytes,
+    snapshotOf: (whole) => ({ ...withoutTables(whole), ...tables, shardedList }),
+  };
 }
 
 /** A copy, because a string can keep the text of its whole document alive. */
@@ -38,99 +159,6 @@ function withoutTables({
   ...small
 }: Snapshot): Omit<Snapshot, keyof Tables> {
   return structuredClone(small);
-}
-
-/** `length` is that of the snapshot's JSON. */
-export function compactSnapshot(whole: Snapshot, length: number): CompactSnapshot {
-  const { namespaces, created, rbac, params, objects } = whole;
-  const entries: ShardEntry[] = [];
-  const sharded = new Set<string>();
-  let keptLength = 0;
-
-  const addAll = (section: string, values: Iterable<readonly [string, Json]> = []): void => {
-    for (const [group, value] of values) entries.push([section, group, value]);
-  };
-
-  /** What stays of a list. Objects without a namespace stay, and so do those of a file, which has no scope. */
-  const shardList = (section: string, list: Objects): Objects => {
-    const groups = groupBy(list, namespaceOf);
-    if (whole.scope && !groups.has('')) {
-      addAll(section, groups);
-      sharded.add(section);
-      return [];
-    }
-
-    const text = stringifyJson(list);
-    keptLength += text.length;
-    return parseJson(text) as Objects;
-  };
-
-  addAll(NAMESPACES_SECTION, namespaces);
-  // JSON has no `NaN`, which is the time of a namespace that is left out.
-  addAll(
-    'created',
-    Array.from(created ?? [], ([name, time]) => [name, time || 0]),
-  );
-  addAll('roles', rbac?.roles);
-  addAll(
-    'bindings',
-    groupBy(
-      ['clusterrolebindings', 'rolebindings'].flatMap((name) => rbac?.lists.get(name) ?? []),
-      namespaceOf,
-    ),
-  );
-
-  const kept = {
-    params: new Map([...params].map(([type, list]) => [type, shardList(paramsSection(type), list)])),
-    ...(objects && { objects: objects.map((list, index) => shardList(objectsSection(index), list)) }),
-  };
-
-  const shards = shardsOf(entries, length);
-  const maps = {
-    ...(namespaces && { namespaces: mapOf<JsonObject>(shards, NAMESPACES_SECTION) }),
-    ...(created && { created: mapOf<number>(shards, 'created') }),
-    ...(rbac && {
-      rbac: {
-        ...rbac,
-        lists: new Map(),
-        roles: mapOf<JsonObject>(shards, 'roles'),
-        bindings: mapOf<Objects>(shards, 'bindings'),
-      },
-    }),
-  };
-  const compact = withLists({ ...kept, ...maps }, shards, sharded, keptLength);
-  return { ...compact, snapshot: compact.renewed(whole) };
-}
-
-/** Apart from `compactSnapshot`, so that its closures do not keep the whole snapshot. */
-function withLists(
-  tables: Tables,
-  shards: Shards,
-  sharded: ReadonlySet<string>,
-  keptLength: number,
-): Omit<CompactSnapshot, 'snapshot'> {
-  /** A look-up across namespaces indexes its list by identity, so that list stays. */
-  const wholeLists = new Map<string, Objects>();
-  let length = keptLength + shards.unpackedLength;
-
-  const unpackList = (section: string): Objects => {
-    const list = [...mapOf<Objects>(shards, section).values()].flat().sort((a, b) => order(objectKey(a), objectKey(b)));
-    wholeLists.set(section, list);
-    length += stringifyJson(list).length;
-    return list;
-  };
-
-  const shardedList: Snapshot['shardedList'] = (section, namespace) => {
-    if (!sharded.has(section)) return undefined;
-    if (namespace === undefined) return wholeLists.get(section) ?? unpackList(section);
-    return (shards.get(section, namespace) ?? []) as Objects;
-  };
-
-  return {
-    renewed: (whole) => ({ ...withoutTables(whole), ...tables, shardedList }),
-    packedBytes: shards.packedBytes,
-    unpackedLength: () => length,
-  };
 }
 
 function mapOf<Value extends Json>(shards: Shards, section: string): NameMap<Value> {

@@ -28,6 +28,7 @@ export {
   withOnlyAnnotations,
   withoutVolatileFields,
 } from './narrowing.ts';
+export { createPieceParser } from './piece-parser.ts';
 export { ASSUMED_NAMESPACES, fromNameList, SEEN_NAMESPACES, toNameList, UNSERVED_KINDS } from './presence.ts';
 export { fieldsOfLookup, projection, tooLarge } from './projection.ts';
 export { RBAC_RESOURCES, readRbac } from './rbac.ts';

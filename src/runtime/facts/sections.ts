@@ -2,6 +2,7 @@
  * The lists of a snapshot by name, and how changes are laid over one. The list itself is never copied, so a change costs its
  * own size, and the indexes of the list stay valid.
  */
+import type { ValueFilter } from '#engine/policy';
 import { type JsonObject, order, stringAt } from '#engine/values';
 
 export const NAMESPACES_SECTION = 'namespaces';
@@ -26,8 +27,11 @@ export function objectKey(object: JsonObject): string {
 
 type Objects = readonly JsonObject[];
 
-/** The objects of a section in a namespace, or in all. `undefined` if the section is not in shards (compact.ts). */
-export type ShardedList = (section: string, namespace: string | undefined) => Objects | undefined;
+/**
+ * The objects of a section in a namespace, or in all. It may leave out those that do not pass `filter`. `undefined` if the
+ * section is not in shards (compact.ts).
+ */
+export type ShardedList = (section: string, namespace: string | undefined, filter?: ValueFilter) => Objects | undefined;
 
 /** What `select` finds in the list with its changes. */
 export function selectWithChanges(

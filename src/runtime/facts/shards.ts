@@ -3,14 +3,21 @@
  * of a few other groups, so that reading one unpacks only that shard.
  */
 import { deflateSync, inflateSync } from 'fflate';
-import { fnv1a, type Json, parseJson, stringifyJson } from '#engine/values';
+import { fnv1a, isList, type Json, parseJson, stringifyJson } from '#engine/values';
 
 export type ShardEntry = readonly [section: string, group: string, value: Json];
 
+export interface PackedShards {
+  readonly shards: readonly Shard[];
+  /** The values that are too large for a shard. They stay decoded. */
+  readonly large: readonly ShardEntry[];
+  /** Characters of JSON of those, and of the other values of each section. */
+  readonly largeLength: number;
+  readonly lengths: ReadonlyMap<string, number>;
+}
+
 export interface Shards {
   readonly packedBytes: number;
-  /** Characters of JSON of the values that are too large for a shard, and stay decoded. */
-  readonly unpackedLength: number;
   get(section: string, group: string): Json | undefined;
   /** In no order. It unpacks all shards. */
   entries(section: string): Iterable<readonly [group: string, value: Json]>;
@@ -31,34 +38,56 @@ const unpacked = new Map<Shard, string>();
 const MAX_UNPACKED_SHARDS = 8;
 
 /** `length` is about that of the JSON of all values. */
-export function shardsOf(entries: Iterable<ShardEntry>, length: number): Shards {
+export function packShards(entries: Iterable<ShardEntry>, length: number): PackedShards {
   const sorted = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
   for (const entry of entries) sorted[fnv1a(entry[1]) % sorted.length]?.push(entry);
 
   const large: ShardEntry[] = [];
-  let unpackedLength = 0;
-  const lineOf = ([section, group, value]: ShardEntry): string => {
-    const text = stringifyJson(value);
-    if (text.length <= MAX_VALUE_LENGTH) return prefixOf(section, group) + text;
+  const lengths = new Map<string, number>();
+  let largeLength = 0;
 
-    // Copies, because a string can keep the text of its whole document alive.
-    large.push([structuredClone(section), structuredClone(group), parseJson(text)]);
-    unpackedLength += text.length;
-    return '';
+  const lineOf = (entry: ShardEntry): string => {
+    const [section, group, value] = entry;
+    const text = shortText(value);
+    if (text === undefined) {
+      large.push(entry);
+      largeLength += jsonLength(value);
+      return '';
+    }
+
+    lengths.set(section, (lengths.get(section) ?? 0) + text.length);
+    return prefixOf(section, group) + text;
   };
 
   const shards = sorted.map((shard): Shard => {
     const bytes = new TextEncoder().encode(`${shard.map(lineOf).join('')}\n`);
     return { packed: deflateSync(bytes, { level: 1 }), size: bytes.byteLength };
   });
-  return readerOf(shards, large, unpackedLength);
+  return { shards, large, largeLength, lengths };
 }
 
-/** Apart from `shardsOf`, so that its closures keep none of the decoded values. */
-function readerOf(shards: readonly Shard[], large: readonly ShardEntry[], unpackedLength: number): Shards {
+/** The JSON of a value that fits into a shard. A list can be most of its snapshot, so it is written item by item. */
+function shortText(value: Json): string | undefined {
+  const texts: string[] = [];
+  let length = 0;
+  for (const item of isList(value) ? value : [value]) {
+    const text = stringifyJson(item);
+    length += text.length + 1;
+    if (length > MAX_VALUE_LENGTH) return undefined;
+    texts.push(text);
+  }
+  return isList(value) ? `[${texts.join(',')}]` : texts[0];
+}
+
+/** About the characters of a value's JSON, without the text of a whole list in memory. */
+export function jsonLength(value: Json): number {
+  if (!isList(value)) return stringifyJson(value).length;
+  return value.reduce((sum: number, item) => sum + stringifyJson(item).length + 1, 1);
+}
+
+export function readShards({ shards, large }: PackedShards): Shards {
   return {
     packedBytes: shards.reduce((sum, { packed }) => sum + packed.byteLength, 0),
-    unpackedLength,
 
     get(section, group) {
       const text = textOf(shards[fnv1a(group) % shards.length] as Shard);

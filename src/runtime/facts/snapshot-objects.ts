@@ -75,7 +75,7 @@ type Lists = readonly (readonly JsonObject[])[];
 
 function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
   const index = snapshot.scope?.lookups?.findIndex((one) => holdsLookup(one, need)) ?? -1;
-  const list = snapshot.shardedList?.(objectsSection(index), need.namespace) ?? snapshot.objects?.[index];
+  const list = snapshot.shardedList?.(objectsSection(index), need.namespace, need.where) ?? snapshot.objects?.[index];
   if (!list) throw notHeld(snapshot, need);
 
   refuseLeftOut(snapshot.sender, lookupSource(need), need.namespace === undefined ? undefined : [need.namespace]);

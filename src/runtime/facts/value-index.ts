@@ -53,7 +53,7 @@ function positionsOf(objects: readonly JsonObject[], path: readonly string[]): I
 }
 
 /** A list at the end of the path counts as its items. */
-function textsAt(object: JsonObject, path: readonly string[]): readonly string[] {
+export function textsAt(object: JsonObject, path: readonly string[]): readonly string[] {
   let values: readonly Json[] = [object];
   for (const step of path) values = values.flatMap((value) => childrenOf(value, step));
   return values.flatMap((value) => (isList(value) ? value : [value])).flatMap((value) => valueText(value) ?? []);
@@ -66,11 +66,16 @@ function childrenOf(value: Json, step: string): readonly Json[] {
 }
 
 /** RFC 1035. The limit also bounds the work for a string with many dots, which can be no host name. */
-const MAX_HOST_LENGTH = 253;
+export const MAX_HOST_LENGTH = 253;
+
+/** The domains above a host: `.example.com` and `.com` for `a.example.com`. */
+export function domainsOf(host: string): readonly string[] {
+  return [...host.slice(-MAX_HOST_LENGTH).matchAll(/\./g)].map((dot) => dot.input.slice(dot.index));
+}
 
 /** The values that stand for some of the same hosts: the name itself, the wildcards above it, and for a wildcard all names below it. */
 function overlapping(host: string, index: Index): readonly string[] {
-  const above = [...host.slice(-MAX_HOST_LENGTH).matchAll(/\./g)].map((dot) => `*${dot.input.slice(dot.index)}`);
+  const above = domainsOf(host).map((domain) => `*${domain}`);
   return [host, ...above, ...(host.startsWith('*.') ? endingIn(host.slice(1), index) : [])];
 }
 

@@ -1,10 +1,11 @@
 /** Where a decider gets the facts of a cluster: from a snapshot that it holds, or from the cluster's API. */
 
-import { isObject, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
-import { BundleError, gunzipText, type LiveFacts, unseal } from '#runtime/bundle';
+import { isObject, type Json, objectAt, parseJson, stringAt, valueAt } from '#engine/values';
+import { BundleError, gunzipText, gunzipTextInChunks, type LiveFacts, unseal } from '#runtime/bundle';
 import {
   type CallApi,
   createLiveCache,
+  createPieceParser,
   FactError,
   type FactSource,
   isChangesDocument,
@@ -60,6 +61,18 @@ export type ConnectApi = (facts: LiveFacts) => CallApi;
 /** No snapshot of facts is read that unpacks to more bytes than this. */
 const MAX_FACTS_BYTES = 64 * 1024 * 1024;
 
+/** Unpacks and parses a stored document of at most `maxBytes`. */
+type ParseStored = (bytes: Uint8Array<ArrayBuffer>, maxBytes: number) => Promise<Json>;
+
+export const parseAtOnce: ParseStored = async (bytes, maxBytes) => parseJson(await gunzipText(bytes, maxBytes));
+
+/** A little slower, and needs no memory for the document's text. */
+export const parseInPieces: ParseStored = async (bytes, maxBytes) => {
+  const parser = createPieceParser();
+  await gunzipTextInChunks(bytes, maxBytes, parser.write);
+  return parser.end();
+};
+
 /**
  * Decodes a stored snapshot, or its changes. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or
  * `BundleError`.
@@ -67,9 +80,9 @@ const MAX_FACTS_BYTES = 64 * 1024 * 1024;
 export async function decodeSnapshot(
   bytes: Uint8Array<ArrayBuffer>,
   unsealingKey = '',
-  unpack: typeof gunzipText = gunzipText,
+  parse: ParseStored = parseAtOnce,
 ): Promise<Snapshot | SnapshotChanges> {
-  const document = parseJson(await unpack(bytes, MAX_FACTS_BYTES));
+  const document = await parse(bytes, MAX_FACTS_BYTES);
   if (valueAt(document, 'isTooLarge') === true) throw new BundleError('too-large', TOO_LARGE_MESSAGE);
   if (isChangesDocument(document)) return readChanges(document);
 

@@ -6,25 +6,32 @@
 import { unpackedSize } from '#runtime/bundle';
 import { DeadlineError } from '../deadline.ts';
 import { createMemoryBudget } from '../http/memory-budget.ts';
+import { type Entry, evict, isCompact, makeRoomIn, type Weight } from './eviction.ts';
 import type { MemoryShares } from './memory.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-export interface Decoded<T> {
+export interface Decoded<T> extends Weight {
   readonly value: T;
-  /** Estimated bytes of its objects. */
-  heapBytes(): number;
-  /** Set for a compact form: its bytes outside the heap. */
-  readonly packedBytes?: number;
-  /** It only adds to another object, so that a review needs both. */
-  readonly isAddition?: boolean;
   /** Set for a compact form: that of a later version, if it can share this one's memory. */
   readonly renew?: (later: T) => Promise<Decoded<T> | undefined>;
 }
 
+/** What the cache tells a kind about the object to decode. */
+export interface DecodeContext<T> {
+  readonly id: string;
+  /** How often this object has lost its decoded form. */
+  readonly evictions: number;
+  /** That of the compact version of this cluster's snapshot that was used last, if there is one. */
+  readonly renew: Decoded<T>['renew'];
+  /** Call it before decoding takes much of the heap. It evicts bulky snapshots, also the one that was used last. */
+  readonly makeRoom: (heapBytes: number) => void;
+  /** Call it when the decoded object grows later, with the bytes that its `heapBytes` does not count yet. */
+  readonly onGrowth: (heapBytes: number) => void;
+}
+
 export interface ObjectKind<T> {
-  /** `evictions` is how often this object has lost its decoded form. `renew` is that of the last used compact version of it. */
-  decode(bytes: Bytes, id: string, evictions: number, renew: Decoded<T>['renew']): Promise<Decoded<T>>;
+  decode(bytes: Bytes, context: DecodeContext<T>): Promise<Decoded<T>>;
   /** Whether the stored bytes may be evicted. */
   readonly isEvictable: boolean;
 }
@@ -47,33 +54,32 @@ export interface ObjectCache {
   onMiss(listener: () => void): void;
 }
 
-/** It stays after an eviction, until `retain` drops it. */
-interface Entry {
-  bytes: Bytes | undefined;
-  decoded: Decoded<unknown> | undefined;
-  readonly isEvictable: boolean;
-  readonly decodings: number;
-}
+type CacheEntry = Entry<Decoded<unknown>>;
 
-/** One review needs a bundle and a snapshot, however large they are. */
-const ALWAYS_KEPT = 2;
 const LONGEST_WAIT_MS = 30_000;
+
+/** The id of a snapshot is `<cluster> <version>`. */
+export function clusterOfId(id: string): string {
+  return id.split(' ')[0] ?? '';
+}
 
 export function createObjectCache(shares: MemoryShares, now: () => number): ObjectCache {
   /** The least recently used first. */
-  const entries = new Map<string, Entry>();
+  const entries = new Map<string, CacheEntry>();
   const room = createMemoryBudget(shares.decoding, now);
   let reportMiss = (): void => undefined;
 
-  const use = (id: string, entry = entries.get(id)): Entry | undefined => {
+  const use = (id: string, entry = entries.get(id)): CacheEntry | undefined => {
     entries.delete(id);
     if (entry) entries.set(id, entry);
     return entry;
   };
 
-  /** The id of a snapshot is `<cluster> <version>`. */
+  const makeRoom = (heapBytes: number): void => makeRoomIn([...entries.values()], shares, heapBytes);
+  const onGrowth = (heapBytes: number): void => evict([...entries.values()], shares, heapBytes);
+
   const compactVersionOf = (id: string): Decoded<unknown> | undefined => {
-    const prefix = `${id.split(' ')[0]} `;
+    const prefix = `${clusterOfId(id)} `;
     return [...entries].findLast(([other, entry]) => other.startsWith(prefix) && isCompact(entry))?.[1].decoded;
   };
 
@@ -82,7 +88,8 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
       // Another request may have decoded it meanwhile. INVARIANT: an id names its content.
       const { decoded: known, decodings = 0 } = entries.get(id) ?? {};
       const renew = compactVersionOf(id)?.renew as Decoded<T>['renew'];
-      const decoded = known ?? ((await decode(bytes, id, decodings, renew)) as Decoded<unknown>);
+      const context = { id, evictions: decodings, renew, makeRoom, onGrowth };
+      const decoded = known ?? ((await decode(bytes, context)) as Decoded<unknown>);
       if (!known && decodings > 1) reportMiss();
 
       use(id, { bytes, decoded, isEvictable, decodings: decodings + (known ? 0 : 1) });
@@ -116,42 +123,4 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
       for (const id of entries.keys()) if (!ids.has(id)) entries.delete(id);
     },
   };
-}
-
-const isCompact = ({ decoded }: Entry): boolean => decoded?.packedBytes !== undefined;
-const heapBytesOf = ({ decoded }: Entry): number => decoded?.heapBytes() ?? 0;
-const bufferBytesOf = ({ bytes, decoded }: Entry): number => (bytes?.byteLength ?? 0) + (decoded?.packedBytes ?? 0);
-
-/** `all` has the least recently used entry first. */
-function evict(all: readonly Entry[], shares: MemoryShares): void {
-  const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
-  const kept = ALWAYS_KEPT + (hasAddition ? 1 : 0);
-  const candidates = all.slice(0, -kept);
-  if (candidates.length === 0) return;
-
-  const free = (
-    victims: readonly Entry[],
-    sizeOf: (entry: Entry) => number,
-    limit: number,
-    loss: Partial<Entry>,
-  ): void => {
-    let excess = all.reduce((sum, entry) => sum + sizeOf(entry), 0) - limit;
-    for (const victim of victims) {
-      if (excess <= 0) return;
-      const before = sizeOf(victim);
-      Object.assign(victim, loss);
-      excess -= before - sizeOf(victim);
-    }
-  };
-
-  // Whole snapshots go first, because they come back small. One that is in use must not push out all that is small already.
-  const isWhole = (entry: Entry): boolean => entry.isEvictable && !isCompact(entry) && !entry.decoded?.isAddition;
-  const smallBytesOf = (entry: Entry): number => (isWhole(entry) ? 0 : heapBytesOf(entry));
-  free(candidates.filter(isWhole), heapBytesOf, shares.decoded, { decoded: undefined });
-  free(candidates, smallBytesOf, shares.decoded, { decoded: undefined });
-
-  // A compact snapshot does not need its stored bytes.
-  const evictable = candidates.filter(({ isEvictable }) => isEvictable);
-  free(evictable.filter(isCompact), bufferBytesOf, shares.compressed, { bytes: undefined });
-  free(evictable, bufferBytesOf, shares.compressed, { bytes: undefined, decoded: undefined });
 }

@@ -2,10 +2,11 @@
 import { once, stringifyJson } from '#engine/values';
 import { decodeBundle, digestOf, toBytes, unpackedSize } from '#runtime/bundle';
 import type { Snapshot, SnapshotChanges } from '#runtime/facts';
+import type { CompactTables } from '#runtime/facts/compact.ts';
 import type { LoadPolicies } from '#runtime/review';
 import { type Engines, enginesOf } from './engines.ts';
-import { decodeSnapshot } from './fact-sources.ts';
-import type { Decoded, ObjectKind } from './object-cache.ts';
+import { decodeSnapshot, parseAtOnce, parseInPieces } from './fact-sources.ts';
+import { clusterOfId, type Decoded, type ObjectKind } from './object-cache.ts';
 
 /** Bytes in the heap for one byte of JSON. Policies become programs, and the rest stays plain objects. */
 const POLICY_EXPANSION = 8;
@@ -14,7 +15,7 @@ const DATA_EXPANSION = 2;
 export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
   return {
     isEvictable: false,
-    async decode(bytes, digest) {
+    async decode(bytes, { id: digest }) {
       const { compiled } = await decodeBundle(bytes, digest);
       const heapBytes = once(() => {
         const dataLength = stringifyJson([compiled.params ?? [], compiled.exceptions ?? []]).length;
@@ -25,42 +26,91 @@ export function bundleKind(load: LoadPolicies): ObjectKind<Engines> {
   };
 }
 
+type StoredFacts = Snapshot | SnapshotChanges;
+
+/** Bytes of JSON. The text of a larger snapshot can take a good part of a Worker's heap. */
+const LARGE_BYTES = 3_000_000;
+
 /** `unsealingKey` opens the Secrets, and is in PEM. */
-export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Snapshot | SnapshotChanges> {
+export function snapshotKind(unsealingKey: string | undefined): ObjectKind<StoredFacts> {
+  /** The clusters whose reviews keep most of a snapshot decoded in any case. Compacting theirs would only cost time. */
+  const readWhole = new Set<string>();
+
   return {
     isEvictable: true,
-    async decode(bytes, _, evictions, renew) {
+    async decode(bytes, { id, evictions, renew, makeRoom, onGrowth }) {
       const size = unpackedSize(bytes);
-      const value = await decodeSnapshot(bytes, unsealingKey);
-      const heapBytes = (): number => DATA_EXPANSION * size;
+      const cluster = clusterOfId(id);
+
+      // Compacting costs more than decoding. If even the compact form keeps being evicted, it is tried less and less often.
+      const isToCompact = Number.isInteger(Math.log2(evictions)) && !readWhole.has(cluster);
+      const isLarge = size > LARGE_BYTES;
+      if (isLarge) makeRoom(DATA_EXPANSION * size);
+
+      const value = await decodeSnapshot(bytes, unsealingKey, isLarge || isToCompact ? parseInPieces : parseAtOnce);
+      const heapBytes = fixedSize(DATA_EXPANSION * size);
       if ('base' in value) return { value, heapBytes, isAddition: true };
 
       // A sender stores a small snapshot anew each minute, mostly with the same objects.
       const renewed = await renew?.(value);
       if (renewed) return renewed;
+      if (!isToCompact) return { value, heapBytes };
 
-      // Compacting costs more than decoding. If even the compact form keeps being evicted, it is tried less and less often.
-      return Number.isInteger(Math.log2(evictions)) ? compactFormOf(value, size) : { value, heapBytes };
+      // Its library builds tables when it is loaded, which a cold start must not wait for.
+      const { packTables, openTables } = await import('#runtime/facts/compact.ts');
+      const tables = openTables(packTables(value, size), growthWatcher({ cluster, size, readWhole, onGrowth }));
+      if (tables.unpackedLength() > size / 2) readWhole.add(cluster);
+      return compactForm(tables, tables.snapshotOf(value), await digestOfTables(value));
     },
   };
 }
 
-/** No closure here may use `whole`, or it would stay in memory. */
-async function compactFormOf(whole: Snapshot, size: number): Promise<Decoded<Snapshot | SnapshotChanges>> {
-  // Its library builds tables when it is loaded, which a cold start must not wait for.
-  const { compactSnapshot, tablesText } = await import('#runtime/facts/compact.ts');
-  const digestOfTables = (snapshot: Snapshot): Promise<string> => digestOf(toBytes(tablesText(snapshot)));
+// The functions that outlive `decode` are made below, where the whole snapshot is out of their reach.
 
-  const digest = await digestOfTables(whole);
-  const { snapshot, renewed, packedBytes, unpackedLength } = compactSnapshot(whole, size);
+function fixedSize(bytes: number): () => number {
+  return () => bytes;
+}
 
-  const formOf = (value: Snapshot): Decoded<Snapshot | SnapshotChanges> => ({
+interface Growth {
+  readonly cluster: string;
+  /** Bytes of the snapshot's JSON. */
+  readonly size: number;
+  readonly readWhole: Set<string>;
+  readonly onGrowth: (heapBytes: number) => void;
+}
+
+/** The result is called with the characters of JSON that a compact snapshot is about to unpack. */
+function growthWatcher({ cluster, size, readWhole, onGrowth }: Growth): (length: number) => void {
+  return (length) => {
+    if (length > size / 2) readWhole.add(cluster);
+    onGrowth(DATA_EXPANSION * length);
+  };
+}
+
+/** `digest` is that of the tables. A later snapshot with the same digest shares them. */
+function compactForm(tables: CompactTables, value: Snapshot, digest: string): Decoded<StoredFacts> {
+  return {
     value,
-    packedBytes,
-    heapBytes: () => DATA_EXPANSION * unpackedLength(),
+    packedBytes: tables.packedBytes,
+    heapBytes: () => DATA_EXPANSION * tables.unpackedLength() + tables.indexBytes(),
     async renew(later) {
-      return 'base' in later || (await digestOfTables(later)) !== digest ? undefined : formOf(renewed(later));
+      if ('base' in later || (await digestOfTables(later)) !== digest) return undefined;
+      return compactForm(tables, tables.snapshotOf(later), digest);
     },
-  });
-  return formOf(snapshot);
+  };
+}
+
+/** Characters of JSON. Each digest is a call to another thread, so small texts are joined. */
+const DIGEST_LENGTH = 256_000;
+
+async function digestOfTables(snapshot: Snapshot): Promise<string> {
+  const { tableTexts } = await import('#runtime/facts/compact.ts');
+
+  // Each digest covers the one before.
+  let text = '';
+  for (const piece of tableTexts(snapshot)) {
+    text += piece;
+    if (text.length > DIGEST_LENGTH) text = await digestOf(toBytes(text));
+  }
+  return digestOf(toBytes(text));
 }

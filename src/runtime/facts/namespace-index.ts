@@ -1,0 +1,70 @@
+/**
+ * Tells a look-up across namespaces in which of them to search, so that a compact snapshot unpacks only those. It keeps a
+ * hash of each value, in eight bytes. Two values can share a hash, so the caller must still filter the objects.
+ */
+import type { ValueFilter } from '#engine/policy';
+import { fnv1a, type JsonObject } from '#engine/values';
+import { domainsOf, MAX_HOST_LENGTH, textsAt } from './value-index.ts';
+
+export interface NamespaceIndex {
+  readonly bytes: number;
+  /** The namespaces that can have an object with one of the values. */
+  namespacesWith(values: readonly string[]): ReadonlySet<string>;
+}
+
+/** The heap of a namespace's name and its place in an array. */
+const BYTES_PER_NAMESPACE = 40;
+
+/** Whether an index finds everything for this filter. It knows no patterns, and no domain that is too long for one. */
+export function canUseIndex({ match, values }: ValueFilter): boolean {
+  return match === 'equal' || (match === 'host' && values.every(({ length }) => length <= MAX_HOST_LENGTH));
+}
+
+/** Indexes the objects of each namespace for filters with this `path` and `match`. */
+export function indexNamespaces(
+  groups: Iterable<readonly [namespace: string, objects: readonly JsonObject[]]>,
+  { path, match }: ValueFilter,
+): NamespaceIndex {
+  const names: string[] = [];
+  const hashes: number[] = [];
+  const places: number[] = [];
+
+  for (const [namespace, objects] of groups) {
+    const values = objects.flatMap((object) => textsAt(object, path));
+    // `a.example.com` is also found under `.example.com` and `.com`, for the wildcards above it.
+    const keys = new Set(match === 'host' ? [...values, ...values.flatMap(domainsOf)] : values);
+    for (const key of keys) {
+      hashes.push(fnv1a(key));
+      places.push(names.length);
+    }
+    names.push(namespace);
+  }
+  return indexOf(names, Uint32Array.from(hashes), Uint32Array.from(places), match === 'host');
+}
+
+function indexOf(
+  names: readonly string[],
+  hashes: Uint32Array,
+  places: Uint32Array,
+  isOfHosts: boolean,
+): NamespaceIndex {
+  return {
+    bytes: hashes.byteLength + places.byteLength + BYTES_PER_NAMESPACE * names.length,
+
+    namespacesWith(values) {
+      const wanted = new Set((isOfHosts ? values.flatMap(keysOfHost) : values).map(fnv1a));
+      const found = new Set<string>();
+      for (const hash of wanted) {
+        for (let at = hashes.indexOf(hash); at >= 0; at = hashes.indexOf(hash, at + 1))
+          found.add(names[places[at] ?? 0] ?? '');
+      }
+      return found;
+    },
+  };
+}
+
+/** The host itself, the wildcards above it, and for a wildcard the domain of all names below it. */
+function keysOfHost(host: string): readonly string[] {
+  const above = domainsOf(host).map((domain) => `*${domain}`);
+  return [host, ...above, ...(host.startsWith('*.') ? [host.slice(1)] : [])];
+}

@@ -1,0 +1,89 @@
+/**
+ * Parses a large JSON document as its text arrives, and never holds all of that text. V8 takes two bytes for each
+ * character of a string that has a single `€`, so the text of a snapshot can need more memory than its objects.
+ *
+ * The items of each outermost list are parsed in pieces. What remains is a small outline, in which a list is its number:
+ * `{"a": [{"x": 1}, {"x": 2}], "b": [[{"y": 3}]]}` has the outline `{"a": [0], "b": [[1]]}`.
+ *
+ * A string of the result keeps at most its own piece in memory.
+ */
+import { isList, type Json, JsonError, parseJson, replaceValues } from '#engine/values';
+
+export interface PieceParser {
+  /** Both throw `JsonError`. */
+  write(text: string): void;
+  end(): Json;
+}
+
+/** Characters. A piece ends with the first item that reaches this. */
+const PIECE_LENGTH = 32_000;
+
+const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
+const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+
+export function createPieceParser(): PieceParser {
+  const lists: Json[][] = [];
+  let outline = '';
+  /** The text that is neither in the outline nor parsed yet. */
+  let pending = '';
+  /** The items of the list that is being read. */
+  let items: Json[] = [];
+  /** 0 outside a list, and 1 between its items. */
+  let depth = 0;
+  let isInString = false;
+  let isEscaped = false;
+
+  const parsePiece = (piece: string, mayBeEmpty: boolean): void => {
+    const parsed = parseJson(`[${piece}]`) as readonly Json[];
+    if (parsed.length === 0 && !mayBeEmpty) throw new JsonError('a list lacks an item beside a comma', 0);
+    for (const item of parsed) items.push(item);
+  };
+
+  const write = (text: string): void => {
+    let start = 0;
+    /** The text before the character at `end`, which is itself dropped. */
+    const take = (end: number): string => {
+      const taken = pending + text.slice(start, end);
+      [pending, start] = ['', end + 1];
+      return taken;
+    };
+
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+
+      if (isInString) {
+        isInString = isEscaped || code !== QUOTE;
+        isEscaped = !isEscaped && code === BACKSLASH;
+      } else if (code === QUOTE) {
+        isInString = true;
+      } else if (depth === 0) {
+        if (code !== OPEN_LIST) continue;
+        outline += take(at);
+        depth = 1;
+      } else if (code === OPEN_LIST && depth === 1 && at === start && pending === '' && items.length === 0) {
+        // A list of lists belongs to the outline, because one of its lists can be most of the document.
+        outline += `[${take(at)}`;
+      } else if (code === OPEN_LIST || code === OPEN_OBJECT) {
+        depth++;
+      } else if (depth > 1) {
+        if (code === CLOSE_LIST || code === CLOSE_OBJECT) depth--;
+      } else if (code === COMMA && pending.length + at - start >= PIECE_LENGTH) {
+        parsePiece(take(at), false);
+      } else if (code === CLOSE_LIST) {
+        parsePiece(take(at), items.length === 0);
+        outline += `[${lists.push(items) - 1}]`;
+        [items, depth] = [[], 0];
+      }
+    }
+    pending += text.slice(start);
+  };
+
+  const end = (): Json => {
+    if (depth > 0) throw new JsonError('unexpected end of JSON text', 0);
+    const listOf = (value: unknown): unknown =>
+      isList(value) && typeof value[0] === 'number' ? lists[value[0]] : undefined;
+    return replaceValues(parseJson(outline + pending), listOf) as Json;
+  };
+
+  return { write, end };
+}

@@ -1,0 +1,100 @@
+/** Which bundles and snapshots give way when the cache exceeds a share of its memory. */
+import type { MemoryShares } from './memory.ts';
+
+/** What the decoded form of an object weighs. */
+export interface Weight {
+  /** Estimated bytes of its objects. */
+  heapBytes(): number;
+  /** Set for a compact form: its bytes outside the heap. */
+  readonly packedBytes?: number;
+  /** It only adds to another object, so that a review needs both. */
+  readonly isAddition?: boolean;
+}
+
+/** An object of the cache. It stays after an eviction, until `retain` drops it. */
+export interface Entry<Form extends Weight = Weight> {
+  /** As it is stored. */
+  bytes: Uint8Array<ArrayBuffer> | undefined;
+  decoded: Form | undefined;
+  /** Whether `bytes` may be dropped: true for a snapshot, and false for a bundle. */
+  readonly isEvictable: boolean;
+  readonly decodings: number;
+}
+
+/** One review needs a bundle and a snapshot, however large they are. */
+const ALWAYS_KEPT = 2;
+/** A compact snapshot that keeps more than this part of the heap's share decoded counts as bulky. */
+const BULKY_SHARE = 1 / 20;
+
+export const isCompact = ({ decoded }: Entry): boolean => decoded?.packedBytes !== undefined;
+const heapBytesOf = ({ decoded }: Entry): number => decoded?.heapBytes() ?? 0;
+const bufferBytesOf = ({ bytes, decoded }: Entry): number => (bytes?.byteLength ?? 0) + (decoded?.packedBytes ?? 0);
+
+/** A whole snapshot, or a compact one of which much is unpacked. */
+function isBulky(entry: Entry, shares: MemoryShares): boolean {
+  if (!entry.isEvictable || entry.decoded?.isAddition) return false;
+  return !isCompact(entry) || heapBytesOf(entry) > BULKY_SHARE * shares.decoded;
+}
+
+/**
+ * Evicts until the entries fit into their shares, but spares what the last review has used. `all` has the least recently
+ * used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
+ */
+export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): void {
+  const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
+  const candidates = all.slice(0, -(ALWAYS_KEPT + (hasAddition ? 1 : 0)));
+
+  // Bulky snapshots go first, because they come back small.
+  dropBulky(all, candidates, shares, growth);
+
+  // One that is in use must not push out all that is small already, so it does not count here.
+  const smallBytesOf = (entry: Entry): number => (isBulky(entry, shares) ? 0 : heapBytesOf(entry));
+  freeUntil({ all, sizeOf: smallBytesOf, limit: shares.decoded }, candidates, dropDecoded);
+
+  // Outside the heap, a compact snapshot loses nothing with its stored bytes. Any other must then be read again.
+  const buffers = { all, sizeOf: bufferBytesOf, limit: shares.compressed };
+  const snapshots = candidates.filter(({ isEvictable }) => isEvictable);
+  freeUntil(buffers, snapshots.filter(isCompact), dropBytes);
+  freeUntil(buffers, snapshots, dropAll);
+}
+
+/** Drops bulky snapshots until `heapBytes` more fit. It spares none, because two large ones can exhaust a Worker. */
+export function makeRoomIn(all: readonly Entry[], shares: MemoryShares, heapBytes: number): void {
+  dropBulky(all, all, shares, heapBytes);
+}
+
+function dropBulky(all: readonly Entry[], candidates: readonly Entry[], shares: MemoryShares, room: number): void {
+  const bulky = candidates.filter((entry) => isBulky(entry, shares));
+  freeUntil({ all, sizeOf: heapBytesOf, limit: shares.decoded - room }, bulky, dropDecoded);
+}
+
+/** The sizes of `all` together may have `limit` bytes. */
+interface Budget {
+  readonly all: readonly Entry[];
+  readonly sizeOf: (entry: Entry) => number;
+  readonly limit: number;
+}
+
+/** Applies `drop` to one victim after the other, until the budget holds. */
+function freeUntil({ all, sizeOf, limit }: Budget, victims: readonly Entry[], drop: (entry: Entry) => void): void {
+  let excess = all.reduce((sum, entry) => sum + sizeOf(entry), 0) - limit;
+  for (const victim of victims) {
+    if (excess <= 0) return;
+    const before = sizeOf(victim);
+    drop(victim);
+    excess -= before - sizeOf(victim);
+  }
+}
+
+function dropDecoded(entry: Entry): void {
+  entry.decoded = undefined;
+}
+
+function dropBytes(entry: Entry): void {
+  entry.bytes = undefined;
+}
+
+function dropAll(entry: Entry): void {
+  dropDecoded(entry);
+  dropBytes(entry);
+}
