@@ -56,7 +56,11 @@ async function copied(source, target) {
 }
 
 export async function fleet(only?: string): Promise<readonly object[]> {
-  const [small, large] = [await largeFleet(sized(30, 1), 3), await largeFleet(sized(300, 2), 1)];
+  const fleetOf = (size: number, options = {}) =>
+    largeFleet(sized(size, 2), Math.ceil((2 * REVIEWS) / size / ROUNDS_PER_HEARTBEAT), options);
+  const [small, large] = [await fleetOf(30), await fleetOf(300)];
+  const changing = [await fleetOf(30, { hasChanges: true }), await fleetOf(300, { hasChanges: true })];
+  const withLookups = await fleetOf(10, { hasLookups: true });
   const largest = large.clusters.filter(({ isLarge }) => isLarge);
   const canaries = large.clusters.filter((_, index) => index % 3 === 0).map(({ name }) => name);
 
@@ -67,12 +71,16 @@ export async function fleet(only?: string): Promise<readonly object[]> {
     { load: 'with a shadow', of: large, candidate: { shadow: true }, beside: '300 clusters' },
     { load: 'one large cluster', of: large, clusters: largest.slice(0, 1) },
     { load: 'ten in turns', of: large, clusters: largest, beside: 'one large cluster' },
+    { load: '30 that change', of: changing[0] },
+    { load: '300 that change', of: changing[1], beside: '30 that change' },
+    { load: 'look-ups in one cluster', of: withLookups, clusters: withLookups.clusters.slice(0, 1) },
+    { load: 'look-ups in ten', of: withLookups, beside: 'look-ups in one cluster' },
   ];
 
   const rows = [];
   for (const platform of only ? [only] : Object.keys(PLATFORMS)) {
-    // In a tiny run, the canary stands for all loads.
-    const results = await measure(PLATFORMS[platform], sized(loads, loads.slice(2, 3)));
+    // In a tiny run, the canary and the look-ups stand for all loads.
+    const results = await measure(PLATFORMS[platform], sized(loads, [loads[2], loads.at(-1)]));
     for (const result of results) {
       const other = results.find(({ load }) => load === result.beside);
       rows.push({ platform, ...result, ...(other && { ratio: result['CPU ms'] / other['CPU ms'] }) });

@@ -1,5 +1,6 @@
 /** The store of a fleet whose clusters differ in exceptions, params and versions. Each thirtieth has 5,000 to 10,000 namespaces. */
-import { gzipSync } from 'node:zlib';
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import {
   channelKey,
   createSigningKey,
@@ -17,6 +18,7 @@ import { putCluster, putDocument, review, TOKEN } from '../support/fixtures/serv
 import { shippedForPods } from '../support/fixtures/shipped.ts';
 import { compliantTemplate, shippedDenying } from '../support/fixtures/workloads.ts';
 import { random } from '../support/random.ts';
+import { sendSnapshots } from './sent-snapshots.ts';
 import { sampled, sized } from './size.ts';
 
 const VERSIONS = ['1.33', '1.34', '1.35', '1.36'];
@@ -39,10 +41,23 @@ const POLICIES = [
   }),
 ];
 
+const UNIQUE_HOSTS = ['policy.yaml', 'deny.yaml.off'].map((name) =>
+  parse(readFileSync(`policies/unique-ingress-hosts/${name}`, 'utf8')),
+);
+/** With one Ingress in each, that is a snapshot of 1.9 MB. */
+const NAMESPACES_WITH_INGRESSES = 14_000;
+
+interface FleetOptions {
+  /** Before each heartbeat, a label of one namespace changes. */
+  readonly hasChanges?: boolean;
+  /** All clusters are large, and the only policy looks up Ingresses across namespaces. */
+  readonly hasLookups?: boolean;
+}
+
 const times = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 
 /** `heartbeats` is the most that a cluster will send. */
-export async function largeFleet(size: number, heartbeats: number) {
+export async function largeFleet(size: number, heartbeats: number, { hasChanges, hasLookups }: FleetOptions = {}) {
   const { int } = random(1);
   const signer = await readSigningKey(await createSigningKey());
   const bucket = memoryStore();
@@ -53,29 +68,27 @@ export async function largeFleet(size: number, heartbeats: number) {
     return {
       name: `c${index}`,
       isLarge,
-      namespaces: sized(namespaces, 3),
-      kubernetes: VERSIONS[index % VERSIONS.length],
+      namespaces: sized(hasLookups ? NAMESPACES_WITH_INGRESSES : namespaces, 3),
+      kubernetes: hasLookups ? '1.36' : VERSIONS[index % VERSIONS.length],
     };
   });
 
-  const compiled = compile([...POLICIES, ...clusters.flatMap(ownDocumentsOf)]);
+  const compiled = compile(hasLookups ? UNIQUE_HOSTS : [...POLICIES, ...clusters.flatMap(ownDocumentsOf)]);
   const bundle = await encodeBundle({ compiled });
   const next = await encodeBundle({ compiled, source: 'next' });
   for (const published of [next, bundle]) await publish(store, 'stable', published, new Date().toISOString());
 
   const versions = new Map();
-  for (const { name, namespaces, kubernetes, isLarge } of clusters) {
+  for (const { name, namespaces, kubernetes } of clusters) {
     const routings = [{ routing: ROUTING, revision: 2, digest: bundle.digest, labels: { site: name } }];
     await putCluster(store, name, [TOKEN], { cluster: 2, kubernetes, routings, facts: { source: 'snapshot' } });
 
-    // The heartbeat of a large cluster keeps its base.
-    const snapshot = snapshotOf(namespaces, scopeOf(compiled), int);
-    versions.set(name, []);
-    for (let version = 0; version < (isLarge ? 1 : heartbeats + 1); version++) {
-      const text = JSON.stringify({ ...snapshot, time: new Date(Date.now() + version).toISOString() });
-      await putDocument(store, factsKey(name), new Uint8Array(gzipSync(text, { level: 1 })));
-      versions.get(name).push((await bucket.get(factsKey(name))).bytes);
-    }
+    const objects = hasLookups
+      ? { ingresses: times(namespaces, (index) => ingressOf(`team-${index}`)) }
+      : objectsOf(namespaces, int);
+    const changedNamespace = hasChanges && ((heartbeat) => namespace('preview', { build: String(heartbeat) }));
+    const sending = { scope: scopeOf(compiled), objects, heartbeats, changedNamespace };
+    versions.set(name, await sendSnapshots({ store, bucket }, name, sending));
   }
 
   return {
@@ -83,7 +96,7 @@ export async function largeFleet(size: number, heartbeats: number) {
     clusters,
     publicKey: signer.publicKey,
 
-    /** Stores a cluster's snapshot as it is after some heartbeats: with the same objects, and a later time. */
+    /** Stores a cluster's snapshot as it is after some heartbeats. */
     async putSnapshot(target, { name }, version) {
       const bytes = versions.get(name)[version];
       if (bytes) await putDocument(target, factsKey(name), bytes);
@@ -96,14 +109,22 @@ export async function largeFleet(size: number, heartbeats: number) {
       await putDocument(store, channelKey('stable'), new Uint8Array(Buffer.from(JSON.stringify(changed))));
     },
 
-    /** A compliant Pod in a random namespace. */
+    /** A compliant Pod in a random namespace, or an Ingress with a free host. */
     requestFor({ name, namespaces }) {
+      const path = `/v1/clusters/${name}/${TOKEN}/validate?timeout=30s`;
+      if (hasLookups) return { path, body: review(requestOf(ingressOf(`new-${int(namespaces)}`))) };
+
       const { metadata, spec } = compliantTemplate('web');
       const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'u', controller: true }];
       const pod = { ...object('Pod', 'web', `team-${int(namespaces)}`, { ...metadata, ownerReferences }), spec };
-      return { path: `/v1/clusters/${name}/${TOKEN}/validate?timeout=30s`, body: review(requestOf(pod)) };
+      return { path, body: review(requestOf(pod)) };
     },
   };
+}
+
+function ingressOf(place: string) {
+  const spec = { rules: [{ host: `web.${place}.apps.internal.example.com` }] };
+  return { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web', namespace: place }, spec };
 }
 
 function ownDocumentsOf({ name }) {
@@ -124,7 +145,7 @@ function ownDocumentsOf({ name }) {
 }
 
 /** Each namespace has a param and two RoleBindings, and takes about 1,100 bytes. */
-function snapshotOf(count, scope, int) {
+function objectsOf(count, int) {
   const names = times(count, (index) => `team-${index}`).sort();
   const creationTimestamp = '2026-01-01T00:00:00Z';
   const stored = (sent) => {
@@ -138,19 +159,11 @@ function snapshotOf(count, scope, int) {
   });
 
   return {
-    time: new Date().toISOString(),
-    facts: 2,
-    scope,
-    created: Object.fromEntries(names.map((name) => [name, creationTimestamp])),
     namespaces: names.map((team) =>
       stored(namespace(team, { team, env: 'prod', 'example.com/cost-center': String(int(900)) })),
     ),
-    params: { 'v1/ConfigMap': names.map((team) => stored(object('ConfigMap', 'quota', team, { data: { team } }))) },
-    rbac: {
-      clusterroles: [{ metadata: { name: 'edit' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }],
-      clusterrolebindings: [],
-      roles: [],
-      rolebindings: names.flatMap((place) => [bindingOf(place, 'edit'), bindingOf(place, 'view')]),
-    },
+    configmaps: names.map((team) => stored(object('ConfigMap', 'quota', team, { data: { team } }))),
+    clusterroles: [{ metadata: { name: 'edit' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }],
+    rolebindings: names.flatMap((place) => [bindingOf(place, 'edit'), bindingOf(place, 'view')]),
   };
 }
