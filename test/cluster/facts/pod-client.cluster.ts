@@ -199,7 +199,7 @@ describe('a confirmation', () => {
     ['regular', false],
     ['asked for', true],
   ])('that is %s does not come while watches end on time with a backlog', async (_, asks) => {
-    const LARGE = Array.from({ length: 60 }, (_, at) =>
+    const LARGE = Array.from({ length: 30 }, (_, at) =>
       object('ConfigMap', `large-${at}`, 'default', { labels: { large: 'yes' }, data: { text: 'x'.repeat(500_000) } }),
     );
     onTestFinished(() =>

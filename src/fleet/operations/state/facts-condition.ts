@@ -55,7 +55,7 @@ function refusalProblem({ name, observed: { probed } }: ObservedCluster): string
   if (!facts?.startsWith(REFUSED_SNAPSHOT)) return undefined;
 
   const [refusal = ''] = facts.split(';');
-  return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind. ${clockFix(name)}`;
+  return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind the function's. ${clockFix(name)}`;
 }
 
 /** A new instance takes such a snapshot for current until its date has passed, also if the sender has stopped. */
