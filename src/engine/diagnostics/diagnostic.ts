@@ -41,14 +41,36 @@ export function renderDiagnostic(diagnostic: Diagnostic): string {
     lines.push(`${outermost(span).name}:${place.line}:${place.column}: ${diagnostic.severity}: ${diagnostic.message}`);
     const gutter = String(place.line);
     const pad = ' '.repeat(gutter.length);
-    const marks = Math.max(1, Math.min(span.end - span.start, place.text.length - place.column + 1));
+    const { text, column } = excerpt(place);
+    const marks = Math.max(1, Math.min(span.end - span.start, text.length - column + 1));
     lines.push(` ${pad} |`);
-    lines.push(` ${gutter} | ${place.text}`);
-    lines.push(` ${pad} | ${' '.repeat(place.column - 1)}${'^'.repeat(marks)}`);
+    lines.push(` ${gutter} | ${text}`);
+    lines.push(` ${pad} | ${' '.repeat(column - 1)}${'^'.repeat(marks)}`);
   }
   if (diagnostic.field) lines.push(`  field: ${diagnostic.field}`);
   if (diagnostic.help) lines.push(`  help: ${diagnostic.help}`);
   return lines.join('\n');
+}
+
+/** A longer line, such as a whole file of compact JSON, is cut. */
+const LONGEST_LINE = 1_000;
+/** How many characters of such a line are shown on each side of the fault. */
+const CONTEXT = 60;
+
+interface LinePlace {
+  readonly text: string;
+  /** From 1. */
+  readonly column: number;
+}
+
+function excerpt({ text, column }: LinePlace): LinePlace {
+  if (text.length <= LONGEST_LINE) return { text, column };
+
+  const start = Math.max(0, column - 1 - CONTEXT);
+  const end = column - 1 + CONTEXT;
+  const before = start > 0 ? '…' : '';
+  const after = end < text.length ? '…' : '';
+  return { text: before + text.slice(start, end) + after, column: column - start + before.length };
 }
 
 function outermost(span: Span): { readonly name: string } {

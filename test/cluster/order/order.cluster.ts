@@ -38,7 +38,7 @@ it('seeded mutations store what native policies store, and without `mutateFirst`
 it('so do mutations that share one call, also for a sidecar that arrives after it', async () => {
   const [send] = await site.stage([joinedScene()], ['native', 'plain', 'filtered']);
 
-  for (const pod of PODS) {
+  for (const pod of [podWith([APP]), GATEWAY]) {
     const { native, ...first } = await send(pod);
     expect(native.spec.containers.map(({ stdin }) => stdin)).not.toContain(undefined);
     expect(first).toEqual({ plain: native, filtered: native });

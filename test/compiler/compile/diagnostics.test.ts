@@ -23,3 +23,13 @@ test('each diagnostic has the text of the API server', async () => {
   const upstream = diagnose('faulty.yaml').map((diagnostic) => diagnostic.upstream ?? '');
   await expect(`${upstream.join('\n\n')}\n`).toMatchFileSnapshot('diagnostics/faulty.upstream.golden');
 });
+
+test('of a very long line, only the part around the fault is shown', () => {
+  const text = `${'a'.repeat(5_000)}fault${'z'.repeat(5_000)}`;
+  const span = { source: { name: 'all.json', text }, start: 5_000, end: 5_005 };
+  const [head, , line, marks] = renderDiagnostic({ severity: 'error', code: 'x', message: 'wrong', span }).split('\n');
+
+  expect(head).toBe('all.json:1:5001: error: wrong');
+  expect(line).toMatch(/^ 1 \| …a{60}faultz{55}…$/);
+  expect(marks.indexOf('^^^^^')).toBe(line.indexOf('fault'));
+});
