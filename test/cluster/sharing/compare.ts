@@ -47,8 +47,6 @@ async function outcomeOf(client: Client, request: Request, namespace: string, me
   if (spared.some(({ action }) => action === 'Deny')) return undefined;
 
   const { status, text, warnings } = await send(client, request, namespace);
-  // A native mutation fails where the API server has converted a built-in kind for it, and postern is undecided there.
-  if (/unknown conversion|not suitable for converting/.test(text)) return undefined;
   if (/denied (?:the )?request/.test(text)) return 'denied';
   if (status >= 300) return `${status} ${JSON.parse(text).message}`;
   const said = [...warnings, ...Object.values(JSON.parse(text).metadata.annotations)].join();

@@ -89,6 +89,46 @@ describe('an object that has to be converted to another version', () => {
   });
 });
 
+describe('a mutation of a built-in kind that the API server has converted for the webhook', () => {
+  const label = neverReinvoked(apply('Object{metadata: Object.metadata{labels: {"a": "b"}}}'));
+  const convertedFrom = (apiVersion, kind, resource, sent) => {
+    const converted = request({ apiVersion, kind, metadata: { name: 'web', namespace: 'shop' } });
+    const { group, version } = converted.kind;
+    return {
+      rule: `{apiGroups: ["${group}"], apiVersions: [${version}], operations: [CREATE], resources: [${resource}]}`,
+      converted: {
+        ...converted,
+        resource: { group, version, resource },
+        requestKind: { ...sent, kind },
+        requestResource: { ...sent, resource },
+      },
+    };
+  };
+
+  // The texts are those of kube-apiserver 1.34.3.
+  test.each([
+    [
+      convertedFrom('autoscaling/v2', 'HorizontalPodAutoscaler', 'horizontalpodautoscalers', {
+        group: 'autoscaling',
+        version: 'v1',
+      }),
+      'converting (v2.HorizontalPodAutoscaler) to (v1.HorizontalPodAutoscaler): unknown conversion',
+    ],
+    [
+      convertedFrom('events.k8s.io/v1', 'Event', 'events', { group: '', version: 'v1' }),
+      'v1.Event is not suitable for converting to "v1" in scheme "pkg/api/legacyscheme/scheme.go:30"',
+    ],
+  ])('fails as natively, and its failurePolicy decides %#', ({ rule, converted }, error) => {
+    const under = (failurePolicy) =>
+      answer(policies(mutating({ spec: `failurePolicy: ${failurePolicy}\n${label}`, rule })), 'mutate', converted);
+
+    expect(under('Fail')).toMatchObject({
+      verdict: { status: { message: expect.stringContaining(`denied request: ${error}`) } },
+    });
+    expect(under('Ignore')).toMatchObject({ kind: 'outcome', verdict: { allowed: true }, patch: [] });
+  });
+});
+
 describe('a fact that nobody can know', () => {
   const facts: Facts = {
     ...NO_FACTS,

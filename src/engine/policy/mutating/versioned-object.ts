@@ -9,7 +9,6 @@ import {
   type GroupVersionResource,
   internalError,
   type Status,
-  sameKind,
 } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { convertObject, type Dispatch, objectsAs } from '../evaluation/dispatch.ts';
@@ -66,13 +65,16 @@ export class VersionedObject {
     // k8s: what converts custom resources does not know the kind of their scale
     if (attributes.subresource === 'scale' && !isBuiltin(attributes.resource))
       return `request to convert CR to an invalid group/version: ${apiVersionOf(attributes.kind)}`;
+
+    // k8s: an object with a Go type is converted to the version that the client sent, whatever the policy matched
+    const kind = this.patcher.typed ? attributes.kind : this.#objectKind;
+    const converted = set.equivalents.convert(object, this.#objectKind, kind);
+    if (!converted) return conversionError(this.#objectKind, kind);
+
     this.#plain.delete('object');
     this.#isMutated = true;
-    this.#object = object;
-    // k8s: an object with a Go type is converted to the version that the client sent, whatever the policy matched
-    if (!this.patcher.typed || sameKind(this.#objectKind, attributes.kind)) return undefined;
-    this.#object = convertObject(set, object, this.#objectKind, attributes.kind, remedyFor(attributes.kind));
-    this.#objectKind = attributes.kind;
+    this.#object = converted;
+    this.#objectKind = kind;
     return undefined;
   }
 
@@ -84,6 +86,14 @@ export class VersionedObject {
     const { objectKind } = attributes;
     return { object: convertObject(set, restored.object, this.#objectKind, objectKind, remedyFor(objectKind)) };
   }
+}
+
+/** k8s: built-in kinds convert only to and from their internal version, which this step does not go through. */
+function conversionError(from: GroupVersionKind, to: GroupVersionKind): string {
+  const goType = ({ version, kind }: GroupVersionKind): string => `${version}.${kind}`;
+  return from.group === to.group
+    ? `converting (${goType(from)}) to (${goType(to)}): unknown conversion`
+    : `${goType(from)} is not suitable for converting to "${apiVersionOf(to)}" in scheme "pkg/api/legacyscheme/scheme.go:30"`;
 }
 
 function isBuiltin({ group, resource }: GroupVersionResource): boolean {
