@@ -6,6 +6,7 @@ export {
   type ForeignPolicies,
   type ForeignPolicy,
   type Neighbour,
+  type PolicyTerms,
   PROVIDERS,
   type Proof,
   type SenderReport,

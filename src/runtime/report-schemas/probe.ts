@@ -73,12 +73,34 @@ const ANSWER = v.object({
   format: v.exactOptional(v.number()),
 });
 
+const RULES = v.array(
+  v.object({
+    operations: STRINGS,
+    apiGroups: STRINGS,
+    apiVersions: STRINGS,
+    resources: STRINGS,
+    resourceNames: STRINGS,
+    scope: v.string(),
+  }),
+);
+
+/** What a policy enforces, with its bindings that deny or patch. All but the rules and the names are digests. */
+const POLICY_TERMS = v.object({
+  rules: RULES,
+  expressions: STRINGS,
+  variables: STRINGS,
+  bindings: v.array(v.object({ name: v.string(), rules: RULES, restrictions: STRINGS, params: v.string() })),
+});
+export type PolicyTerms = Read<typeof POLICY_TERMS>;
+
 /** A native policy that postern did not make, and that denies or patches. Its expressions do not leave the cluster. */
 const FOREIGN_POLICY = v.object({
   name: v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'the name of a policy')),
   hasWildcard: v.boolean(),
   /** The digest of its validations, by which a renamed copy is found. */
   validations: v.exactOptional(v.string()),
+  /** A sender of 0.8.0 does not write them, and older readers ignore them. */
+  terms: v.exactOptional(POLICY_TERMS),
 });
 export type ForeignPolicy = Read<typeof FOREIGN_POLICY>;
 

@@ -2,7 +2,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import { ClusterError } from '#cluster-client';
 import { changeCluster, diagnose, disconnectCluster, readCluster, uninstallCluster } from '#fleet/operations';
-import { mutation, NATIVE, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
+import { findOriginals } from '#fleet/operations/objects/originals.ts';
+import { presentPins } from '#fleet/operations/rollout/pins.ts';
+import { readChannel } from '#runtime/bundle';
+import { mutation, NATIVE, NOT_BAD, object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { createWorld } from './world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -100,7 +103,7 @@ it.each(LEAVING)('%s of a cluster without a known uid needs its webhooks as a si
 });
 
 it.each([
-  ['the same name', policy('maps', 'true'), MAPS, 'ValidatingAdmissionPolicy maps'],
+  ['the same name', MAPS, MAPS, 'ValidatingAdmissionPolicy maps'],
   ['the same expressions', policy('older'), MAPS, 'ValidatingAdmissionPolicy older'],
   ['a mutation', mutation('mark'), mutation('mark'), 'MutatingAdmissionPolicy mark'],
   ['one that only warns', policy('maps', NOT_BAD, { binding: { validationActions: ['Warn'] } }), MAPS, undefined],
@@ -115,6 +118,80 @@ it.each([
     ({ message }) => /^the native (\w+ \w+), /.exec(message)?.[1] ?? [],
   );
   expect([failure, said]).toEqual([undefined, named ? [named, named] : []]);
+});
+
+const maps = (more) => policy('maps', NOT_BAD, more);
+const ruleFor = (fields) => ({
+  apiGroups: [''],
+  apiVersions: ['v1'],
+  operations: ['CREATE'],
+  resources: ['configmaps'],
+  ...fields,
+});
+const matching = (fields, more) => ({ spec: { matchConstraints: { resourceRules: [ruleFor(fields)], ...more } } });
+const inBinding = (matchResources) => ({ binding: { matchResources } });
+const withVariable = (expression) =>
+  policy('maps', 'variables.ok', { spec: { variables: [{ name: 'ok', expression }] } });
+const limits = (bad) => object('ConfigMap', 'limits', 'shop', { data: { bad } });
+const limited = (name = 'limits') => maps(withParam({ name, namespace: 'shop' }));
+const IN_SHOP = inBinding({ namespaceSelector: { matchLabels: { team: 'shop' } } });
+const IF_NAMED = { spec: { matchConditions: [{ name: 'named', expression: 'has(object.metadata.name)' }] } };
+const TWO_KINDS = { resources: ['configmaps', 'services'] };
+const SECOND_BINDING = { ...MAPS[1], metadata: { name: 'everywhere' } };
+
+async function adviceOn(native, own) {
+  prod.put(...native);
+  const { diagnostics, failure } = await sync(own);
+  expect(failure).toBeUndefined();
+  return diagnostics.flatMap(({ code, message }) => (code === 'native-twin' ? message : []));
+}
+
+it.each([
+  ['a resource', maps(TWO_KINDS), MAPS, 'only the native one matches CREATE services'],
+  ['an operation', maps(matching({ operations: ['CREATE', 'DELETE'] })), MAPS, 'matches DELETE configmaps'],
+  ['a name', MAPS, maps(matching({ resourceNames: ['bad'] })), 'matches CREATE configmaps'],
+  ['a validation', policy('maps', 'true'), MAPS, "lacks the native one's validations[0]"],
+  ['a mutation', mutation('maps'), mutation('maps', "'y'"), "lacks the native one's mutations[0]"],
+  ['a variable', withVariable('false'), withVariable('true'), "lacks the native one's variables[0]"],
+  ['a condition', MAPS, maps(IF_NAMED), 'the match condition `named`'],
+  [
+    'an exclusion',
+    MAPS,
+    maps(matching({}, { excludeResourceRules: [ruleFor({ resourceNames: ['a'] })] })),
+    'an exclusion',
+  ],
+  ['the failure policy', MAPS, maps({ spec: { failurePolicy: 'Ignore' } }), '`failurePolicy: Ignore`'],
+  ['a selector', MAPS, maps(IN_SHOP), '`team` in its `namespaceSelector`'],
+  ['a second binding', [...maps(IN_SHOP), SECOND_BINDING], maps(IN_SHOP), 'the native binding everywhere'],
+  [
+    'the rules of a binding',
+    maps(TWO_KINDS),
+    maps({ ...TWO_KINDS, ...inBinding({ resourceRules: [ruleFor()] }) }),
+    'only the native binding maps matches CREATE services',
+  ],
+  ['the name of a param', limited('others'), [...limited(), limits('a')], 'other params'],
+  ['the content of a param', [...limited(), limits('b')], [...limited(), limits('a')], 'the ConfigMap limits as it is'],
+])('the original must stay if its copy differs in %s', async (_, native, own, gap) => {
+  const [advice, ...others] = await adviceOn(native, own);
+
+  expect([advice, others]).toEqual([expect.stringMatching(/^keep the native \w+ maps: /), []]);
+  expect(advice).toContain(gap);
+});
+
+it.each([
+  ['more resources', MAPS, maps(TWO_KINDS)],
+  ['no condition', maps(IF_NAMED), MAPS],
+  ['no selector', maps(IN_SHOP), MAPS],
+  ['the same selector', maps(IN_SHOP), maps(IN_SHOP)],
+  ['an equal param', [...limited(), limits('a')], [...limited(), limits('a')]],
+  ["the cluster's param", [...limited(), limits('a')], limited()],
+  ['another name, beside one with the same expression', policy('older'), [...policy('a', NOT_BAD, IN_SHOP), ...MAPS]],
+])('the original can go if its copy has %s', async (_, native, own) => {
+  expect(await adviceOn(native, own)).toEqual([expect.stringContaining('delete validatingadmissionpolicy')]);
+});
+
+it('a native policy that only shares an expression is not mentioned', async () => {
+  expect(await adviceOn(policy('services', NOT_BAD, { resources: ['services'] }), MAPS)).toEqual([]);
 });
 
 it('the command that deletes an original names the context', async () => {
@@ -173,4 +250,22 @@ it.each([
   expect(findings.filter((finding) => finding.check === 'native policy')).toEqual(
     result ? [{ check: 'native policy', result, message: expect.stringMatching(message) }] : [],
   );
+});
+
+it('the report of a sender of 0.8.0 is not enough to advise a deletion', async () => {
+  await sync([MAPS]);
+  const { archive } = world.fleet();
+  const [served] = await presentPins(
+    archive,
+    (await readChannel(world.store, 'stable')).channel,
+    'prod',
+    await readCluster(world.store, 'prod'),
+  );
+  const reported = { validating: [{ name: 'maps', hasWildcard: false }] };
+
+  expect(await findOriginals({ context: 'prod', reported }, archive, served)).toEqual({
+    found: [],
+    needed: [],
+    unchecked: [expect.stringContaining('needs a sender of this release')],
+  });
 });

@@ -23,7 +23,16 @@ import {
 import { createSigningKey, probeKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { sendProbe, watchProbes } from '#sender';
 import { testIo } from '../../support/fake-io.ts';
-import { build, compile, mutation, NATIVE, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
+import {
+  build,
+  compile,
+  mutation,
+  NATIVE,
+  NOT_BAD,
+  object,
+  policy,
+  withParam,
+} from '../../support/fixtures/manifests.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { createWorld } from './world.ts';
 
@@ -78,7 +87,8 @@ const report = async (pem) => sendProbe(await sender(pem), 'prod');
 const deliver = () => apply().then(() => report());
 
 it.each([
-  ['the same name', policy('maps', 'true'), MAPS, 'ValidatingAdmissionPolicy maps'],
+  ['the same name', MAPS, MAPS, 'ValidatingAdmissionPolicy maps'],
+  ['the same name for other expressions', policy('maps', 'true'), MAPS, undefined],
   ['the same expressions', policy('older'), MAPS, 'ValidatingAdmissionPolicy older'],
   ['a mutation', mutation('mark'), mutation('mark'), 'MutatingAdmissionPolicy mark'],
   ['another policy', policy('older', 'true'), MAPS, undefined],
@@ -94,6 +104,21 @@ it.each([
   const namesIn = (all) => all.flatMap(({ message }) => /the native (\w+ \w+), /.exec(message)?.[1] ?? []);
   const failed = findings.filter(({ result }) => result === 'failed');
   expect([namesIn(diagnostics), namesIn(failed)]).toEqual(named ? [[named], [named]] : [[], []]);
+});
+
+it('a param in the files cannot be compared through a sender, so the original must stay', async () => {
+  const limits = object('ConfigMap', 'limits', 'shop', { data: { bad: 'a' } });
+  const limited = [...policy('maps', 'true', withParam({ name: 'limits', namespace: 'shop' })), limits];
+  await sync(limited);
+  await apply();
+  prod.put(...limited);
+  await report();
+
+  const { diagnostics } = await sync(limited);
+
+  expect(diagnostics.filter(({ code }) => code === 'native-twin')).toMatchObject([
+    { message: expect.stringMatching(/^keep the native .* postern cannot compare/) },
+  ]);
 });
 
 it('doctor says that native policies were not checked if the sender could not list them', async () => {

@@ -1,8 +1,9 @@
 /** The native policies of a cluster that postern did not make, as far as `findOriginals` needs them. A sender reports the same. */
 import { hash } from 'node:crypto';
 import { type ClusterReader, hasCode } from '#cluster-client';
-import { isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+import { groupBy, isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { ForeignPolicy } from '#runtime/report-schemas';
+import { type BindingFields, type PolicyFields, termsOf } from './native-terms.ts';
 import { isOwn } from './objects.ts';
 
 export type PolicyPhase = 'validating' | 'mutating';
@@ -25,10 +26,13 @@ export async function foreignPolicies(
   if (!listed) return undefined;
 
   const objects = listed.filter((one) => !isOwn(one));
-  const enforced = new Set(objects.filter(isEnforcingBinding).map((one) => stringAt(one, 'spec', 'policyName')));
+  const bindings = groupBy(objects.filter(isEnforcingBinding), (binding) => stringAt(binding, 'spec', 'policyName'));
   return objects
-    .filter((one) => stringAt(one, 'kind').endsWith('Policy') && enforced.has(stringAt(one, 'metadata', 'name')))
-    .map(summaryOf);
+    .filter((object) => stringAt(object, 'kind').endsWith('Policy'))
+    .flatMap((policy) => {
+      const own = bindings.get(stringAt(policy, 'metadata', 'name'));
+      return own ? summaryOf(policy, own) : [];
+    });
 }
 
 function isEnforcingBinding(object: JsonObject): boolean {
@@ -36,7 +40,7 @@ function isEnforcingBinding(object: JsonObject): boolean {
   return stringAt(object, 'kind').endsWith('Binding') && actions.includes('Deny');
 }
 
-function summaryOf(policy: JsonObject): ForeignPolicy {
+function summaryOf(policy: JsonObject, bindings: readonly JsonObject[]): ForeignPolicy {
   const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
   const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((one) => stringAt(one, 'expression'));
   // Unrelated policies can both be just `false`.
@@ -47,7 +51,23 @@ function summaryOf(policy: JsonObject): ForeignPolicy {
       ({ resources }) => isList(resources) && resources.some((one) => String(one).startsWith('*')),
     ),
     ...(isDistinctive && { validations: digestOfValidations(sources) }),
+    terms: termsOf(policyFields(policy), bindings.map(bindingFields)),
   };
+}
+
+/** The API server has validated these objects, so their fields have the right types. */
+function policyFields(policy: JsonObject): PolicyFields {
+  const spec = objectAt(policy, 'spec');
+  const mutations = objectsAt(spec, 'mutations').map(
+    (mutation) =>
+      stringAt(mutation, 'jsonPatch', 'expression') || stringAt(mutation, 'applyConfiguration', 'expression'),
+  );
+  const validations = objectsAt(spec, 'validations').map((validation) => stringAt(validation, 'expression'));
+  return { matchConditions: [], variables: [], ...spec, expressions: [...validations, ...mutations] };
+}
+
+function bindingFields(binding: JsonObject): BindingFields {
+  return { ...objectAt(binding, 'spec'), name: stringAt(binding, 'metadata', 'name') };
 }
 
 /** INVARIANT: a sender and a command of different releases compare it. */

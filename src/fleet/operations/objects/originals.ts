@@ -5,18 +5,19 @@
 
 import { shellCommand, someOf } from '#authoring/output';
 import type { ClusterReader } from '#cluster-client';
-import { replacementBy } from '#compiler/webhook';
+import { type Routing, replacementBy } from '#compiler/webhook';
 import { type CompiledPolicies, viewOf } from '#engine/policy';
 import type { ForeignPolicies, ForeignPolicy } from '#runtime/report-schemas';
 import type { Archive, View } from '../bundles/archive.ts';
-import { digestOfValidations, foreignPolicies, nativeResources } from './foreign-policies.ts';
+import { digestOfValidations, foreignPolicies, nativeResources, type PolicyPhase } from './foreign-policies.ts';
+import { findGap, type OwnPolicy } from './native-coverage.ts';
 
 export interface Originals {
   /** Native policies that the user can delete. Each has a sentence with the command. */
   readonly found: readonly string[];
   /** Native policies that must stay, because the copy does not replace them. Each has a sentence with the reason. */
   readonly needed: readonly string[];
-  /** A sentence for each kind of native policy that the user may not list. */
+  /** A sentence for each kind of native policy that the user may not list, and for each that could not be compared. */
   readonly unchecked: readonly string[];
 }
 
@@ -27,10 +28,11 @@ export type OriginalSource = { readonly context: string } & (
 );
 
 const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmissionPolicy' };
+const PHASES = { validating: 'validate', mutating: 'mutate' } as const;
 
 /**
- * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served. Throws
- * `InputError`, `StoreError` or `BundleError`.
+ * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served.
+ * The user can delete one only if that policy covers it. Throws `InputError`, `StoreError` or `BundleError`.
  */
 export async function findOriginals(
   source: OriginalSource,
@@ -38,33 +40,65 @@ export async function findOriginals(
   served: View & { readonly routing: string },
 ): Promise<Originals> {
   const compiled = viewOf(await archive.policies(served.digest), served);
-  const found: string[] = [];
-  const needed: string[] = [];
-  const unchecked: string[] = [];
+  const originals: Record<keyof Originals, string[]> = { found: [], needed: [], unchecked: [] };
   for (const phase of ['validating', 'mutating'] as const) {
     if (compiled[phase].length === 0) continue;
     const listed = 'client' in source ? await foreignPolicies(source.client, phase) : source.reported?.[phase];
     if (!listed) {
       const sender = 'client' in source ? '' : 'a sender of this release with ';
-      unchecked.push(
+      originals.unchecked.push(
         `not checked whether a native ${phase} policy overrules one of postern's: that needs ${sender}the right to list ${nativeResources(phase).join(' and ')}`,
       );
       continue;
     }
     for (const policy of listed) {
-      const [kind, name] = [KINDS[phase], policy.name];
-      const imported = compiled[phase].find((one) => one.name === name) ?? withValidationsOf(policy, compiled);
-      if (!imported) continue;
+      const copies = possibleCopies(policy, compiled[phase]);
+      if (copies.length === 0) continue;
+
       const routing = await archive.routing(served.routing);
-      const copy = replacementBy(imported.name, phase === 'mutating' ? 'mutate' : 'validate', compiled, routing);
-      if (copy.obstacle !== undefined) needed.push(`keep the native ${kind} ${name}: postern's ${copy.obstacle}`);
-      else
-        found.push(
-          `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${imported.name}: ${howToDelete(source.context, kind, policy, routing.excluded, copy.isSkippedInOutage)}`,
-        );
+      const advice = await adviceOn(policy, copies, { source, phase, compiled, routing });
+      if (advice) originals[advice.list].push(advice.text);
     }
   }
-  return { found, needed, unchecked };
+  return originals;
+}
+
+interface Comparison {
+  readonly source: OriginalSource;
+  readonly phase: PolicyPhase;
+  readonly compiled: CompiledPolicies;
+  readonly routing: Routing;
+}
+
+/** What to say of a native policy. Nothing, if it only shares its expressions with a policy that does another job. */
+async function adviceOn(
+  policy: ForeignPolicy,
+  copies: readonly OwnPolicy[],
+  { source, phase, compiled, routing }: Comparison,
+): Promise<{ readonly list: keyof Originals; readonly text: string } | undefined> {
+  const { name, terms } = policy;
+  const kind = KINDS[phase];
+  if (!terms) {
+    const text = `not checked whether the native ${kind} ${name} overrules one of postern's: that needs a sender of this release`;
+    return { list: 'unchecked', text };
+  }
+
+  const params = { bundled: compiled.params, client: 'client' in source ? source.client : undefined };
+  let reasonToKeep: string | undefined;
+  for (const copy of copies) {
+    const { obstacle, isSkippedInOutage } = replacementBy(copy.name, PHASES[phase], compiled, routing);
+    const gap = await findGap(terms, copy, params);
+    if (obstacle === undefined && gap === undefined) {
+      const how = howToDelete(source.context, kind, policy, routing.excluded, isSkippedInOutage);
+      const text = `the native ${kind} ${name}, which postern did not make, overrules the exceptions and rollbacks of ${copy.name}: ${how}`;
+      return { list: 'found', text };
+    }
+    if (copy.name === name) reasonToKeep = obstacle ?? `\`${name}\` does not cover it: ${gap}`;
+  }
+
+  return reasonToKeep === undefined
+    ? undefined
+    : { list: 'needed', text: `keep the native ${kind} ${name}: postern's ${reasonToKeep}` };
 }
 
 /** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
@@ -89,12 +123,10 @@ function howToDelete(
   return `run \`${command}\`, and delete its bindings${after}`;
 }
 
-/** A policy that was renamed on its way to postern. */
-function withValidationsOf(
-  { validations: digest }: ForeignPolicy,
-  { validating }: CompiledPolicies,
-): { readonly name: string } | undefined {
-  return validating.find(
-    ({ validations }) => digestOfValidations(validations.map(({ expression }) => expression.source)) === digest,
-  );
+/** The policies with its name, or with its validations: it can have been renamed on its way to postern. */
+function possibleCopies({ name, validations }: ForeignPolicy, own: readonly OwnPolicy[]): readonly OwnPolicy[] {
+  const hasItsValidations = (policy: OwnPolicy): boolean =>
+    'validations' in policy &&
+    digestOfValidations(policy.validations.map(({ expression }) => expression.source)) === validations;
+  return own.filter((policy) => policy.name === name || hasItsValidations(policy));
 }

@@ -1,0 +1,157 @@
+/** Whether a policy of postern does all that a native policy does. It compares texts, so in doubt it says no. */
+import { someOf } from '#authoring/output';
+import { type ClusterReader, hasCode } from '#cluster-client';
+import { labelsOf, type ParamRef, parseApiVersion, parseSelector, selectorMatches } from '#engine/kubernetes';
+import type { CompiledBinding, CompiledMutatingPolicy, CompiledValidatingPolicy } from '#engine/policy';
+import { type JsonObject, stringAt } from '#engine/values';
+import { coversRule, type Rule } from '#engine/webhook';
+import { canonicalJson } from '#runtime/bundle';
+import type { PolicyTerms } from '#runtime/report-schemas';
+import { type PolicyFields, restrictionsOf, termsOf } from './native-terms.ts';
+
+export type OwnPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
+
+type NativeBinding = PolicyTerms['bindings'][number];
+type Rules = PolicyTerms['rules'];
+
+/** Where the params are. Without a client, those of the cluster are not known. */
+export interface ParamSources {
+  readonly bundled: readonly JsonObject[];
+  readonly client: ClusterReader | undefined;
+}
+
+/**
+ * The first thing that only the native policy does, as a clause such as "only the native one matches CREATE namespaces".
+ * Resolves to `undefined` if `own` covers it. Rejects with `InputError` if the cluster cannot be read.
+ */
+export async function findGap(native: PolicyTerms, own: OwnPolicy, params: ParamSources): Promise<string | undefined> {
+  const { rules, expressions, variables } = termsOf(fieldsOf(own), []);
+  const requests = requestsBeyond(native.rules, rules);
+  if (requests.length > 0) return `only the native one matches ${someOf(requests, 'requests')}`;
+
+  const missing = native.expressions.findIndex((digest) => !expressions.includes(digest));
+  if (missing >= 0)
+    return `it lacks the native one's ${'validations' in own ? 'validations' : 'mutations'}[${missing}]`;
+  const changed = native.variables.findIndex((digest) => !variables.includes(digest));
+  if (changed >= 0) return `it lacks the native one's variables[${changed}]`;
+
+  const enforcing: readonly CompiledBinding[] =
+    'validations' in own
+      ? own.bindings.filter(({ validationActions }) => validationActions.includes('Deny'))
+      : own.bindings;
+  for (const binding of native.bindings) {
+    const gaps = await Promise.all(
+      enforcing.map(
+        (ownBinding) => bindingGap(native, binding, own, ownBinding) ?? paramGap(own, ownBinding.paramRef, params),
+      ),
+    );
+    if (!gaps.includes(undefined)) return gaps[0] ?? 'it has no binding that denies here';
+  }
+  return undefined;
+}
+
+function bindingGap(
+  native: PolicyTerms,
+  binding: NativeBinding,
+  own: OwnPolicy,
+  ownBinding: CompiledBinding,
+): string | undefined {
+  const fields = fieldsOf(own);
+  const [terms] = termsOf(fields, [ownBinding]).bindings;
+
+  // The native binding matches only what its own rules and those of its policy both match.
+  const limits = [native.rules, binding.rules].filter((rules) => rules.length > 0);
+  const beyond = terms?.rules.length ? limits.map((rules) => requestsBeyond(rules, terms.rules)) : [[]];
+  if (beyond.every((requests) => requests.length > 0))
+    return `only the native binding ${binding.name} matches ${someOf(beyond.at(-1) ?? [], 'requests')}`;
+
+  const extra = restrictionsOf(fields, ownBinding).find(({ digest }) => !binding.restrictions.includes(digest));
+  if (extra) return `it has ${extra.description}, which does not limit the native binding ${binding.name}`;
+
+  return terms?.params === binding.params ? undefined : `it has other params than the native binding ${binding.name}`;
+}
+
+/** A param in the project's files hides the one in the cluster, which the native policy reads. */
+async function paramGap(
+  { paramKind }: OwnPolicy,
+  paramRef: ParamRef | undefined,
+  { bundled, client }: ParamSources,
+): Promise<string | undefined> {
+  if (!paramKind || !paramRef) return undefined;
+
+  const { apiVersion, kind, resource } = paramKind;
+  const isParam = (object: JsonObject): boolean =>
+    stringAt(object, 'apiVersion') === apiVersion && stringAt(object, 'kind') === kind && refersTo(paramRef, object);
+  const copies = bundled.filter(isParam).map(contentOfParam);
+  if (copies.length === 0) return undefined;
+
+  const { group = '', version = '' } = parseApiVersion(apiVersion) ?? {};
+  const { name, namespace } = paramRef;
+  const query = { resource: [resource?.name, ...(group ? [version, group] : [])].join('.') };
+  const stored = await client
+    ?.list({ ...query, ...(namespace && { namespace }), ...(name && { name }) })
+    .catch(unlessUnreadable);
+  if (!stored)
+    return `it reads its ${kind} from your files, and postern cannot compare that with the one in the cluster`;
+
+  const other = stored.filter(isParam).find((param) => !copies.includes(contentOfParam(param)));
+  return other && `your files do not have the ${kind} ${stringAt(other, 'metadata', 'name')} as it is in the cluster`;
+}
+
+function unlessUnreadable(error: unknown): undefined {
+  if (hasCode(error, 'forbidden') || hasCode(error, 'not-served')) return undefined;
+  throw error;
+}
+
+function refersTo({ name, namespace, selector = {} }: ParamRef, object: JsonObject): boolean {
+  if (namespace && stringAt(object, 'metadata', 'namespace') !== namespace) return false;
+  if (name) return stringAt(object, 'metadata', 'name') === name;
+
+  const parsed = parseSelector(selector);
+  return !('error' in parsed) && selectorMatches(parsed, labelsOf(object));
+}
+
+/** Without what the API server and tools add. */
+function contentOfParam({ metadata, status: _, ...content }: JsonObject): string {
+  return canonicalJson([stringAt(metadata, 'namespace'), content]);
+}
+
+/** The requests of `rules` that none of `others` matches, such as "CREATE deployments.apps". */
+function requestsBeyond(rules: Rules, others: Rules): readonly string[] {
+  const requests = rules.flatMap((rule) =>
+    rule.operations.flatMap((operation) =>
+      rule.apiGroups.flatMap((group) =>
+        rule.resources.map((resource) => ({
+          ...rule,
+          operations: [operation],
+          apiGroups: [group],
+          resources: [resource],
+        })),
+      ),
+    ),
+  );
+  const uncovered = requests.filter((request) => !others.some((other) => coversNamedRule(other, request)));
+  const texts = uncovered.map(({ operations, apiGroups: [group], resources: [resource = ''] }) => {
+    return `${operations} ${group ? resource.replace(/\/|$/, `.${group}$&`) : resource}`;
+  });
+  return [...new Set(texts)];
+}
+
+function coversNamedRule(outer: Rules[number], inner: Rules[number]): boolean {
+  const coversNames =
+    outer.resourceNames.length === 0 ||
+    (inner.resourceNames.length > 0 && inner.resourceNames.every((name) => outer.resourceNames.includes(name)));
+  return coversNames && coversRule(outer as Rule, inner as Rule);
+}
+
+function fieldsOf(policy: OwnPolicy): PolicyFields {
+  const withSources = (list: OwnPolicy['variables']): PolicyFields['variables'] =>
+    list.map(({ name, expression }) => ({ name, expression: expression.source }));
+  const steps = 'validations' in policy ? policy.validations : policy.mutations;
+  return {
+    ...policy,
+    matchConditions: withSources(policy.matchConditions),
+    variables: withSources(policy.variables),
+    expressions: steps.map(({ expression }) => expression?.source ?? ''),
+  };
+}
