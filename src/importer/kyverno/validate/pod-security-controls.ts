@@ -1,9 +1,15 @@
 /** The Pod Security Standards, field by field (kubernetes.io/docs/concepts/security/pod-security-standards). */
 
 import type { Json } from '#engine/values';
-import { literal, TRUE } from '../../ir/expr.ts';
-import { compare, isIn } from '../../ir/logic.ts';
-import type { Expr } from '../../ir/types.ts';
+import { literal, select, TRUE } from '../../ir/expr.ts';
+import { compare, isIn, not, or } from '../../ir/logic.ts';
+import { every } from '../../ir/loops.ts';
+import { stringOf } from '../../ir/strings.ts';
+import { type Expr, PLAIN, type Value } from '../../ir/types.ts';
+import { fieldOf } from '../../ir/value.ts';
+
+/** Whether a string is among the `values` of an exclusion. */
+export type IsListed = (text: Expr) => Expr;
 
 export interface Control {
   /** As in `controlName` of an exclusion. */
@@ -16,7 +22,10 @@ export interface Control {
   readonly allows: (value: Expr) => Expr;
   /** Each container must set the field, or inherit it if the place is `both`. */
   readonly isRequired?: boolean;
-
+  /** Whether an exclusion lists all that Kyverno reports of a forbidden value (its fork of pod-security-admission). */
+  readonly listsValue: (value: Expr, isListed: IsListed) => Expr;
+  /** The same for a container that lacks a required field. Without it Kyverno reports nothing, so any `values` do. */
+  readonly listsAbsence?: (container: Value, isListed: IsListed) => Expr;
   readonly isLinuxOnly?: boolean;
 }
 
@@ -48,21 +57,40 @@ const SYSCTLS = {
 const SELINUX_TYPES = { '': 0, container_t: 0, container_init_t: 0, container_kvm_t: 0, container_engine_t: 31 };
 
 function control(name: string, place: Control['place'], path: string, ...allowed: readonly Json[]): Control {
-  return { name, place, path, allows: (value) => isIn(value, literal(allowed)) };
+  return {
+    name,
+    place,
+    path,
+    allows: (value) => isIn(value, literal(allowed)),
+    listsValue: (value, isListed) => isListed(stringOf(value)),
+  };
 }
 
-const SECCOMP = control('Seccomp', 'both', 'securityContext.seccompProfile.type', 'RuntimeDefault', 'Localhost');
+/** One exclusion must list all the forbidden capabilities of a container. */
+function addedCapabilities(...allowed: readonly string[]): Control {
+  const isAllowed = (capability: Expr): Expr => isIn(capability, literal(allowed));
+  return {
+    ...control('Capabilities', 'container', 'securityContext.capabilities.add'),
+    allows: (list) => every(list, isAllowed),
+    listsValue: (list, isListed) => every(list, (capability) => or(isAllowed(capability), isListed(capability))),
+  };
+}
+
+export const SECCOMP = control('Seccomp', 'both', 'securityContext.seccompProfile.type', 'RuntimeDefault', 'Localhost');
 
 export function baselineControls(minor: number): readonly Control[] {
   const since = (values: Readonly<Record<string, number>>): readonly string[] =>
     Object.keys(values).filter((key) => (values[key] ?? 0) <= minor);
   return [
     ...['hostNetwork', 'hostPID', 'hostIPC'].map((path) => control('Host Namespaces', 'pod', path, false)),
-    control('HostPath Volumes', 'pod', 'volumes[*].hostPath'),
+    {
+      ...control('HostPath Volumes', 'pod', 'volumes[*].hostPath'),
+      listsValue: (hostPath, isListed) => isListed(select(hostPath, 'path', PLAIN)),
+    },
     control('Sysctls', 'pod', 'securityContext.sysctls[*].name', ...since(SYSCTLS)),
     control('Host Ports', 'container', 'ports[*].hostPort', 0),
     control('Privileged Containers', 'container', 'securityContext.privileged', false),
-    control('Capabilities', 'container', 'securityContext.capabilities.add[*]', ...CAPABILITIES),
+    addedCapabilities(...CAPABILITIES),
     control('/proc Mount Type', 'container', 'securityContext.procMount', 'Default'),
     control('HostProcess', 'both', 'securityContext.windowsOptions.hostProcess', false),
     control('AppArmor', 'both', 'securityContext.appArmorProfile.type', 'RuntimeDefault', 'Localhost'),
@@ -78,15 +106,19 @@ export function baselineControls(minor: number): readonly Control[] {
 export function restrictedControls(minor: number): readonly Control[] {
   const isLinuxOnly = minor >= 25;
   return [
-    ...FORBIDDEN_VOLUMES.map((type) => control('Volume Types', 'pod', `volumes[*].${type}`)),
+    ...FORBIDDEN_VOLUMES.map((type) => ({
+      ...control('Volume Types', 'pod', `volumes[*].${type}`),
+      listsValue: () => TRUE,
+    })),
     {
       ...control('Privilege Escalation', 'container', 'securityContext.allowPrivilegeEscalation', false),
+      listsAbsence: (container, isListed) =>
+        or(not(fieldOf(container, 'securityContext').present), isListed(literal('nil'))),
       isRequired: true,
       isLinuxOnly,
     },
     {
       ...control('Running as Non-root', 'both', 'securityContext.runAsNonRoot', true),
-
       isRequired: true,
     },
     {
@@ -94,10 +126,11 @@ export function restrictedControls(minor: number): readonly Control[] {
       allows: (user) => compare(user, '!=', 0),
     },
     { ...SECCOMP, allows: () => TRUE, isRequired: true, isLinuxOnly },
-    { ...control('Capabilities', 'container', 'securityContext.capabilities.add[*]', 'NET_BIND_SERVICE'), isLinuxOnly },
+    { ...addedCapabilities('NET_BIND_SERVICE'), isLinuxOnly },
     {
       ...control('Capabilities', 'container', 'securityContext.capabilities.drop'),
       allows: (list) => isIn(literal('ALL'), list),
+      listsValue: every,
       isRequired: true,
       isLinuxOnly,
     },

@@ -1,26 +1,32 @@
-/** `validate.podSecurity` with its exclusions (Kyverno pkg/pss). */
+/** `validate.podSecurity` as one check for each control of its level (Kyverno pkg/pss). */
 
 import { type Group, groupBy, groupsOf } from '#engine/values';
-import type { Input } from '../../input.ts';
-import { EMPTY, FALSE, literal, local, named, select, TRUE } from '../../ir/expr.ts';
+import { EMPTY, FALSE, local, named, select, TRUE } from '../../ir/expr.ts';
 import { and, compare, concat, implies, not, or } from '../../ir/logic.ts';
-import { every, filtered, keysOf, loop } from '../../ir/loops.ts';
-import { like, likeAny, stringOf } from '../../ir/strings.ts';
-import { BOOL, type Expr, listType, PLAIN, type Value } from '../../ir/types.ts';
-import { fieldOf, itemAt, known, orElse, satisfies } from '../../ir/value.ts';
-import { unique } from '../../kinds.ts';
+import { every, keysOf, loop } from '../../ir/loops.ts';
+import { like, likeAny } from '../../ir/strings.ts';
+import { BOOL, type Expr, listType, type Value } from '../../ir/types.ts';
+import { fieldOf, known, orElse, satisfies } from '../../ir/value.ts';
 import { isOneOf } from '../../request.ts';
 import { newAndOld, podIn, type View } from '../autogen.ts';
 import { exceptionApplies, exceptionsFor, requireNoEnd } from '../exceptions/exceptions.ts';
 import { type Rule, viewOf } from '../rule.ts';
 import { CONTAINER_LISTS } from '../variables/images.ts';
-import { baselineControls, type Control, checkOfControl, restrictedControls } from './pod-security-controls.ts';
+import {
+  baselineControls,
+  type Control,
+  checkOfControl,
+  restrictedControls,
+  SECCOMP,
+} from './pod-security-controls.ts';
+import {
+  type Exclusion,
+  excludesAnnotation,
+  exclusionsOf,
+  isMetInContainer,
+  isMetInPod,
+} from './pod-security-exclusions.ts';
 import type { Verdict } from './verdict.ts';
-
-interface Exclusion extends Record<'controlName' | 'images' | 'restrictedField' | 'values', Input> {
-  /** The requests that it is for. */
-  readonly when: Expr;
-}
 
 /** One check of the level, named as in the shipped policies, so that an exception can name it. */
 interface LevelCheck {
@@ -59,9 +65,9 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
   const pod = local('pod', podIn(view).type);
   const isMetBy = (group: Group<Control>): Expr => {
     const { name } = group[0];
-    const excluded = exclusions.filter(({ controlName }) => controlName.value === name);
+    const excluded = exclusions.filter(({ controlName }) => controlName === name);
     return and(
-      controlIsMet(group, known(pod), excluded),
+      controlIsMet(group, fieldOf(known(pod), 'spec'), excluded),
       name === 'AppArmor' ? annotationsAreAllowed(pod, excluded) : TRUE,
     );
   };
@@ -78,104 +84,47 @@ export function levelChecks(rule: Rule, view: View): readonly LevelCheck[] {
   });
 }
 
-function exclusionsOf(list: Input, when: Expr): readonly Exclusion[] {
-  const names = unique([...baselineControls(0), ...restrictedControls(0)].map(({ name }) => name));
-  return list.items().map((item) => {
-    const fields = item.fields(['controlName', 'images', 'restrictedField', 'values']);
-    fields.controlName.choice(names);
-    return { ...fields, when };
-  });
-}
-
-/** An exclusion with `images` is for fields of containers, one without for fields of the Pod. */
-function controlIsMet(controls: readonly Control[], pod: Value, exclusions: readonly Exclusion[]): Expr {
-  const spec = fieldOf(pod, 'spec');
+function controlIsMet(controls: readonly Control[], spec: Value, exclusions: readonly Exclusion[]): Expr {
   const isWindows = satisfies(fieldOf(spec, 'os', 'name'), (name) => compare(name, '==', 'windows'));
-  const check = (
-    control: Control,
-    owner: Value,
-    prefix: string,
-    applies: (images: readonly string[]) => Expr,
-  ): Expr => {
-    const isExcluded = (value?: Expr): Expr => excludes(exclusions, `${prefix}.${control.path}`, applies, value);
+  const onLinux = ({ isLinuxOnly }: Control, isMet: Expr): Expr => or(isLinuxOnly ? isWindows : FALSE, isMet);
 
-    const isSet = (one: Value): Expr => fieldOf(one, ...control.path.split('.')).present;
-    // In Kyverno, an exclusion for the Pod also covers the first container that lacks the field.
-    const firstUnset = itemAt(
-      known(filtered(fieldOf(spec, 'containers').expr, (one) => not(isSet(known(one))))),
-      literal(0),
-    );
-    const isWaived = and(
-      excludes(exclusions, `${prefix}.${control.path}`, isForPod),
-      satisfies(firstUnset, (one) => compare(one, '==', owner.expr)),
-    );
-    const isGiven =
-      control.isRequired && owner !== spec
-        ? or(isSet(owner), control.place === 'both' ? isSet(spec) : FALSE, isExcluded(), isWaived)
-        : TRUE;
-    return or(
-      control.isLinuxOnly ? isWindows : FALSE,
-      and(
-        isGiven,
-        forValuesAt(owner, control.path, (value) => or(control.allows(value), isExcluded(value))),
-      ),
-    );
-  };
-  const groups = exclusions.every(({ restrictedField }) => restrictedField.isEmpty)
-    ? [CONTAINER_LISTS]
-    : CONTAINER_LISTS.map((list) => [list]);
+  const inPod = controls
+    .filter(({ place }) => place !== 'container')
+    .map((control) => onLinux(control, isMetInPod(control, spec, exclusions)));
+
+  // The three lists of containers share one loop, unless an exclusion tells them apart.
+  const isAlike = exclusions.every(
+    ({ field, images }) => field === '' && (images.length > 0 || !controls.some(({ isRequired }) => isRequired)),
+  );
+  const groups = isAlike ? [CONTAINER_LISTS] : CONTAINER_LISTS.map((list) => [list]);
   const inContainers = groups.map((lists) =>
     every(concat(...lists.map((list) => orElse(fieldOf(spec, list), EMPTY))), (container) => {
-      const hasImage = (images: readonly string[]): Expr => likeAny(select(container, 'image', PLAIN), images);
+      const place = { spec, list: lists[0] ?? '', container };
       return and(
         ...controls
-          .filter(({ place }) => place !== 'pod')
-          .map((one) => check(one, known(container), `spec.${lists[0]}[*]`, hasImage)),
+          .filter((control) => control.place !== 'pod')
+          .map((control) => onLinux(control, isMetInContainer(control, place, exclusions))),
       );
     }),
   );
-  const inPod = controls.filter(({ place }) => place !== 'container').map((one) => check(one, spec, 'spec', isForPod));
-  return and(...inPod, ...inContainers);
+
+  const isSeccompRequired = controls.some(({ name, isRequired }) => isRequired && name === SECCOMP.name);
+  return or(isSeccompRequired ? hasExcludedProfile(spec, exclusions) : FALSE, and(...inPod, ...inContainers));
 }
 
-function isForPod(images: readonly string[]): Expr {
-  return literal(images.length === 0);
-}
-
-function excludes(exclusions: readonly Exclusion[], path: string, applies: typeof isForPod, value?: Expr): Expr {
-  const field = path.replace(/\[\*\]$/, '');
-  const forField = exclusions.filter(
-    ({ restrictedField }) => restrictedField.isEmpty || restrictedField.value === field,
-  );
-  return or(...forField.map((one) => and(one.when, applies(one.images.strings()), valueIsListed(one, value))));
-}
-
-function valueIsListed({ values }: Exclusion, value: Expr | undefined): Expr {
-  if (values.isEmpty || !value) return TRUE;
-  return values.within(() => likeAny(stringOf(value), values.strings()));
-}
-
-function forValuesAt(owner: Value, path: string, test: (value: Expr) => Expr): Expr {
-  const [head = '', rest] = path.split(/\[\*\]\.?/);
-  const value = fieldOf(owner, ...head.split('.').filter(Boolean));
-  if (rest === undefined) return implies(value.present, test(value.expr));
-  return every(orElse(value, EMPTY), (item) => forValuesAt(known(item), rest, test));
+/** While a Pod has a forbidden seccomp profile, Kyverno reports only that, and no container that lacks a profile. */
+function hasExcludedProfile(spec: Value, exclusions: readonly Exclusion[]): Expr {
+  if (exclusions.length === 0) return FALSE;
+  return and(not(controlIsMet([SECCOMP], spec, [])), controlIsMet([SECCOMP], spec, exclusions));
 }
 
 function annotationsAreAllowed(pod: Expr, exclusions: readonly Exclusion[]): Expr {
   const { expr, present } = fieldOf(known(pod), 'metadata', 'annotations');
-  const isAllowed = (key: Expr): Expr => {
-    const excluded = exclusions
-      .filter(({ images }) => images.isEmpty)
-      .map((one) =>
-        and(
-          one.when,
-          like(concat('metadata.annotations[', key, ']'), one.restrictedField.string() || '*'),
-          valueIsListed(one, select(expr, key)),
-        ),
-      );
-    return or(likeAny(select(expr, key), ['', 'runtime/default', 'localhost/*']), ...excluded);
-  };
+  const isAllowed = (key: Expr): Expr =>
+    or(
+      likeAny(select(expr, key), ['', 'runtime/default', 'localhost/*']),
+      excludesAnnotation(exclusions, key, select(expr, key)),
+    );
   return implies(
     present,
     every(keysOf(expr), (key) =>
