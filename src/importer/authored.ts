@@ -51,16 +51,14 @@ export function authoredConditions(
 
 export function authoredChecks(list: Input, rewrite: Rewrite = String, fallback = ''): readonly Check[] {
   return list.items().map((item) => {
-    const { expression, message, messageExpression, reason } = item.fields([
-      'expression',
-      'message',
-      'messageExpression',
-      'reason',
-    ]);
+    const { expression, message, messageExpression } = item.fields(
+      ['expression', 'message', 'messageExpression'],
+      ['reason'],
+    );
     return {
       expression: authored(rewrite(expression.string())),
       messageExpression: messageExpression.isEmpty ? undefined : authored(rewrite(messageExpression.string())),
-      fields: { message: oneLine(message.string() || fallback), reason: reason.value },
+      fields: { message: oneLine(message.string() || fallback) },
     };
   });
 }

@@ -2,12 +2,19 @@
 
 import { FALSE, literal, same, TRUE } from './ir/expr.ts';
 import { and, compare, or } from './ir/logic.ts';
-import { like } from './ir/strings.ts';
+import { like, likeAny } from './ir/strings.ts';
 import type { Expr } from './ir/types.ts';
 import { type KindSelector, type Resource, unique } from './kinds.ts';
 import { isOneOf, kindIsOneOf, type MatchedRequest, requestString } from './request.ts';
 
-export function kindTest(selectors: readonly KindSelector[], subject: MatchedRequest): Expr {
+/** Whether a selector matches a request that the rule of the resource let through. */
+type Coverage = (selector: KindSelector, resource: Resource) => Expr;
+
+export function kindTest(
+  selectors: readonly KindSelector[],
+  subject: MatchedRequest,
+  covers: Coverage = coversRequest,
+): Expr {
   const { resources } = subject;
   const rows = resources.map((resource) => ({
     resource,
@@ -32,15 +39,12 @@ export function kindTest(selectors: readonly KindSelector[], subject: MatchedReq
   if (isOneGroup && ofGroup.length < resources.length)
     return or(
       compare(requestString('resource', 'group'), '!=', group),
-      kindTest(selectors, { ...subject, resources: ofGroup }),
+      kindTest(selectors, { ...subject, resources: ofGroup }, covers),
     );
   return or(...rows.map(({ resource, test }) => and(isRequestFor(resource, resources), test)));
 }
 
-/** For a request that the rule of the resource let through. */
-function covers(selector: KindSelector, resource: Resource): Expr {
-  const part = (name: 'group' | 'version' | 'kind', isOpen = resource[name] === '*'): Expr =>
-    like(isOpen ? requestString(name === 'kind' ? 'kind' : 'resource', name) : literal(resource[name]), selector[name]);
+function coversRequest(selector: KindSelector, resource: Resource): Expr {
   const subresource =
     selector.subresource === 'ephemeralcontainers' && resource.subresource === ''
       ? compare(requestString('subResource'), '==', selector.subresource)
@@ -48,7 +52,34 @@ function covers(selector: KindSelector, resource: Resource): Expr {
           selector.subresource === resource.subresource ||
             (selector.subresource === '' && resource.subresource === 'ephemeralcontainers'),
         );
-  return and(part('group'), part('version'), part('kind', resource.resource === '*'), subresource);
+  return and(coversKind(selector, resource), subresource);
+}
+
+/**
+ * Matches the object of an update by its own kind, as if the request had no subresource. So `Pod` covers the object of
+ * `pods/status`, and `Pod/status` covers none. `Deployment` does not cover that of `deployments/scale`, which is a Scale.
+ */
+export function coversObject(selector: KindSelector, resource: Resource): Expr {
+  if (selector.subresource !== '') return FALSE;
+  return coversKind(selector, resource.subresource === 'scale' ? { ...resource, ...SCALE } : resource);
+}
+
+const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scale', subresource: '' };
+
+function coversKind(selector: KindSelector, resource: Resource): Expr {
+  const part = (name: 'group' | 'version'): Expr =>
+    like(resource[name] === '*' ? requestString('resource', name) : literal(resource[name]), selector[name]);
+  return and(part('group'), part('version'), hasKind(selector.kind, resource));
+}
+
+function hasKind(kind: string, resource: Resource): Expr {
+  if (resource.resource !== '*') return like(literal(resource.kind), kind);
+  if (resource.subresource !== 'scale' || kind === '*') return like(requestString('kind', 'kind'), kind);
+
+  // The kind of this request is Scale. Without a definition, only the name of the resource tells what is scaled.
+  const singular = kind.toLowerCase();
+  const plurals = [singular, `${singular}s`, `${singular}es`, singular.replace(/y$/, 'ies')];
+  return likeAny(requestString('resource', 'resource'), unique(plurals));
 }
 
 function isRequestFor({ group, version, resource, subresource }: Resource, all: readonly Resource[]): Expr {

@@ -27,7 +27,7 @@ export interface Check {
   readonly name?: string;
   readonly expression: Expr;
   readonly messageExpression?: Expr | undefined;
-  /** `message` and `reason`. */
+  /** `message`. */
   readonly fields?: Fields;
 }
 
@@ -125,6 +125,12 @@ function exceptionsOf({ conditions = [], mutations }: Draft, name: string): read
   });
 }
 
+/**
+ * Kyverno denies with 400 and Gatekeeper with 403, whatever reason an author's CEL names. The native default, 422
+ * Invalid, would make `kubectl apply --force` and Flux's `force` delete the object.
+ */
+const DENIAL_REASON = 'Forbidden';
+
 function logicFields(logic: Logic): Fields {
   const variables = new Map(logic.variables?.map(({ name, expression }) => [name, expression]));
   const cel = (expr: Expr): string => printCel(hoist(withLookUpsByValue(simplify(expr)), variables));
@@ -154,6 +160,7 @@ function logicFields(logic: Logic): Fields {
       expression: (name ? `// check: ${name}\n` : '') + cel(ifApplies(expression)),
       messageExpression: messageExpression && cel(messageExpression),
       ...fields,
+      reason: DENIAL_REASON,
     }),
   );
   const mutations = logic.mutations?.map(

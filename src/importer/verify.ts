@@ -7,10 +7,8 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type JsonObject, objectAt, objectsAt, own, stringAt, stringifyJson } from '#engine/values';
 import { type Entry, leftOut } from './entry.ts';
 import { unique } from './kinds.ts';
+import { missingFeature } from './kyverno/cel/missing-features.ts';
 import { documentsIn, type NativePolicy } from './native.ts';
-
-/** Libraries of Kyverno's CEL that read from outside the request. */
-const LOOK_UP = /^unknown name `(?:resource|http|image|globalContext)`/;
 
 export function verified(entries: readonly Entry[], manifests: readonly Manifest[]): readonly Entry[] {
   const names = new Set<string>();
@@ -27,7 +25,7 @@ export function verified(entries: readonly Entry[], manifests: readonly Manifest
     const found = [...diagnostics, ...findTraps(documents)];
     const fault = unread[0] ?? found.find(({ severity }) => severity === 'error');
     if (fault?.code === 'look-up') return refused(`look-up: ${described(fault)}; ${fault.help}`);
-    if (fault) return refused(`${LOOK_UP.test(fault.message) ? 'look-up: ' : ''}${described(fault)}`);
+    if (fault) return refused(described({ ...fault, message: causeOf(fault, entry) }));
     for (const key of keys) names.add(key);
     return {
       ...entry,
@@ -39,6 +37,10 @@ export function verified(entries: readonly Entry[], manifests: readonly Manifest
       ]),
     };
   });
+}
+
+function causeOf({ message }: Diagnostic, { source }: Entry): string {
+  return (source.manifest.apiVersion.includes('kyverno.io/') && missingFeature(message)) || message;
 }
 
 function described({ message, field }: Diagnostic): string {

@@ -315,7 +315,7 @@ it('a policy that calls functions of Kyverno is left out', async () => {
     items: [policy('good', 'object.spec.hostNetwork != true'), policy('web', "http.Get('x').ok")],
   });
   expect({ code, out }).toEqual({ code: 1, out: `wrote ${join(folder, 'good')}\n` });
-  expect(err).toContain('left out: look-up: unknown name `http`');
+  expect(err).toContain('left out: look-up: a policy cannot call a service');
   expect(await readFile(join(folder, 'good', 'binding.yaml'), 'utf8')).toContain('validationActions: [Audit]');
 });
 

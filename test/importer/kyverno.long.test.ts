@@ -391,7 +391,7 @@ it.each([
 });
 
 it.each([
-  [validating({}, 'yaml.parse(object.metadata.name) == 1'), 'unknown name `yaml`'],
+  [validating({}, 'yaml.parse(object.metadata.name) == 1'), 'CEL cannot parse or write YAML'],
   [validating({}, "yaml.parse('a: [') == 1"), 'a constant cannot be parsed'],
   [
     clusterPolicy(`validate: {${deny('request.object.spec.containers[::2].name', 'AnyIn', '[a]')}}`),
@@ -473,4 +473,106 @@ it('a wrapper of Open Cluster Management is named if it holds a policy', () => {
   expect(entriesOf(wrapping(TEMPLATE), wrapping(pod())).map(({ refusal }) => refusal.message)).toEqual([
     expect.stringContaining('ConfigurationPolicy of Open Cluster Management'),
   ]);
+});
+
+const ZONES = 'context: [{name: lists, configMap: {name: lists, namespace: ops}}';
+const TEAM = "request.object.metadata.labels.team || ''";
+const listing = (teams) => [
+  { ...yaml('apiVersion: v1, kind: ConfigMap, metadata: {name: lists, namespace: ops}'), data: { teams } },
+];
+
+it.each([
+  `${ZONES}], validate: {${deny(TEAM, 'AnyNotIn', '"{{ lists.data.teams | parse_json(@) }}"')}}`,
+  `${ZONES}], validate: {${deny(TEAM, 'NotIn', '"{{ parse_json(lists.data.teams) }}"')}}`,
+  `${ZONES}], validate: {${deny(`contains(parse_json(lists.data.teams), ${TEAM})`, 'Equals', 'false')}}`,
+  `${ZONES}, {name: teams, variable: {value: "{{ lists.data.teams }}", jmesPath: parse_json(@)}}],
+    validate: {${deny(TEAM, 'AllNotIn', '"{{ teams }}"')}}`,
+])('a list in a ConfigMap is parsed: %s', (rule) => {
+  const texts = ['["b", "a"]', ' [\n"x, y", 7, "a"\n]\n', '["b"]', '[]', '["a"', '{"a": "a"}', 'a'];
+
+  expect(texts.map((teams) => allows([clusterPolicy(rule)], { object: good, params: listing(teams) }))).toEqual(
+    texts.map((_, index) => index < 2),
+  );
+  expect(entriesOf(clusterPolicy(rule))[0].notes).toContainEqual(
+    expect.stringContaining('`parse_json` now reads only'),
+  );
+});
+
+it('a list of numbers in a ConfigMap is parsed', () => {
+  const rule = `${ZONES}], validate: {${deny('request.object.spec.priority', 'AnyNotIn', '"{{ parse_json(lists.data.teams) }}"')}}`;
+  const isAllowed = (priority) =>
+    allows([clusterPolicy(rule)], { object: pod('', `priority: ${priority}`), params: listing('[0, -5, 100]') });
+
+  expect([0, -5, 100, 5, 10].filter(isAllowed)).toEqual([0, -5, 100]);
+});
+
+it.each([
+  `validate: {${deny('parse_json(lists.data.teams).shop', 'AnyIn', '[a]')}}`,
+  `validate: {${deny('parse_json(lists.data.teams)[].name', 'AnyIn', '[a]')}}`,
+  `validate: {${deny('parse_json(lists.data.teams).*', 'AnyIn', '[a]')}}`,
+  `validate: {${deny('parse_json(lists.data.teams)', 'Equals', 'true')}}`,
+  'mutate: {patchStrategicMerge: {spec: {nodeSelector: "{{ parse_json(lists.data.teams) }}"}}}',
+])('other JSON than a flat list is left out: %s', (rule) => {
+  expect(entriesOf(clusterPolicy(`${ZONES}], ${rule}`))[0].refusal.message).toContain('only as a list of strings');
+});
+
+it('look-ups in lower case are those with a capital', () => {
+  const lookUps = (get, list) =>
+    `resource.${get}('v1', 'services', request.namespace, 'a') in resource.${list}('v1', 'services', 'ops').items && 'resource.get(' != ''`;
+  const [lower, upper] = [lookUps('get', 'list'), lookUps('Get', 'List')].map(
+    (cel) => entriesOf(validating({}, cel))[0],
+  );
+
+  expect([lower.refusal, lower.policies]).toEqual([undefined, upper.policies]);
+  expect(JSON.stringify(lower.policies)).toContain("'resource.get('");
+});
+
+it.each([
+  ["resource.post('v1', 'pods', 'a', {}) != null", "look-up: of Kyverno's `resource`, only `Get` and `List`"],
+  ["globalContext.get('a', '') != null", 'look-up: a GlobalContextEntry has no translation'],
+  ["hash.md5('a') != ''", "does not have Kyverno's library `hash`"],
+  ["[parseImageReference('a')].all(i, i.containsDigest())", 'only `image(…).registry()`'],
+  ['has(request.object.spec)', 'write `object` for `request.object`'],
+  ['misspelt', 'unknown name `misspelt`'],
+])('the refusal of %s names its cause', (expression, cause) => {
+  expect(entriesOf(validating({}, expression))[0].refusal.message).toContain(cause);
+});
+
+it.each([
+  ['a pattern', [clusterPolicy(NEEDS_TEAM)], 403],
+  ['a missing field', [clusterPolicy(`validate: {${deny('request.object.spec.priority', 'Equals', '1')}}`)], 403],
+  ['podSecurity', [clusterPolicy(BASELINE)], 403],
+  ['CEL', [validating({}, 'false')], 403],
+  [
+    'CEL that names Invalid',
+    [clusterPolicy('validate: {cel: {expressions: [{expression: "false", reason: Invalid}]}}')],
+    403,
+  ],
+  ['a constraint', [TEMPLATE, constraint()], 403],
+  ['an error in CEL', [validating({}, 'object.spec.priority == 1')], 422],
+])('the status of a denial by %s', (_, documents, code) => {
+  expect(engineFor(documents)('validate', { object: host }).verdict.status.code).toBe(code);
+});
+
+it('a JSON Patch can remove items from the last to the first, but not in the other order', () => {
+  const removing = (...indexes) => {
+    const operations = indexes.map((index) => ({ op: 'remove', path: `/spec/volumes/${index}` }));
+    return clusterPolicy(`mutate: {patchesJson6902: '${JSON.stringify(operations)}'}`);
+  };
+  const left = (names) => {
+    const object = pod('', `volumes: [${names.map((name) => `{name: ${name}, emptyDir: {}}`)}]`);
+    return engineFor([removing(2, 0)])('mutate', { object }).object.spec.volumes.map(({ name }) => name);
+  };
+
+  expect([left(['a', 'b', 'c', 'd']), left(['a', 'b'])]).toEqual([['b', 'd'], ['b']]);
+  expect(entriesOf(removing(0, 2))[0].refusal.message).toContain('depends on the result of an earlier one');
+});
+
+it.each([
+  ['targetMatchConditions: [{name: a, expression: "true"}]', 'mutate existing'],
+  ['auditAnnotations: [{key: a, valueExpression: "1"}]', 'has no audit annotations'],
+])('the refusal of a MutatingPolicy with %s names its cause', (field, cause) => {
+  const source = document('policies.kyverno.io/v1', 'MutatingPolicy', `${PODS}, ${field}`);
+
+  expect(entriesOf(source)[0].refusal.message).toContain(cause);
 });

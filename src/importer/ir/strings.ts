@@ -30,7 +30,8 @@ export function stringOf(expr: Expr): Expr {
     const { kind } = one.type;
     if (kind === 'string') return one;
     if (one.value !== undefined) return literal(goJson(one.value));
-    if (kind === 'list' || kind === 'map' || kind === 'virtual') refuse('CEL cannot write a list or a map as JSON');
+    if (kind === 'list' || kind === 'map' || kind === 'virtual')
+      refuse('a list or a map is used as a string here, and CEL cannot write one as JSON');
     return call('string', kind === 'dyn' ? STRING : PLAIN, one);
   });
 }

@@ -47,7 +47,8 @@ function inOrder(operator: '&&' | '||', tests: readonly Test[]): Test {
 function conditionOf(input: Input, scope: Scope): Test {
   const fields = input.fields(['key', 'operator', 'value', 'message']);
   const name = fields.operator.choice(Object.keys(OPERATORS) as (keyof typeof OPERATORS)[]);
-  const [key, value] = [valueIn(fields.key, scope), valueIn(fields.value, scope)];
+  const isForSets = name.endsWith('In');
+  const [key, value] = [valueIn(fields.key, scope, isForSets), valueIn(fields.value, scope, isForSets)];
   const test = (left: Expr): Expr => {
     const compared = satisfies(value, (whole) => perBranch(whole, (right) => OPERATORS[name](left, right)));
     return name.startsWith('NotEqual') ? implies(value.present, compared) : compared;

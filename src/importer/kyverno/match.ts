@@ -1,14 +1,14 @@
 /** `match` and `exclude` (Kyverno pkg/engine/utils/match.go, pkg/utils/match and pkg/controllers/webhook). */
 
 import type { JsonObject } from '#engine/values';
-import { type Input, refuse } from '../input.ts';
-import { EMPTY, FALSE, TRUE } from '../ir/expr.ts';
-import { and, junction, not, or } from '../ir/logic.ts';
+import { type Input, type Note, refuse } from '../input.ts';
+import { EMPTY, FALSE, literal, TRUE } from '../ir/expr.ts';
+import { and, choose, junction, not, or } from '../ir/logic.ts';
 import { some } from '../ir/loops.ts';
 import { like, likeAny } from '../ir/strings.ts';
 import type { Expr } from '../ir/types.ts';
 import { fieldOf, orElse } from '../ir/value.ts';
-import { kindTest } from '../kind-test.ts';
+import { coversObject, kindTest } from '../kind-test.ts';
 import { type KindSelector, type Matched, resourcesFor } from '../kinds.ts';
 import {
   hasEntries,
@@ -109,8 +109,8 @@ export interface MatchOptions {
   readonly workloads: readonly string[];
   /** What a filter on roles is taken to say. Without it such a filter is refused. */
   readonly onRoles?: (roles: readonly string[]) => Expr;
-  /** Kyverno matches the old object without a user. */
-  readonly isAnonymous?: boolean;
+  /** Kyverno matches the old object of an update without its user and its subresource (handlers/validation/utils.go). */
+  readonly isOldObject?: boolean;
   /** A selector that the policy has as a field of its own. */
   readonly native?: Input | undefined;
 }
@@ -127,14 +127,12 @@ function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOp
     return FALSE;
   const ifGiven = (input: Input, test: (input: Input) => Expr): Expr =>
     input.isEmpty ? TRUE : input.within(() => test(input));
-  const name = subject.resources.some(({ subresource }) => subresource !== '')
-    ? requestString('name')
-    : orElse(metadataOf(subject, 'name'), orElse(metadataOf(subject, 'generateName'), ''));
+  const name = objectName(subject);
   const roles = (input: Input): Expr =>
     options.onRoles?.(input.strings()) ??
     refuse('a request does not name the roles of its user: match `subjects` instead');
   return and(
-    ifGiven(filter.kinds, (kinds) => kindsMatch(kinds.strings().map(kindSelector), subject, options.workloads)),
+    ifGiven(filter.kinds, (kinds) => kindsMatch(kinds.strings().map(kindSelector), subject, options)),
     ifGiven(filter.operations, (one) => isOneOf(subject.operation, one.strings())),
     ifGiven(filter.namespaces, (one) => likeAny(namespaceName(subject), one.strings())),
     ifGiven(filter.name, (one) => like(name, one.string())),
@@ -144,17 +142,36 @@ function filterMatches(filter: Filter, subject: MatchedRequest, options: MatchOp
     filter.namespaceSelector.isGiven && filter.namespaceSelector !== options.native
       ? and(not(kindIsOneOf(subject, ['Namespace'])), selects(filter.namespaceSelector, namespaceLabels(subject)))
       : TRUE,
-    ifGiven(filter.subjects, (one) => (options.isAnonymous ? FALSE : or(...one.items().map(userMatches)))),
+    ifGiven(filter.subjects, (one) => (options.isOldObject ? FALSE : or(...one.items().map(userMatches)))),
     ifGiven(filter.roles, roles),
     ifGiven(filter.clusterRoles, roles),
   );
 }
 
-function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, workloads: readonly string[]): Expr {
+/** The name that filters are compared with. Kyverno reads it from the object, and the options of a CONNECT have none. */
+function objectName(subject: MatchedRequest): Expr {
+  if (subject.resources.every(({ subresource }) => subresource === ''))
+    return orElse(metadataOf(subject, 'name'), orElse(metadataOf(subject, 'generateName'), ''));
+  return choose(isOneOf(subject.operation, ['CONNECT']), literal(''), requestString('name'));
+}
+
+/** Tells of filters that cannot see the Pod of an exec or a similar request. */
+export function noteConnectFilters(filters: readonly Filter[], resources: readonly Matched[], note: Note): void {
+  const readsMetadata = filters.some((filter) =>
+    [filter.name, filter.names, filter.annotations, filter.selector].some((field) => !field.isEmpty),
+  );
+  if (readsMetadata && resources.some(({ operations }) => operations.includes('CONNECT')))
+    note(
+      'the object of a CONNECT, such as an exec, has no name, labels or annotations, so its filters find none, as in Kyverno: test `request.name` in a precondition',
+    );
+}
+
+function kindsMatch(given: readonly KindSelector[], subject: MatchedRequest, options: MatchOptions): Expr {
+  const { workloads, isOldObject } = options;
   const selectors = given.flatMap((one) =>
     one.kind === 'Pod' && one.subresource === '' ? [one, ...workloads.map(kindSelector)] : [one],
   );
-  return kindTest(selectors, subject);
+  return isOldObject ? kindTest(selectors, subject, coversObject) : kindTest(selectors, subject);
 }
 
 function userMatches(input: Input): Expr {

@@ -12,7 +12,7 @@ import type { Condition } from '../native.ts';
 import { type MatchedRequest, subjectOf } from '../request.ts';
 import { withMetadata } from '../schemas.ts';
 import { podTemplate, type View, workloadResources, workloadsOf } from './autogen.ts';
-import { type Filters, filtersMatch, filtersOf, matchedResources } from './match.ts';
+import { type Filters, filtersMatch, filtersOf, matchedResources, noteConnectFilters } from './match.ts';
 import { STAYS } from './policy-metadata.ts';
 import { noteTemplateGaps } from './template-gaps.ts';
 import { withContext } from './variables/context.ts';
@@ -83,6 +83,7 @@ export function readRule(policy: Input, input: Input, inventory: Inventory, note
     fields.celPreconditions.refuse('`celPreconditions` need `validate.cel`');
   const match = filtersOf(fields.match);
   const direct = matchedResources(match, isMutating ? ['CREATE', 'UPDATE'] : ['CREATE', 'UPDATE', 'DELETE'], inventory);
+  noteConnectFilters([...match.filters, ...filtersOf(fields.exclude).filters], direct, note);
   const workloads = verifies ? [] : workloadsOf(policy, input, note);
   if (workloads.length > 0) noteTemplateGaps(input, note);
   const selector = match.filters.length === 1 ? match.filters[0]?.namespaceSelector : undefined;
@@ -140,8 +141,8 @@ export function scopeOf(rule: Rule, view: View = viewOf(rule)): Scope {
 }
 
 /** What `match` and `exclude` say beyond the resource rules. */
-export function selectionOf(rule: Rule, subject: MatchedRequest, isAnonymous = false): readonly Condition[] {
-  const options = { workloads: rule.workloads, isAnonymous, native: rule.namespaceSelector };
+export function selectionOf(rule: Rule, subject: MatchedRequest, isOldObject = false): readonly Condition[] {
+  const options = { workloads: rule.workloads, isOldObject, native: rule.namespaceSelector };
   const onRoles = (roles: readonly string[]): Expr => {
     rule.note(
       `users with the excluded roles (${roles.join(', ')}) are no longer exempt, because a request does not name roles: exclude their groups`,

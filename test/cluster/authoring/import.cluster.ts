@@ -6,8 +6,9 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import type { JsonObject } from '#engine/values';
-import { clusterPolicy, deployment, document, NEEDS_TEAM } from '../../importer/documents.ts';
+import { clusterPolicy, deployment, document, NEEDS_TEAM, pod } from '../../importer/documents.ts';
 import { regoDocuments } from '../../importer/rego-documents.ts';
+import { SUBRESOURCE_RULES } from '../../importer/subresources.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { object, policy, withParam } from '../../support/fixtures/manifests.ts';
 import { borrowCluster } from '../harness/borrow.ts';
@@ -125,4 +126,99 @@ it('the API server runs imported Rego', async () => {
     );
   await soon(() => expect(create({})).rejects.toThrow('missing {"app", "team"}'));
   await create({ app: 'a', team: 'b' });
+});
+
+/** Imports the documents, and lets the API server run the result until the test ends. */
+async function enforce(documents) {
+  const io = testIo(listOf(documents));
+  expect(await postern(['import', '-'], io)).toBe(0);
+  await cluster.kubectl(['create', '-f', '-'], io.output());
+  onTestFinished(() => cluster.kubectl(['delete', '-f', '-', '--wait=false'], io.output()));
+}
+
+it('rules for subresources deny what Kyverno denies', { timeout: 300_000 }, async () => {
+  const cases = SUBRESOURCE_RULES.map(([rule, request, isAdmitted], index) => ({
+    rule,
+    request,
+    isAdmitted,
+    namespace: `subresource-${index}`,
+  }));
+  const objects = cases.flatMap(({ namespace }) => {
+    const metadata = { name: 'web', namespace, labels: { app: 'web' } };
+    const workload = deployment('app: web');
+    return [
+      object('Namespace', namespace),
+      object('ServiceAccount', 'default', namespace),
+      { ...pod(), metadata },
+      { ...workload, metadata, spec: { ...workload.spec, replicas: 2 } },
+    ];
+  });
+  await cluster.kubectl(['create', '-f', '-'], listOf(objects));
+  await enforce(
+    cases.map(({ rule, namespace }) => ({
+      ...clusterPolicy(rule),
+      kind: 'Policy',
+      metadata: { name: 'p', namespace },
+    })),
+  );
+
+  const send = ({ request, namespace }) => {
+    const kubectl = (...args) => cluster.kubectl(['--namespace', namespace, ...args]);
+    const patch = (target, subresource, body) =>
+      kubectl(
+        'patch',
+        target,
+        `--subresource=${subresource}`,
+        '--dry-run=server',
+        '--type=merge',
+        '-p',
+        JSON.stringify(body),
+      );
+    const podPath = `/api/v1/namespaces/${namespace}/pods/web`;
+    const post = (verb, subresource, body) =>
+      cluster.kubectl([verb, '--raw', `${podPath}/${subresource}?dryRun=All`, '-f', '-'], JSON.stringify(body));
+    const debugged = { ...pod(), metadata: { name: 'web', namespace, labels: { app: 'web' } } };
+
+    return {
+      update: () => patch('deployment/web', '', { spec: { replicas: 3 } }),
+      scale: () => patch('deployment/web', 'scale', { spec: { replicas: 3 } }),
+      status: () => patch('pod/web', 'status', { status: { message: 'seen' } }),
+      ephemeralcontainers: () =>
+        post('replace', 'ephemeralcontainers', {
+          ...debugged,
+          spec: { ...debugged.spec, ephemeralContainers: [{ name: 'shell', image: 'a:1' }] },
+        }),
+      eviction: () =>
+        post('create', 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'web' } }),
+      exec: () => kubectl('exec', 'web', '--', 'true'),
+    }[request]();
+  };
+  // An admitted exec fails later, because the Pod has no node.
+  const verdictOf = ({ message }) => {
+    if (/denied request/.test(message)) return /forbidden/i.test(message) ? false : message;
+    return /does not have a host assigned/.test(message) || message;
+  };
+
+  await soon(async () => expect(await send(cases.at(-1)).catch(verdictOf)).toBe(false));
+  for (const { rule, request, isAdmitted, namespace } of cases)
+    expect
+      .soft(await send({ request, namespace }).then(() => true, verdictOf), `${request} under ${rule}`)
+      .toBe(isAdmitted);
+});
+
+it('a forced apply that an imported rule denies deletes nothing', async () => {
+  const owned = (labels) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'owned', namespace: 'forced', labels },
+  });
+  await apply(object('Namespace', 'forced'));
+  const uid = await apply(owned({ team: 'a' }), '-o=jsonpath={.metadata.uid}');
+  const rule = `match: {any: [{resources: {kinds: [ConfigMap], namespaces: [forced]}}]}, ${NEEDS_TEAM}`;
+  await enforce([{ ...clusterPolicy(rule), metadata: { name: 'forced' } }]);
+  await soon(() => expect(apply(owned({ taem: 'a' }), '--dry-run=server')).rejects.toThrow('no team'));
+
+  await expect(apply(owned({ taem: 'a' }), '--force')).rejects.toThrow('no team');
+
+  expect(await cluster.kubectl(['get', '-n', 'forced', 'configmap/owned', '-o=jsonpath={.metadata.uid}'])).toBe(uid);
 });

@@ -18,6 +18,13 @@ const NAMESPACE =
   /\bresource\.Get\(\s*["']v1["'],\s*["']namespaces["'],\s*["']{2},\s*(?:request|object\.metadata)\.namespace\s*\)/g;
 const ACCOUNT = /\bparseServiceAccount\(\s*request\.userInfo\.username\s*\)/g;
 
+/** Kyverno also takes `resource.get` and `resource.list`. */
+function withCapitals(cel: string): string {
+  return replaceInCode(cel, /(?<![\w.])resource\s*\.\s*(get|list)(?=\s*\()/g, (_, name) =>
+    name === 'get' ? 'resource.Get' : 'resource.List',
+  );
+}
+
 /** `image(c.image).registry()`. The first alternative skips strings, and the argument can have one level of parentheses. */
 const REGISTRY =
   /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/.*|(?<![\w.])(?:image|parseImageReference)\(((?:[^()]|\([^()]*\))+)\)\s*\.registry\(\)/g;
@@ -48,7 +55,9 @@ export function withLibraries(frontEnd: FrontEnd): FrontEnd {
         ]),
       );
     const value = rewriteExpressions(withDeclaredNames(policy.value), (written) => {
-      const cel = withVariableNames(withParsedConstants(withExceptionLists(withRegistries(written)), policy.value));
+      const cel = withVariableNames(
+        withParsedConstants(withExceptionLists(withRegistries(withCapitals(written))), policy.value),
+      );
       return replaceInCode(
         cel.replace(CONFIG_MAP, asParams).replace(NAMESPACE, 'dyn(namespaceObject)'),
         ACCOUNT,

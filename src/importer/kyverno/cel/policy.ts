@@ -45,8 +45,18 @@ export function fromValidatingPolicy(policy: Input, inventory: Inventory, note: 
 }
 
 export function fromMutatingPolicy(policy: Input, inventory: Inventory, note: Note): readonly Draft[] {
-  const spec = specOf(policy).fields([...SHARED, 'mutations', 'reinvocationPolicy', 'targetMatchConstraints']);
-  if (!spec.targetMatchConstraints.isEmpty) spec.targetMatchConstraints.refuse(STAYS.existing);
+  const spec = specOf(policy).fields([
+    ...SHARED,
+    'mutations',
+    'reinvocationPolicy',
+    'targetMatchConstraints',
+    'targetMatchConditions',
+    'auditAnnotations',
+  ]);
+  for (const target of [spec.targetMatchConstraints, spec.targetMatchConditions])
+    if (!target.isEmpty) target.refuse(STAYS.existing);
+  if (!spec.auditAnnotations.isEmpty)
+    spec.auditAnnotations.refuse('a MutatingAdmissionPolicy has no audit annotations: remove them, and import again');
 
   const base = baseDraft(policy, spec);
   const reinvocationPolicy = celReinvocation(spec.mutations, spec.variables, note);

@@ -24,6 +24,7 @@ import { like, numberIn, stringOf } from '../../ir/strings.ts';
 import { BOOL, DYN, type Expr, listType, NUMBER, PLAIN, STRING, type Type, type Value } from '../../ir/types.ts';
 import { ABSENT, asList, fieldOf, hasType, known, orElse, perBranch, satisfies } from '../../ir/value.ts';
 import { parsedConstant } from '../variables/parsed-constants.ts';
+import { isFlatList, parsedList } from './parsed-list.ts';
 import { regexReplaced } from './regex-replace.ts';
 import { deepEqual, either, type Result, resultOf } from './result.ts';
 
@@ -40,7 +41,7 @@ const FUNCTIONS: ReadonlyMap<string, Row> = new Map(
     starts_with: ['string string', (text, part) => method(text, 'startsWith', BOOL, part)],
     ends_with: ['string string', (text, part) => method(text, 'endsWith', BOOL, part)],
     parse_yaml: ['string', parsed],
-    parse_json: ['string', parsed],
+    parse_json: ['string', (text) => (text.kind === 'literal' ? parsed(text) : parsedList(text))],
     join: ['string list', (glue, list) => method(list, 'join', STRING, glue)],
     split: ['string string', (text, glue) => method(text, 'split', listType(textType(text)), glue)],
     sort: ['list', (list) => method(list, 'sort', list.type)],
@@ -130,7 +131,8 @@ export function callFunction(name: string, evaluateArgs: () => readonly Result[]
     refuse(`\`${name}(${kinds.join(', ')})\` has no translation to CEL`);
   const [a = NULL, b = NULL, c = NULL, d = NULL] = args.map(({ expr }) => expr);
   const expr = perBranch(a, (first) => folded(row[1](first, b, c, d)));
-  return { expr: needle ? and(needle.present, expr) : expr, present: TRUE, found: TRUE, valid };
+  const isReadable = name === 'parse_json' && a.kind !== 'literal' ? isFlatList(a) : TRUE;
+  return { expr: needle ? and(needle.present, expr) : expr, present: TRUE, found: TRUE, valid: and(valid, isReadable) };
 }
 
 export function isNumeric(text: Expr): Expr {
@@ -139,9 +141,7 @@ export function isNumeric(text: Expr): Expr {
 }
 
 function parsed(text: Expr): Expr {
-  return literal(
-    parsedConstant(constant(text) ?? refuse('CEL cannot parse YAML or JSON: only a constant is translated')),
-  );
+  return literal(parsedConstant(constant(text) ?? refuse('CEL cannot parse YAML: only a constant is translated')));
 }
 
 /** The names that JMESPath gives to types, each with the name in CEL. Any other value is a number. */

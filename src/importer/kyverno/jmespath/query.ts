@@ -10,6 +10,7 @@ import { DYN, type Expr } from '../../ir/types.ts';
 import { ABSENT, asList, fieldOf, hasType, itemAt, known, orElse, perBranch } from '../../ir/value.ts';
 import { callFunction } from './functions.ts';
 import { mapItems, slice } from './lists.ts';
+import { refuseParsedList } from './parsed-list.ts';
 import { deepEqual, either, type Result, resultOf, truthy } from './result.ts';
 
 type Ast = ReturnType<typeof compile>;
@@ -65,6 +66,7 @@ function evaluate(ast: Ast, current: Result, fill: Fill): Result {
       return project(ignoringErrors(run(ast.left)), on(ast.right), on(ast.condition));
     case 'ValueProjection': {
       const left = ignoringErrors(run(ast.left));
+      refuseParsedList(left.expr);
       return project({ ...left, expr: valuesOf(left.expr) }, on(ast.right));
     }
     case 'MultiSelectList': {

@@ -57,7 +57,13 @@ function dependsOn({ op, path }: Edit, earlier: readonly Edit[]): boolean {
   const parentOf = (one: string): string => one.replace(/\/[^/]*$/, '');
   const reach = (one: Edit): string =>
     one.op !== 'replace' && /\/(\d+|-|__\w+__)$/.test(one.path) ? parentOf(one.path) : one.path;
-  const last = earlier.findLast((one) => isBelow(path, reach(one)) || (op === 'remove' && isBelow(one.path, path)));
+  // Removing a later item of a list does not move this one.
+  const indexIn = (pointer: string): number => Number(/\/(\d+)$/.exec(pointer)?.[1]);
+  const isLaterItem = (other: Edit): boolean =>
+    other.op === 'remove' && parentOf(other.path) === parentOf(path) && indexIn(other.path) > indexIn(path);
+  const last = earlier
+    .filter((other) => op !== 'remove' || !isLaterItem(other))
+    .findLast((one) => isBelow(path, reach(one)) || (op === 'remove' && isBelow(one.path, path)));
   if (!last || (op === 'add' && parentOf(path) === parentOf(last.path))) return false;
   if (op === 'replace' || (op === 'add' && last.op !== 'remove' && parentOf(path) === last.path)) return true;
   return refuse('this operation depends on the result of an earlier one: give it a rule of its own');

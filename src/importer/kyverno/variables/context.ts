@@ -37,7 +37,7 @@ function withEntry(outer: Scope, item: Input): Scope {
 
 function variable(name: string, input: Input, scope: Scope): Result {
   const { value, jmesPath, default: fallback } = input.fields(['value', 'jmesPath', 'default']);
-  const given = value.isGiven ? valueIn(value, scope) : undefined;
+  const given = value.isGiven ? valueIn(value, scope, true) : undefined;
   const result = jmesPath.isEmpty ? (given ?? resultOf(ABSENT)) : expressionIn(jmesPath, scope, given);
   const other = valueIn(fallback, scope);
   const isThere = and(result.valid, result.present);

@@ -8,6 +8,7 @@ import { assuming } from '../../ir/simplify.ts';
 import { stringOf } from '../../ir/strings.ts';
 import type { Expr, Value } from '../../ir/types.ts';
 import { ABSENT, known, orElse, virtual } from '../../ir/value.ts';
+import { noteParsedLists, refuseParsedList } from '../jmespath/parsed-list.ts';
 import { query } from '../jmespath/query.ts';
 import { type Result, resultOf } from '../jmespath/result.ts';
 import type { Scope } from './scope.ts';
@@ -27,7 +28,8 @@ export interface Template {
   value(part: string): Value;
 }
 
-export function templateOf(source: string, scope: Scope): Template {
+/** `takesList`: the place wants a list, so a variable can be one from `parse_json`. */
+export function templateOf(source: string, scope: Scope, takesList = false): Template {
   if (PLACEHOLDER.test(source)) refuse('names like `__variable0__` are reserved');
   if (/(?<!\\)\$\(.[^ ]*\)/.test(source)) refuse('a reference `$(…)` is only translated in a pattern of `validate`');
   const results: Result[] = [];
@@ -48,6 +50,7 @@ export function templateOf(source: string, scope: Scope): Template {
   let text = source;
   for (let match = VARIABLE.exec(text); match; match = VARIABLE.exec(text)) {
     const result = lookUp(match[1] ?? '', scope, string);
+    if (!takesList) refuseParsedList(result.expr);
     const valid = and(result.valid, result.found);
     text = text.replace(VARIABLE, `__variable${results.length}__`);
     results.push({ ...result, valid, present: valid.value === false ? FALSE : assuming(valid, result.present) });
@@ -70,6 +73,7 @@ export function lookUp(text: string, scope: Scope, fill: (text: string) => Expr 
   // Autogen redirects by text, so that `request."object"` still reads the workload.
   const redirected = text.replace(/request\.(object|oldObject)(?=\.(?:spec|metadata))/g, 'request."$1 template"');
   const result = query(redirected, resultOf(root), fill);
+  noteParsedLists(result.valid, scope.note);
   return { ...result, valid: and(...failures, result.valid) };
 }
 
@@ -78,14 +82,15 @@ export function expressionIn(input: Input, scope: Scope, on?: Result): Result {
   return input.within(() => {
     const { text, string, valid } = templateOf(input.string(), scope);
     const result = on ? query(text, on, string) : lookUp(text, scope, string);
+    noteParsedLists(result.valid, scope.note);
     return { ...result, valid: and(valid, on?.valid ?? TRUE, result.valid) };
   });
 }
 
 /** A JSON value with variables in its strings and keys. */
-export function substituted(json: Json, scope: Scope): Result {
+export function substituted(json: Json, scope: Scope, takesList = false): Result {
   if (typeof json === 'string') {
-    const { text, value, valid } = templateOf(json, scope);
+    const { text, value, valid } = templateOf(json, scope, takesList);
     if (value(text).expr.type.kind === 'virtual') refuse(`\`${json}\` can only be read by field`);
     return { ...resultOf(value(text)), valid };
   }
@@ -95,8 +100,8 @@ export function substituted(json: Json, scope: Scope): Result {
   return resultOf(known(isList(json) ? listOf(members) : node('map', '', members, { kind: 'map' })), ...parts);
 }
 
-export function valueIn(input: Input, scope: Scope): Result {
-  return input.within(() => substituted(input.value, scope));
+export function valueIn(input: Input, scope: Scope, takesList = false): Result {
+  return input.within(() => substituted(input.value, scope, takesList));
 }
 
 /** Whether no variable in a pattern or a patch fails. */

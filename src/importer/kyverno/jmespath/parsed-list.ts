@@ -1,0 +1,48 @@
+/**
+ * `parse_json` of a text that is only known at admission, such as a value of a ConfigMap. CEL has no parser for JSON,
+ * but a regular expression can read the usual case: a flat list like `["north", "south"]` or `[80, 443]`.
+ */
+
+import { type Note, refuse } from '../../input.ts';
+import { call, literal, mentions, method, named } from '../../ir/expr.ts';
+import { choose } from '../../ir/logic.ts';
+import { mapped } from '../../ir/loops.ts';
+import { like, replaced } from '../../ir/strings.ts';
+import { BOOL, DYN, type Expr, INTEGER, listType, STRING, type Type } from '../../ir/types.ts';
+
+/** A string without escapes, or an integer that a double holds exactly. */
+const ITEM = '"[^"\\\\\\n]*"|0|-?[1-9][0-9]{0,14}';
+const FLAT_LIST = literal(`^\\s*\\[\\s*((${ITEM})\\s*(,\\s*(${ITEM})\\s*)*)?\\]\\s*$`);
+
+function refuseOtherUse(): never {
+  return refuse(
+    'CEL cannot parse JSON: unless its text is a constant, `parse_json` is translated only as a list of strings or integers to search or to loop over',
+  );
+}
+
+const PARSED_LIST: Type = { kind: 'list', item: { kind: 'scalar', select: refuseOtherUse }, select: refuseOtherUse };
+
+/** Whether `parsedList` can read the text. */
+export function isFlatList(text: Expr): Expr {
+  return method(text, 'matches', BOOL, FLAT_LIST);
+}
+
+export function parsedList(text: Expr): Expr {
+  const items = mapped(method(text, 'findAll', listType(STRING), ITEM), (item) =>
+    choose(like(item, '"*'), call('dyn', DYN, replaced(item, ['"', ''])), call('dyn', DYN, call('int', INTEGER, item))),
+  );
+  return named('parsedList', { ...items, type: PARSED_LIST });
+}
+
+/** For a place that takes any JSON. Nothing says there that the text is a flat list. Throws `Unsupported`. */
+export function refuseParsedList({ type }: Expr): void {
+  if (type.select === refuseOtherUse) refuseOtherUse();
+}
+
+/** `valid` is the test that no variable of an expression fails. */
+export function noteParsedLists(valid: Expr, note: Note): void {
+  if (mentions(valid, FLAT_LIST))
+    note(
+      '`parse_json` now reads only a list of strings or integers, without backslashes. Any other text is an error, like invalid JSON',
+    );
+}
