@@ -19,6 +19,7 @@ import { absentFields } from './absent-fields.ts';
 import { refusedByPlugin } from './admission-plugins.ts';
 import { foughtController } from './controllers.ts';
 import { blockedDeletion } from './deletions.ts';
+import { deletedByForce, excusedSubresource } from './earlier-imports.ts';
 import { nameBeforeGeneration } from './generated-names.ts';
 import { expressionInMessage } from './message-texts.ts';
 import { missingParent, replacedMap } from './mutations.ts';
@@ -56,6 +57,8 @@ export const TRAPS: readonly Trap[] = [
   subresourceGaps,
   nameBeforeGeneration,
   selectorWithoutLabels,
+  deletedByForce,
+  excusedSubresource,
 ];
 
 /** The traps in the policies among the documents. Give all documents together: policies can write the same field. */

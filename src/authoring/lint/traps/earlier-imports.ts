@@ -1,0 +1,103 @@
+/** Faults in the files that `postern import` wrote up to 0.8.0. Those have no version, so their shape must tell. */
+import { type NamedRule, splitResource, type Validation } from '#engine/kubernetes';
+import { objectAt } from '#engine/values';
+import type { Trap, TrapPolicy } from './trap.ts';
+
+/** What an import keeps of its original, and the names that it gives. */
+const ANNOTATION = /^(?:policies\.kyverno\.io|metadata\.gatekeeper\.sh)\//;
+const CONDITION = /^(?:user-not-excluded|not-excluded|not-filtered|failure-action|was-selected)$/;
+const VARIABLE = /^(?:anyObject|newAndOld|isExistingViolation|wasCompliant|wasMatched)$/;
+
+/** The clause by which an update of an existing violator passes. */
+const EXCUSES_UPDATES = /(?:^|\|\|)\s*request\.operation == "UPDATE"\s*(?:$|&&|\|\|)|variables\.isExistingViolation\b/;
+
+export const deletedByForce: Trap = {
+  code: 'imported-reason',
+  find: (policy) => {
+    const { bindings } = policy;
+    const denies =
+      bindings.length === 0 || bindings.some(({ validationActions }) => validationActions?.includes('Deny'));
+    const index = validationsOf(policy).findIndex(({ reason }) => !reason || reason === 'Invalid');
+    // A forced apply updates only the resource itself.
+    const isApplied = updatedResources(policy).some(({ subresource }) => subresource === '' || subresource === '*');
+    if (index < 0 || !denies || !isApplied || !seemsImported(policy)) return [];
+
+    return [
+      {
+        place: ['spec', 'validations', index],
+        message:
+          'this policy seems to be imported, and denies with 422 Invalid: `kubectl apply --force` and Flux with `force` then delete the object',
+        help: 'give each validation `reason: Forbidden`, or import the original again (docs/guides/policies.md#denied-updates)',
+      },
+    ];
+  },
+};
+
+export const excusedSubresource: Trap = {
+  code: 'imported-subresource',
+  find: (policy) => {
+    const index = validationsOf(policy).findIndex(({ expression = '' }) => EXCUSES_UPDATES.test(expression));
+    const [entry] = wronglyExcused(policy);
+    if (index < 0 || entry === undefined || !seemsImported(policy)) return [];
+
+    return [
+      {
+        place: ['spec', 'validations', index, 'expression'],
+        message: `this imported rule lets a request for \`${entry}\` pass as an existing violation, which Kyverno denies`,
+        help: 'import the original again, or remove the alternative for UPDATE from this expression',
+      },
+    ];
+  },
+};
+
+/** Kyverno excuses the update of a subresource only if the rule matches its parent too, and never that of a scale. */
+function wronglyExcused(policy: TrapPolicy): readonly string[] {
+  // A later import keeps the subresources out of the clause with this variable.
+  const wasMatched = policy.spec.variables?.find(({ name }) => name === 'wasMatched')?.expression ?? '';
+  if (/request\.\??(?:resource|subResource)\b/.test(wasMatched)) return [];
+
+  const updated = updatedResources(policy);
+  const hasParent = (resource: string): boolean =>
+    updated.some((other) => other.subresource === '' && [resource, '*'].includes(other.resource));
+  return updated
+    .filter(({ resource, subresource }) => subresource === 'scale' || (subresource !== '' && !hasParent(resource)))
+    .map(({ resource, subresource }) => `${resource}/${subresource}`);
+}
+
+function updatedResources(policy: TrapPolicy): readonly ReturnType<typeof splitResource>[] {
+  return rulesOf(policy)
+    .filter(({ operations = [] }) => operations.includes('UPDATE') || operations.includes('*'))
+    .flatMap(({ resources = [] }) => resources.map(splitResource));
+}
+
+function validationsOf({ spec }: TrapPolicy): readonly Partial<Validation>[] {
+  return ('validations' in spec && spec.validations) || [];
+}
+
+function rulesOf({ spec }: TrapPolicy): readonly NamedRule[] {
+  return spec.matchConstraints?.resourceRules ?? [];
+}
+
+function seemsImported(policy: TrapPolicy): boolean {
+  const { document, spec } = policy;
+  return (
+    Object.keys(objectAt(document.object, 'metadata', 'annotations') ?? {}).some((key) => ANNOTATION.test(key)) ||
+    (spec.matchConditions ?? []).some(({ name = '' }) => CONDITION.test(name)) ||
+    (spec.variables ?? []).some(({ name = '' }) => VARIABLE.test(name)) ||
+    hasImportedLayout(policy)
+  );
+}
+
+/**
+ * A plain constraint of Gatekeeper leaves none of those marks. But like a rule of Kyverno it matches all API versions,
+ * has a name of two parts, and is written to `<name>/policy.yaml`.
+ */
+function hasImportedLayout(policy: TrapPolicy): boolean {
+  const { name } = policy.document;
+  const path = policy.document.span([])?.source.name.replaceAll('\\', '/') ?? '';
+  return (
+    name.includes('-') &&
+    `/${path}`.endsWith(`/${name}/policy.yaml`) &&
+    rulesOf(policy).every(({ apiVersions }) => String(apiVersions) === '*')
+  );
+}

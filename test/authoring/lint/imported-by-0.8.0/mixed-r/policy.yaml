@@ -1,0 +1,42 @@
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: mixed-r
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ["*"]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [services]
+    - apiGroups: [apps]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [deployments/scale]
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values: [kube-node-lease, kube-public, kube-system, kyverno]
+  matchConditions:
+  - name: user-not-excluded
+    expression: '!("system:nodes" in request.userInfo.?groups.orValue([]))'
+  variables:
+  - name: newAndOld
+    expression: "[object, oldObject].filter(item, item != null)"
+  - name: compliant
+    expression: |-
+      variables.newAndOld.map(resource,
+        resource.?metadata.?labels.?team.hasValue() &&
+        (
+          type(resource.metadata.labels.team) == list
+            ? resource.metadata.labels.team.all(item, string(item) != "")
+            : string(resource.metadata.labels.team) != ""
+        )
+      )
+  - name: isExistingViolation
+    expression: request.operation == "UPDATE" && !variables.compliant[1]
+  validations:
+  - expression: variables.compliant[0] || variables.isExistingViolation
+    message: rule r failed
