@@ -42,6 +42,12 @@ async function imported() {
   return { code: await postern(['import', '--context', 'prod'], io), out: io.output(), err: io.errors() };
 }
 
+/** Lets the API server run the output of an import until the test ends. */
+async function runNatively(manifests) {
+  await cluster.kubectl(['create', '-f', '-'], manifests);
+  onTestFinished(() => cluster.kubectl(['delete', '-f', '-', '--wait=false'], manifests));
+}
+
 it('native policies come with their bindings and params', async () => {
   const limits = object('ConfigMap', 'limits', 'default', { data: { bad: 'x' } });
   const native = policy(
@@ -87,7 +93,7 @@ it('a cluster moves over', async () => {
   const first = await imported();
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Kyverno can go') });
 
-  await cluster.kubectl(['apply', '-f', '-'], first.out);
+  await runNatively(first.out);
   await soon(() => expect(apply(named('new', deployment('a: b')), '--dry-run=server')).rejects.toThrow('no team'));
   await soon(async () =>
     expect(await apply(named('free', deployment('a: b')), '--dry-run=server', '-o=yaml')).toContain('spec.nodeName'),
@@ -118,7 +124,7 @@ it('the API server runs imported Rego', async () => {
   const items = regoDocuments(rules, { kinds: ['/ConfigMap'], parameters: { labels: ['team', 'app'] } });
   const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   expect(await postern(['import', '-'], io)).toBe(0);
-  await cluster.kubectl(['apply', '-f', '-'], io.output());
+  await runNatively(io.output());
   const create = (labels: JsonObject) =>
     apply(
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'default', labels } },
@@ -128,12 +134,10 @@ it('the API server runs imported Rego', async () => {
   await create({ app: 'a', team: 'b' });
 });
 
-/** Imports the documents, and lets the API server run the result until the test ends. */
 async function enforce(documents) {
   const io = testIo(listOf(documents));
   expect(await postern(['import', '-'], io)).toBe(0);
-  await cluster.kubectl(['create', '-f', '-'], io.output());
-  onTestFinished(() => cluster.kubectl(['delete', '-f', '-', '--wait=false'], io.output()));
+  await runNatively(io.output());
 }
 
 it('rules for subresources deny what Kyverno denies', { timeout: 300_000 }, async () => {
@@ -153,7 +157,8 @@ it('rules for subresources deny what Kyverno denies', { timeout: 300_000 }, asyn
       { ...workload, metadata, spec: { ...workload.spec, replicas: 2 } },
     ];
   });
-  await cluster.kubectl(['create', '-f', '-'], listOf(objects));
+  // The policies of the test before can hold for another second.
+  await soon(() => cluster.kubectl(['apply', '-f', '-'], listOf(objects)));
   await enforce(
     cases.map(({ rule, namespace }) => ({
       ...clusterPolicy(rule),
@@ -213,7 +218,7 @@ it('a forced apply that an imported rule denies deletes nothing', async () => {
     metadata: { name: 'owned', namespace: 'forced', labels },
   });
   await apply(object('Namespace', 'forced'));
-  const uid = await apply(owned({ team: 'a' }), '-o=jsonpath={.metadata.uid}');
+  const uid = await soon(() => apply(owned({ team: 'a' }), '-o=jsonpath={.metadata.uid}'));
   const rule = `match: {any: [{resources: {kinds: [ConfigMap], namespaces: [forced]}}]}, ${NEEDS_TEAM}`;
   await enforce([{ ...clusterPolicy(rule), metadata: { name: 'forced' } }]);
   await soon(() => expect(apply(owned({ taem: 'a' }), '--dry-run=server')).rejects.toThrow('no team'));
