@@ -8,7 +8,7 @@ export { extensionsOf, whyNotNative } from './expressions/extension-calls.ts';
 export { placeOf } from './expressions/place.ts';
 export { expressionCompiler, type WrittenExpression } from './expressions/policy-expressions.ts';
 export { expressionsOf } from './expressions/written-expressions.ts';
-export { formatFieldPath, overlap, type Path } from './fields/paths.ts';
+export { formatFieldPath } from './fields/paths.ts';
 export { canTrigger, repairableFields } from './fields/repairs.ts';
 export { customResource, isDefinition } from './kinds/custom-resources.ts';
 export { BUILTIN_GROUPS, type MatchedKinds, matchedKinds } from './kinds/matched-kinds.ts';

@@ -131,11 +131,12 @@ function itemWrites(item: Built, target: Target): readonly FieldWrite[] {
   const isNamed = names.length > 0 && !keysOf(names).includes('*');
 
   const namedItems = isNamed ? [...target.namedItems, { path, names: keysOf(names) }] : target.namedItems;
-  const fields = memberWrites(
-    item.members.filter(({ key }) => key !== 'name'),
-    { ...target, namedItems },
-  );
-  return exists ? fields : [appliedWrite(item, target, 'append'), ...fields];
+  const members = item.members.filter(({ key }) => key !== 'name');
+  const fields = memberWrites(members, { ...target, namedItems });
+  if (exists) return fields;
+
+  const named = names.map((name) => appliedWrite(name, { ...target, steps: [...target.steps, 'name'] }, 'append'));
+  return [appliedWrite(item, target, 'append'), ...named, ...fields];
 }
 
 function appliedWrite({ node }: Built, target: Target, effect: FieldWrite['effect']): FieldWrite {
@@ -196,15 +197,18 @@ function stepsOfPointer(pointer: string): Path {
     .map((token) => (/^(?:\d+|-)$/.test(token) ? ITEM : unescapeToken(token)));
 }
 
-/** `a.b` and `a.c` for `{'b': 1, 'c': 2}` at `a`. An empty map or list has none. */
+/** `a.b` and `a.c` for `{'b': 1, 'c': 2}` at `a`. */
 function leavesOf(values: Alternatives, steps: Path): readonly Path[] {
-  if (values.length === 0) return [steps];
-
-  return values.flatMap((value) => {
+  const inner = values.flatMap((value) => {
     if (value.kind === 'list') return value.items.flatMap((item) => leavesOf([item], [...steps, ITEM]));
     if (value.kind !== 'record') return [steps];
-    return value.members.flatMap((member) => leavesOf(member.values, [...steps, member.key]));
+
+    // Where the pointer is not known, a type such as `Object.spec` still tells the place.
+    const isTyped = value.node.kind === 'struct' && knownPart(steps).length < steps.length;
+    const place = isTyped ? value.node.type.split('.').slice(1) : steps;
+    return value.members.flatMap((member) => leavesOf(member.values, [...place, member.key]));
   });
+  return inner.length > 0 ? inner : [steps];
 }
 
 /** k8s: after each mutation of a Pod, the API server copies a limit to a request that is missing. */

@@ -1,5 +1,4 @@
 /** Fields that mutations write and a cluster lacks. Its API server drops them from a webhook's patch without a word. */
-import { children, type Expr } from '#engine/cel';
 import type { Diagnostic } from '#engine/diagnostics';
 import {
   knownVersion,
@@ -13,7 +12,8 @@ import {
 import type { CompiledMutatingPolicy, CompiledPolicies, CompiledValidatingPolicy } from '#engine/policy';
 import { expressionsOf } from '#engine/policy';
 import { memoFor, once } from '#engine/values';
-import { syntaxOf } from '../expressions/parse-expression.ts';
+import { ANY_STEPS, type Path } from '../fields/paths.ts';
+import { ITEM, writesOf } from '../fields/writes.ts';
 import { mutatedKinds } from '../kinds/mutated-kinds.ts';
 import { dropsField } from '../versions/recorded-versions.ts';
 
@@ -63,65 +63,25 @@ export function fieldWarnings(
   });
 }
 
-/** A place in an object. */
-interface Place {
-  readonly type: NativeType;
-  readonly path: readonly string[];
-}
-
-/** Stands for a part of a path that is computed. */
-const COMPUTED = '*';
-
 /** `<Go type>.<field>` → one of the paths at which the policy writes it. */
 function fieldsWrittenBy(policy: CompiledMutatingPolicy, types: NativeSchema): ReadonlyMap<string, string> {
-  const written = new Map<string, string>();
-  const variables = new Map(policy.variables.map(({ name, expression }) => [name, syntaxOf(expression.source)[0]]));
+  const leaves = writesOf(policy)
+    .filter(({ patch }) => !patch || (patch.member === 'path' && !['remove', 'test'].includes(patch.op)))
+    .flatMap(({ steps, leaves: inner }) => [steps, ...inner]);
+  const roots = mutatedKinds([policy], []).flatMap((kind) => nativeStruct(types, kind) ?? []);
 
-  /** Indexes of lists are skipped: a list has the fields of its items. */
-  function step(place: Place | undefined, name: string): Place | undefined {
-    if (!place) return undefined;
-    const { type, path } = place;
-    if (type.kind === 'list') return /^(\d+|-|\*)$/.test(name) ? place : step({ type: type.item, path }, name);
-    if (type.kind === 'map') return { type: type.item, path: [...path, name] };
-    const field = type.kind === 'struct' ? type.fields.get(name) : undefined;
-    if (!field) return undefined;
-    written.set(`${type.go}.${name}`, [...path, name].join('.'));
-    return { type: field.type, path: [...path, name] };
-  }
-
-  function visitKind(root: Place, mutations: readonly Expr[]): void {
-    const followed = new Set<string>();
-    const visit = (expr: Expr | undefined, place: Place | undefined): void => {
-      if (!expr) return;
-      if (expr.kind === 'struct' && expr.type === 'JSONPatch') {
-        const [op, path, value] = ['op', 'path', 'value'].map(
-          (name) => expr.fields.find((one) => one.name === name)?.value,
-        );
-        if (!['remove', 'test'].includes(textOf(op))) visit(value, textOf(path).split('/').slice(1).reduce(step, root));
-      } else if (expr.kind === 'struct') {
-        const own = place ?? expr.type.split('.').slice(1).reduce(step, root);
-        for (const { name, value } of expr.fields) visit(value, step(own, name));
-      } else if (expr.kind === 'map') {
-        for (const { key, value } of expr.entries) visit(value, step(place, textOf(key)));
-      } else if (expr.kind === 'select' && expr.operand.kind === 'ident' && expr.operand.name === 'variables') {
-        const use = `${expr.field} ${place?.type.go}`;
-        if (followed.has(use)) return;
-        followed.add(use);
-        visit(variables.get(expr.field), place);
-      } else for (const child of children(expr)) visit(child, place);
-    };
-    for (const mutation of mutations) visit(mutation, undefined);
-  }
-
-  const mutations = policy.mutations.flatMap(({ expression }) => syntaxOf(expression?.source ?? ''));
-  for (const kind of mutatedKinds([policy], [])) {
-    const type = nativeStruct(types, kind);
-    if (type) visitKind({ type, path: [] }, mutations);
-  }
-  return written;
+  return new Map(roots.flatMap((root) => leaves.flatMap((steps) => fieldsAlong(root, steps, []))));
 }
 
-function textOf(expr: Expr | undefined): string {
-  if (expr?.kind === 'const') return String(expr.value);
-  return expr?.kind === 'call' && expr.name === '_+_' ? expr.args.map(textOf).join('') : COMPUTED;
+/** The fields of Go structs on the way from `type` down `steps`, each with its path. That has no indexes. */
+function fieldsAlong(type: NativeType, steps: Path, path: Path): readonly (readonly [string, string])[] {
+  const [step, ...rest] = steps;
+  if (step === undefined) return [];
+  if (type.kind === 'list') return fieldsAlong(type.item, [ITEM, '*', ANY_STEPS].includes(step) ? rest : steps, path);
+
+  const inner = [...path, step.replaceAll(ANY_STEPS, '*')];
+  if (type.kind === 'map') return fieldsAlong(type.item, rest, inner);
+
+  const field = type.kind === 'struct' ? type.fields.get(step) : undefined;
+  return field ? [[`${type.go}.${step}`, inner.join('.')], ...fieldsAlong(field.type, rest, inner)] : [];
 }
