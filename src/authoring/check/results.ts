@@ -16,7 +16,7 @@ export interface FileLine {
 
 /**
  * For a document that an install does not deploy. `upgrade`: a chart renders it so only on an upgrade. `unused`: it lies in the folder of
- * a chart or a kustomization that does not use it. `unused-part`: the same, for a file that is named like a patch or like values.
+ * a chart or a kustomization that does not use it. `unused-part`: the same, for less than a whole object in a file that is named like a patch or like values.
  */
 export type Role = 'upgrade' | 'unused' | 'unused-part';
 

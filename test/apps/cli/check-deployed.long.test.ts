@@ -21,6 +21,7 @@ const object = (apiVersion, kind, metadata, rest = '') =>
 const pod = (name, host = false) =>
   object('v1', 'Pod', `name: ${name}`, `spec: {hostNetwork: ${host}, containers: [{name: a, image: a}]}`);
 const HOST_POD = pod('host', true);
+const HOST_PATCH = object('v1', 'Pod', 'name: web, namespace: system', 'spec: {hostNetwork: true}');
 const flux = (more) =>
   object(
     'kustomize.toolkit.fluxcd.io/v1',
@@ -33,6 +34,7 @@ const argo = (source) =>
 
 const PLAIN = { 'web/pod.yaml': pod('web') };
 const OVERLAY = { ...PLAIN, 'web/kustomization.yaml': 'resources: [pod.yaml]' };
+const IN_ROOT = { ...PLAIN, 'kustomization.yaml': 'resources: [web/pod.yaml]' };
 const CHART = { 'web/Chart.yaml': 'apiVersion: v2\nname: web\nversion: 1.0.0\n', 'web/templates/pod.yaml': pod('web') };
 const withTemplate = (text) => ({ ...CHART, 'web/templates/more.yaml': text });
 const onUpgrade = (text) => withTemplate(`{{- if .Release.IsUpgrade }}\n${text}\n{{- end }}`);
@@ -64,7 +66,8 @@ describe.skipIf(tools.includes(undefined))('a repository', { timeout: 60_000 }, 
       'values elsewhere',
       { ...PLAIN, 'values-dev.yaml': 'kind: DaemonSet', 'dev.yaml': 'kind: DaemonSet\nreplicas: 2' },
     ],
-    ['an unused patch', { ...OVERLAY, 'web/host_patch.yaml': pod('web, namespace: system', true) }],
+    ['an unused patch', { ...OVERLAY, 'web/host_patch.yaml': HOST_PATCH }],
+    ['an unused patch below the root', { ...IN_ROOT, 'patches/host.yaml': HOST_PATCH }],
     ['an unused broken file', { ...OVERLAY, 'web/old/a.yaml': 'kind: [' }],
     [
       'an unused component',
@@ -96,12 +99,13 @@ describe.skipIf(tools.includes(undefined))('a repository', { timeout: 60_000 }, 
     ["a broken file in a chart's crds", { ...CHART, 'web/crds/a.yaml': 'kind: [' }, [], 2],
     ['a file of --values', { ...CHART, 'prod.yaml': 'kind: DaemonSet' }, ['--values', './prod.yaml'], 0],
     ['an unused file that is named', { ...OVERLAY, 'web/a.yaml': HOST_POD }, ['./web/a.yaml'], 1],
-    [
-      'a folder below a kustomization in the root',
-      { ...PLAIN, 'kustomization.yaml': 'resources: [web/pod.yaml]', 'jobs/a.yaml': HOST_POD },
+    ...['jobs/a.yaml', 'os-patching/a.yaml', 'patches/a.yaml', 'jobs/values-exporter.yaml'].map((file) => [
+      `a whole object in ${file}, below a kustomization in the root`,
+      { ...IN_ROOT, [file]: HOST_POD },
       [],
       1,
-    ],
+    ]),
+    ['a broken file in os-patching', { ...IN_ROOT, 'os-patching/a.yaml': 'kind: [' }, [], 2],
     [
       'a folder in an overlay that Argo CD delivers',
       { ...OVERLAY, 'web/jobs/a.yaml': HOST_POD, 'a.yaml': argo('path: web/jobs') },
@@ -155,6 +159,7 @@ describe.skipIf(tools.includes(undefined))('a repository', { timeout: 60_000 }, 
       { ...OVERLAY, 'web/dispatcher.yaml': HOST_POD },
       'it would be denied',
     ],
+    ['a whole violator that is named like a patch', { ...OVERLAY, 'web/patcher.yaml': HOST_POD }, 'it would be denied'],
     [
       'a chart that refuses a blind upgrade',
       onUpgrade('{{ fail "give the password" }}'),

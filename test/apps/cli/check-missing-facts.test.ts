@@ -207,6 +207,12 @@ describe('after a mutation that lacks its param', () => {
       "object.spec.containers.all(c, c.image == 'b')",
       1,
     ],
+    [
+      'is not checked after a merge into its container',
+      container('name: "a", image: params.data.image'),
+      "object.spec.containers.all(c, c.image == 'b')",
+      0,
+    ],
     ['is not checked if the changed field is computed', patch('"/spec/" + params.data.web'), NO_HOST, 0],
   ])('a validation %s', async (_, change, expression, code) => {
     const mutation = mutating({
@@ -317,6 +323,48 @@ describe('--old, with a mutation of new objects', () => {
 
     const { out } = await check(onUpdate, [pod()], { old: [stored], flags: ['-o', 'yaml'] });
     expect(parse(out).spec).toEqual({ containers: [{ name: 'a', image: 'b' }] });
+  });
+});
+
+describe('-o yaml prints what the cluster would store', () => {
+  const onOperations = (operations, resources) =>
+    rule.replace('CREATE', operations).replace('pods', resources);
+  const defaultTeam = (operations, condition = 'true', resources = 'namespaces') =>
+    mutating({
+      rule: onOperations(operations, resources),
+      spec: `matchConditions: [{name: a, expression: "${condition} && !object.metadata.?labels.team.hasValue()"}]
+${neverReinvoked(apply('Object{metadata: Object.metadata{labels: {"team": "none"}}}'))}`,
+    });
+  const stored = (labels) => ({ ...shop(labels), metadata: { name: 'shop', uid: '1', labels } });
+  const BOTH = 'CREATE, UPDATE';
+  const IN_PROD = 'object.metadata.?labels.env.hasValue()';
+
+  it.each([
+    ['for a new object', defaultTeam(BOTH), {}, 'none'],
+    ['after an old manifest', defaultTeam(BOTH), { old: [shop()] }, 'none'],
+    ['after an old manifest, with a mutation of creations', defaultTeam('CREATE'), { old: [shop()] }, 'none'],
+    ['after an old manifest, with a mutation of updates', defaultTeam('UPDATE'), { old: [shop()] }, 'none'],
+    ['after an old manifest that had the field', defaultTeam('CREATE'), { old: [shop({ team: 'a' })] }, undefined],
+    ...['old', 'ofCluster'].flatMap((flag) => [
+      [`after the mutated object of ${flag}`, defaultTeam(BOTH), { [flag]: [stored({ team: 'none' })] }, 'none'],
+      [`without overwriting a value of ${flag}`, defaultTeam(BOTH), { [flag]: [stored({ team: 'a' })] }, 'a'],
+      [`by a label of ${flag}`, defaultTeam(BOTH, IN_PROD), { [flag]: [stored({ env: 'prod' })] }, 'none'],
+      [`not against a label of ${flag}`, defaultTeam(BOTH, `!${IN_PROD}`), { [flag]: [stored({ env: 'prod' })] }, undefined],
+    ]),
+    ['with both flags', defaultTeam(BOTH), { old: [shop()], ofCluster: [stored({ team: 'none', env: 'prod' })] }, 'none'],
+  ])('%s', async (_, policies, before, team) => {
+    const { out, text } = await check(policies, [shop({ tier: 'web' })], { ...before, flags: ['-o', 'yaml'] });
+    expect(parse(out), text).toEqual(shop({ tier: 'web', team }));
+  });
+
+  it('with the sidecar of its creation, and the new image', async () => {
+    const sidecar = jsonPatch('[JSONPatch{op: "add", path: "/spec/containers/0", value: {"name": "logs", "image": "l"}}]');
+    const containers = [{ name: 'a', image: 'new' }];
+    const { out } = await check(mutating({ rule, spec: neverReinvoked(sidecar) }), [pod({ containers })], {
+      old: [pod()],
+      flags: ['-o', 'yaml'],
+    });
+    expect(parse(out).spec.containers).toMatchObject([{ name: 'logs', image: 'l' }, ...containers]);
   });
 });
 

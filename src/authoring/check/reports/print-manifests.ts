@@ -2,7 +2,7 @@
 import type { ExitCode, Io } from '#authoring/output';
 import { type Admission, kindsOf } from '#authoring/simulate';
 import { writeYaml } from '#compiler/manifest';
-import { editAt, type JsonObject, stringAt, stringifyJson, withBareNumbers } from '#engine/values';
+import { editAt, type JsonObject, once, stringAt, stringifyJson, withBareNumbers } from '#engine/values';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
 import { judgeFor, type PolicySet, type Setup, setupFor } from '../judge/judge.ts';
 import {
@@ -10,6 +10,7 @@ import {
   isSkipped,
   type Judged,
   type ObjectToJudge,
+  type Previous,
   type Result,
   type Skipped,
   type Status,
@@ -18,6 +19,7 @@ import {
 import type { Targets } from '../targets.ts';
 import { type Defaulting, mutatedManifest } from './mutated-manifest.ts';
 import { textReporter } from './text-report.ts';
+import { withChangedFields } from './updated-fields.ts';
 
 /**
  * The report goes to standard error. Unless the exit code is 0, no manifest is printed: given only some of them,
@@ -42,6 +44,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     return isSkipped(result) ? judge(subject) : result;
   };
 
+  const tryOut = silentAdmitter(setup);
   const reporter = textReporter({ ...io, out: io.err, colours: io.errorColours });
   const assumed = assumptionNote(io);
   const statuses = new Set<Status>();
@@ -52,17 +55,14 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     assumed.add(result);
     statuses.add(statusOf(result));
 
-    const admissionsOfSubject = admissions.splice(0);
+    const admission = admissions.splice(0).pop();
     if (isSkipped(subject) || isSkipped(result) || subject.role === 'upgrade') continue;
 
-    // The patch of a merged object does not fit the manifest, whose lists can lack items of the cluster.
-    const oldObject = subject.previous?.stored ?? subject.previous?.manifest;
-    if (oldObject && result.patch?.length) await judge({ ...subject, oldObject });
-    const { original: before, mutated } = admissions.pop() ?? admissionsOfSubject.pop() ?? {};
-    const after = mutated?.patch.length ? mutated.object : undefined;
-
+    const { before, after } = subject.previous
+      ? await changeOfUpdate(subject, subject.previous, admission, tryOut)
+      : changeIn(admission);
     const manifest = inJudgedNamespace(subject.object, result);
-    manifests.push(before && after ? mutatedManifest({ manifest, before, after }, defaulting) : manifest);
+    manifests.push(before && after && before !== after ? mutatedManifest({ manifest, before, after }, defaulting) : manifest);
   }
   reporter.end();
   assumed.end();
@@ -71,6 +71,54 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
   if (code === 0) io.out(writeYaml(manifests.map((object) => ({ object: withBareNumbers(object), comments: [] }))));
   else io.err('postern: printed no manifest, because the check has not passed\n');
   return code;
+}
+
+/** The object as the mutations got it and left it. It is one and the same if they changed nothing. */
+interface ObjectChange {
+  readonly before: JsonObject | undefined;
+  readonly after: JsonObject | undefined;
+}
+
+type Admitter = (subject: ObjectToJudge) => Promise<Admission | undefined>;
+
+function changeIn(admission: Admission | undefined): ObjectChange {
+  const { original: before, mutated } = admission ?? {};
+  return { before, after: (mutated?.patch.length ? mutated.object : undefined) ?? before };
+}
+
+/** For requests that only show what mutations do. They are not reported. */
+function silentAdmitter(setup: Setup): Admitter {
+  const admissions: Admission[] = [];
+  const judge = once(() =>
+    judgeFor(setup, () => undefined, {
+      watch(answer, dependent) {
+        if (answer.kind === 'admission' && dependent === undefined) admissions.push(answer);
+      },
+    }),
+  );
+
+  return async (subject) => {
+    if (setup.compiled.mutating.length > 0) await judge()(subject);
+    return admissions.splice(0).pop();
+  };
+}
+
+/**
+ * The change that makes a manifest say what the cluster would store after `update`, in each field that mutations
+ * write: in that update, in the manifest alone, or when the previous manifest was created.
+ */
+async function changeOfUpdate(
+  { previous: _, ...subject }: ObjectToJudge,
+  { stored, manifest }: Previous,
+  update: Admission | undefined,
+  tryOut: Admitter,
+): Promise<ObjectChange> {
+  const merged = changeIn(update);
+  const alone = changeIn(await tryOut({ ...subject, oldObject: stored ?? manifest ?? subject.object }));
+  if (!alone.before || !merged.after) return alone;
+
+  const creation = changeIn(manifest && !stored ? await tryOut({ ...subject, object: manifest }) : undefined);
+  return { before: alone.before, after: withChangedFields(alone.before, merged.after, [merged, alone, creation]) };
 }
 
 /** The changes hold for the namespace of `--namespace`, Flux or Argo CD, so the manifest names it. */

@@ -17,7 +17,7 @@ import {
 } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { isSkipped, type ObjectToJudge, type Role, type Skipped, skipped } from '../results.ts';
+import { isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
 import { chartLookups } from './chart-lookups.ts';
 import {
   delivered,
@@ -32,7 +32,7 @@ import { deliveriesIn, GITOPS_GROUPS, isOfGitOpsTool } from './gitops.ts';
 import { TEMPLATE_NAMES, unrenderedTemplates } from './other-tools.ts';
 import { type ChartOptions, renderPlan } from './render.ts';
 import { type RenderedInput, renderedInput } from './rendered-input.ts';
-import { unusedRole } from './unused-files.ts';
+import { type RoleFinder, unusedRoles } from './unused-files.ts';
 
 export interface RepositoryOptions extends ChartOptions {
   readonly paths: readonly string[];
@@ -46,7 +46,7 @@ export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge |
 
 interface FileInput extends RenderedInput {
   readonly deliveries: readonly Located[];
-  readonly role?: Role | undefined;
+  readonly roleOf?: RoleFinder | undefined;
 }
 
 type Input = FileInput | Skipped;
@@ -87,10 +87,11 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
 /** The document once for each namespace that it is applied to. `namespace` is that of the command line. */
 function withDestinations(
   document: ObjectToJudge | Skipped,
-  { origin, deliveries, role }: FileInput,
+  { origin, deliveries, roleOf }: FileInput,
   namespace: string | undefined,
 ): readonly (ObjectToJudge | Skipped)[] {
   const isOfGitOps = deliveries.length > 0 || (!isSkipped(document) && isOfGitOpsTool(document.object));
+  const role = roleOf?.(document);
   const subject = role && !isOfGitOps ? { ...document, role } : document;
   if (isSkipped(subject)) return [subject];
 
@@ -154,7 +155,7 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
         return defined && named.has(defined.folder) ? skipped('harmless', ONLY_AS_PART, place) : undefined;
       if (!defined) {
         const origin = isDiscovered ? 'discovered' : 'named';
-        return { file, deliveries, origin, role: unusedRole(file, byFolder, named), chunks: await openText(file, io) };
+        return { file, deliveries, origin, roleOf: unusedRoles(file, byFolder, named), chunks: await openText(file, io) };
       }
       if (defined.isPlain && defined.resources.every((resource) => atHand.has(resource)))
         return skipped('harmless', `a ${defined.kind} that adds and changes no object`, place);

@@ -1,18 +1,27 @@
 /** A chart or a kustomization counts by what it renders. This finds the other files in its folder. */
 import { existsSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { type Package, withParents } from '#authoring/files';
-import type { Role } from '../results.ts';
+import { isSkipped, type ObjectToJudge, type Role, type Skipped } from '../results.ts';
+import { isWholeObject } from './whole-objects.ts';
+
+/** The role of a document; `undefined` for a manifest in its own right. */
+export type RoleFinder = (document: ObjectToJudge | Skipped) => Role | undefined;
+
+/** `host_patch.yaml` and `valuesProd.yaml`, but not `dispatcher.yaml`. */
+const PART_FILE = /(?<![a-z])(?:patch|values)/i;
+/** `patches` and `helm-values`, but not `os-patching`. */
+const PART_FOLDER = /(?<![a-z])(?:patch(?:es)?|values)(?![a-z])/i;
 
 /**
- * The role of a file that no rendered package includes; `undefined` for a manifest in its own right. `packages` are by folder, and
- * `named` are the absolute paths of the command line.
+ * The roles in a file that no rendered package includes. `packages` are by folder, and `named` are the absolute paths
+ * of the command line.
  */
-export function unusedRole(
+export function unusedRoles(
   file: string,
   packages: ReadonlyMap<string, Package>,
   named: ReadonlySet<string>,
-): Role | undefined {
+): RoleFinder | undefined {
   const path = resolve(file);
   const nearest = withParents(path).find((above) => packages.has(above) || named.has(above));
   const { kind, folder } = packages.get(nearest ?? '') ?? {};
@@ -21,9 +30,13 @@ export function unusedRole(
   const inner = relative(folder, path);
   // Helm installs these without rendering them.
   if (kind === 'chart' && inner.startsWith(`crds${sep}`)) return undefined;
-  if (/(?<![a-z])(?:patch|values)/i.test(inner)) return 'unused-part';
 
   // A package in the root of a repository does not own all its folders.
   const isInRoot = folder === resolve() || existsSync(join(folder, '.git'));
-  return isInRoot && dirname(path) !== folder ? undefined : 'unused';
+  const byPlace = isInRoot && dirname(path) !== folder ? undefined : 'unused';
+
+  // A name excuses only what could not be applied by itself.
+  const isNamedLikePart = PART_FILE.test(basename(inner)) || PART_FOLDER.test(dirname(inner));
+  return (document) =>
+    isNamedLikePart && (isSkipped(document) || !isWholeObject(document.object)) ? 'unused-part' : byPlace;
 }

@@ -1,0 +1,64 @@
+/**
+ * Which fields of an updated object belong in its printed manifest.
+ *
+ * An update is merged into the stored object, which has the changes of earlier mutations already. So the update's own
+ * patch can be empty, although the manifest lacks those changes, and applying it would remove them.
+ */
+import { jsonEquals } from '#engine/jsonpatch/json-equality.ts';
+import { isList, isObject, type Json, type JsonObject, own, stringAt, unbounded } from '#engine/values';
+
+/** A value before and after the mutations of one request. `undefined` stands for one that is absent. */
+export interface Change {
+  readonly before: Json | undefined;
+  readonly after: Json | undefined;
+}
+
+/** `base` with the values of `stored` at each field that one of `changes` has touched. */
+export function withChangedFields(base: JsonObject, stored: JsonObject, changes: readonly Change[]): JsonObject {
+  const names = [...new Set([...Object.keys(base), ...Object.keys(stored)])];
+
+  const entries = names.flatMap((name) => {
+    const member = (value: Json | undefined): Json | undefined => (isObject(value) ? own(value, name) : undefined);
+    const value = changedValue(own(base, name), own(stored, name), within(changes, member));
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+function changedValue(base: Json | undefined, stored: Json | undefined, changes: readonly Change[]): Json | undefined {
+  if (changes.length === 0) return base;
+  if (isObject(stored)) return withChangedFields(isObject(base) ? base : {}, stored, changes);
+  if (!isList(stored)) return stored;
+
+  const items = isList(base) ? base : [];
+  return hasDistinctNames(stored) && hasDistinctNames(items) ? changedItems(items, stored, changes) : stored;
+}
+
+/** An item that only the cluster has, such as another webhook's sidecar, stays out of the manifest. */
+function changedItems(base: readonly Json[], stored: readonly Json[], changes: readonly Change[]): readonly Json[] {
+  return [...new Set([...stored, ...base].map(nameOf))].flatMap((name) => {
+    const item = (list: Json | undefined): Json | undefined =>
+      isList(list) ? list.find((candidate: Json) => nameOf(candidate) === name) : undefined;
+    const ofItem = within(changes, item);
+
+    const belongs = item(base) !== undefined || ofItem.some(({ before }) => before === undefined);
+    const value = belongs ? changedValue(item(base), item(stored), ofItem) : undefined;
+    return value === undefined ? [] : [value];
+  });
+}
+
+/** The changes of a part of the values. */
+function within(changes: readonly Change[], part: (value: Json | undefined) => Json | undefined): readonly Change[] {
+  return changes
+    .map(({ before, after }) => ({ before: part(before), after: part(after) }))
+    .filter(({ before, after }) => !jsonEquals(before ?? null, after ?? null, unbounded()));
+}
+
+function hasDistinctNames(items: readonly Json[]): boolean {
+  const names = new Set(items.map(nameOf));
+  return names.size === items.length && !names.has('');
+}
+
+function nameOf(item: Json): string {
+  return stringAt(item, 'name');
+}

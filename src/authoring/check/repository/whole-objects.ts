@@ -1,0 +1,63 @@
+/** Tells an object that a cluster would accept from a patch, which has only the fields that it changes. */
+import { isList, isObject, type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
+
+/** By kind: fields that the API server requires. Patches of other kinds cannot be told from objects. */
+const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  ClusterRoleBinding: ['roleRef'],
+  CronJob: ['spec.schedule'],
+  CustomResourceDefinition: ['spec.names', 'spec.versions'],
+  DaemonSet: ['spec.selector'],
+  Deployment: ['spec.selector'],
+  HorizontalPodAutoscaler: ['spec.scaleTargetRef', 'spec.maxReplicas'],
+  PersistentVolumeClaim: ['spec.accessModes', 'spec.resources'],
+  ReplicaSet: ['spec.selector'],
+  RoleBinding: ['roleRef'],
+  StatefulSet: ['spec.selector'],
+};
+
+/** By kind: fields of which the API server requires one. */
+const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  Ingress: ['spec.rules', 'spec.defaultBackend'],
+  Service: ['spec.ports', 'spec.externalName', 'spec.clusterIP'],
+};
+
+const TEMPLATE = ['spec', 'template', 'spec'];
+
+/** By kind: the path of its Pod's spec. */
+const POD_SPECS: Readonly<Record<string, readonly string[]>> = {
+  CronJob: ['spec', 'jobTemplate', ...TEMPLATE],
+  DaemonSet: TEMPLATE,
+  Deployment: TEMPLATE,
+  Job: TEMPLATE,
+  Pod: ['spec'],
+  ReplicaSet: TEMPLATE,
+  StatefulSet: TEMPLATE,
+};
+
+/** In doubt the answer is yes, so that the object is judged. */
+export function isWholeObject(object: JsonObject): boolean {
+  const kind = stringAt(object, 'kind');
+  const has = (field: string): boolean => (valueAt(object, ...field.split('.')) ?? null) !== null;
+  const ofKind = (table: typeof POD_SPECS): readonly string[] | undefined =>
+    Object.hasOwn(table, kind) ? table[kind] : undefined;
+
+  const podSpec = ofKind(POD_SPECS);
+  return (
+    ['metadata.name', 'metadata.generateName'].some(has) &&
+    (ofKind(REQUIRED_FIELDS)?.every(has) ?? true) &&
+    (ofKind(ALTERNATIVE_FIELDS)?.some(has) ?? true) &&
+    (!podSpec || hasImages(objectAt(object, ...podSpec))) &&
+    !hasDirective(object)
+  );
+}
+
+function hasImages(podSpec: JsonObject | undefined): boolean {
+  const containers = objectsAt(podSpec, 'containers');
+  return containers.length > 0 && containers.every((container) => stringAt(container, 'image') !== '');
+}
+
+/** `$patch: delete` of a strategic merge patch, at any depth. */
+function hasDirective(value: Json): boolean {
+  if (isList(value)) return value.some(hasDirective);
+  return isObject(value) && (Object.hasOwn(value, '$patch') || Object.values(value).some(hasDirective));
+}
