@@ -3,6 +3,7 @@
  *
  * It writes `builtin-<version>.json` for the Go types with their defaults and for the merge schemas, and adds to the resources.
  * With `--servers` it records what real API servers accept instead, with `--vectors` what the oracle answers: test/cluster/record.
+ * With `--custom-resources` it records what an API server hands to admission for seeded custom resources.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,10 +12,20 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { importSource, root } from '../bundle-module.mjs';
 
-const options = { kubernetes: { type: 'string' }, servers: { type: 'boolean' }, vectors: { type: 'string' } };
+const options = {
+  kubernetes: { type: 'string' },
+  servers: { type: 'boolean' },
+  vectors: { type: 'string' },
+  'custom-resources': { type: 'boolean' },
+};
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (values.servers) {
   await (await importSource('test/cluster/record/index.ts')).recordServers(positionals);
+  process.exit(0);
+}
+if (values['custom-resources']) {
+  const { recordCustomResources } = await importSource('test/cluster/record/custom-resources.ts');
+  console.log(`recorded ${await recordCustomResources(positionals[0])} custom resources`);
   process.exit(0);
 }
 if (values.vectors) {
@@ -25,7 +36,9 @@ if (values.vectors) {
 const { kubernetes = '' } = values;
 const [, minor, patch] = /^1\.(\d+)\.(\d+)$/.exec(kubernetes) ?? [];
 if (minor === undefined) {
-  console.error('usage: npm run data -- --kubernetes 1.<minor>.<patch> | --servers [1.<minor>...] | --vectors <file>');
+  console.error(
+    'usage: npm run data -- --kubernetes 1.<minor>.<patch> | --servers [1.<minor>...] | --vectors <file> | --custom-resources',
+  );
   process.exit(2);
 }
 

@@ -4,6 +4,7 @@ import {
   exactVersion,
   type KnownVersion,
   linkNative,
+  nativeStruct,
   parseApiVersion,
   readManifest,
   withApiDefaults,
@@ -13,12 +14,12 @@ import { editAt, type JsonObject, objectAt, own, stringAt, withMember } from '#e
 import { withPluginChanges, withServiceAccount } from './admission-plugins.ts';
 import { accountOf, type Lookup, withClusterDefaults, withLimitRanges } from './cluster-defaults.ts';
 import { converted } from './conversions.ts';
-import { schemaOf, takeInCustom } from './custom-resource.ts';
+import { definedVersion, preparedCustom, takeInCustom, takeInUndefined } from './custom-resource.ts';
 import { madeUpUid } from './made-up-uid.ts';
 import { type Generated, prepared } from './strategies.ts';
 
 export interface IntakeOptions {
-  /** CustomResourceDefinitions. Objects of unknown kinds stay as they are. */
+  /** CustomResourceDefinitions. Of an object of an unknown kind, only the metadata is read. */
   readonly definitions?: readonly JsonObject[];
   /** The other objects of the cluster. Default: none. */
   readonly lookup?: Lookup | undefined;
@@ -81,8 +82,13 @@ export function createIntake(
       const placed = editAt(read.object, ['metadata'], (metadata) =>
         withMember(metadata, 'namespace', isNamespaced ? namespace : undefined),
       );
-      const custom = definition && schemaOf(definition, kind.apiVersion.slice(kind.apiVersion.indexOf('/') + 1));
-      if (custom) return { ...read, object: takeInCustom(placed, custom) };
+      const custom = definition && objectAt(definedVersion(definition, kind.apiVersion), 'schema', 'openAPIV3Schema');
+      if (custom) {
+        const taken = takeInCustom(placed, custom, schema);
+        return 'error' in taken ? taken : { ...read, ...taken };
+      }
+      if (!nativeStruct(schema, kind)) return { ...read, object: takeInUndefined(placed, schema) };
+
       const decoded = converted(name, withApiDefaults(schema, kind, placed), manifest);
       const object = withClusterDefaults(name, withPluginChanges(name, decoded), lookup);
       return { ...read, object: name === 'v1/Pod' ? withAccount(object) : object };
@@ -93,13 +99,17 @@ export function createIntake(
       const status = 'error' in empty ? undefined : own(empty.object, 'status');
       const name = `${kind.apiVersion}/${kind.kind}`;
       // k8s: the plugins run again after a mutation, so an injected container gets their defaults too.
-      return prepared(
+      const result = prepared(
         name,
         name === 'v1/Pod' ? withAccount(withLimitRanges(object, lookup)) : object,
         exactVersion(version),
         generated ?? { ...GENERATED, uid: madeUpUid(object) },
         status,
       );
+
+      const definition = definitions.find((candidate) => isOf(candidate, kind));
+      const custom = definition && definedVersion(definition, kind.apiVersion);
+      return custom ? preparedCustom(result, custom) : result;
     },
   };
 }

@@ -29,6 +29,13 @@ it('a Pod with resources of its own gets what its containers need together', () 
   expect(rows.flatMap((row) => runCase(row))).toEqual([]);
 });
 
+it('custom resources of random schemas become what the API server handed to admission', () => {
+  const rows = readVectors('custom-resources');
+  expect(rows.filter(({ validate }) => validate).length).toBeGreaterThan(500);
+  expect(rows.filter(({ mutate }) => !mutate).length).toBeGreaterThan(10);
+  expect(rows.flatMap((row) => runCase(row).map((difference) => ({ id: row.id, ...difference })))).toEqual([]);
+});
+
 it.each(['1.36', '1.37'] as const)('each default of Kubernetes %s that depends on something has a rule', (version) => {
   const covered = new Set([...DEPENDING_DEFAULTS.values()].flatMap(({ sets }) => sets));
   const found = builtinNative(version).types.flatMap((type) =>
@@ -69,6 +76,11 @@ describe('a custom resource', () => {
     },
   };
   const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } };
+
+  it('without a definition keeps its fields, but not the nulls in its metadata', () => {
+    const manifest = { ...widget, metadata: { name: 'a', labels: null }, spec: { owner: null } };
+    expect(createIntake('1.36').create(manifest, '').object).toEqual({ ...widget, spec: { owner: null } });
+  });
 
   it('loses unknown fields and gets the defaults of its definition', () => {
     const spec = { free: { x: 1 }, tags: { a: 'b' }, wrong: 1 };
