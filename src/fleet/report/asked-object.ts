@@ -51,11 +51,14 @@ export function relationOf(asked: AskedObject, record: RequestRecord): Relation 
   const workload = workloadOf(record);
   const isOwnResource = isResourceOf(asked, resource) && (asked.group ?? group) === group;
 
-  if (isOwnResource && name === asked.name) return 'certain';
+  // Such a record has the name of one of the Pods that it counts, but its count and times are those of all.
+  const isOfSeveral = record.count > 1 && 'byWorkload' in record;
+
+  if (isOwnResource && name === asked.name && !isOfSeveral) return 'certain';
   if (workload?.name === asked.name && isKindOf(asked, workload.kind)) return 'certain';
 
-  // Such a record has the name of one of the Pods that it counts.
-  if (record.count > 1 && workload && hasGeneratedName(record)) {
+  // A roll-up by a command before 0.8.0 has lost that mark.
+  if (record.count > 1 && workload && hasGeneratedName(record) && (isOfSeveral || resource === 'pods')) {
     if (isOwnResource) return possibleIf(hasGeneratedName({ ...record, name: asked.name }));
     if (BETWEEN.includes(asked.kind) && mayOwn(workload, asked)) return 'possible';
   }

@@ -1,5 +1,7 @@
 /** Adds batches up as they are read, so that memory follows the number of different records. */
+import { order } from '#engine/values';
 import {
+  hasGeneratedName,
   joinRecords,
   type PatchRecord,
   type RequestRecord,
@@ -16,8 +18,11 @@ export interface BatchMerger {
 }
 
 /**
- * Without `isDetailed`, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and message.
- * And equal patches of all days and revisions are one.
+ * With `isDetailed`, the result has the same records however the batches are ordered and grouped, so that it can be
+ * cached. Only the Pods of a workload then count together, under the name of the earliest.
+ *
+ * Without it, violations lose their revision, workload and `deniedByError`, so that a day has one for each object and
+ * message. The Jobs of a CronJob count together too, and equal patches of all days and revisions are one.
  */
 export function createMerger(isDetailed = false, isKept: (record: RequestRecord) => boolean = () => true): BatchMerger {
   const violations = new Map<string, Violation>();
@@ -29,23 +34,28 @@ export function createMerger(isDetailed = false, isKept: (record: RequestRecord)
 
   /** Without its workload, a row is known by its name. So a workload keeps one Pod's name for all days and policies. */
   const firstNames = new Map<string, string>();
-  const withFirstName = (violation: Violation): Violation => {
-    const { resource, namespace, workload, name = '' } = violation;
+  const summarized = (violation: Violation): Violation => {
+    const { resource, namespace, workload, name = '', count, byWorkload } = violation;
+    if (!byWorkload && !isRunOfCronJob(violation)) return withoutDetails(violation);
+
     const key = `${resource} ${namespace} ${workload}`;
-    if (!firstNames.has(key)) firstNames.set(key, name);
-    return renamed(violation, firstNames.get(key) ?? name);
+    const firstName = firstNames.get(key) ?? name;
+    firstNames.set(key, firstName);
+
+    const countsOthers = firstName !== name || (byWorkload && count > 1);
+    return { ...withoutDetails(renamed(violation, firstName)), ...(countsOthers && { byWorkload: true }) };
   };
 
   const addViolation = (read: Violation): void => {
-    const violation = !isDetailed && read.byWorkload ? withFirstName(read) : read;
+    const violation = isDetailed ? withOwnJobName(read) : summarized(read);
     const message = messages.get(violation.message) ?? violation.message;
     messages.set(message, message);
 
-    const kept = { ...(isDetailed ? violation : withoutDetails(violation)), message };
-    const counted = withoutGeneratedName(kept);
+    const kept = { ...violation, message };
+    const counted = isDetailed ? withoutGeneratedName(kept) : kept;
     const key = keyOf(counted, kept.binding, kept.check, kept.action, kept.deniedByError, counted.message);
     const known = violations.get(key);
-    violations.set(key, known ? joinRecords(known, kept) : kept);
+    violations.set(key, known ? joinViolations(known, kept) : kept);
   };
 
   const addPatch = (patch: PatchRecord): void => {
@@ -75,6 +85,34 @@ export function createMerger(isDetailed = false, isKept: (record: RequestRecord)
       ...(droppedPatches > 0 && { droppedPatches }),
     }),
   };
+}
+
+/** A batch whose records are in the order of their first requests, whatever files and roll-ups they came from. */
+export function inOrderOfTime(batch: ViolationBatch): ViolationBatch {
+  const sorted = <Record extends RequestRecord>(records: readonly Record[] = []): readonly Record[] =>
+    records.toSorted((a, b) => order(a.time, b.time) || order(contentOf(a), contentOf(b)));
+  return { ...batch, violations: sorted(batch.violations), patches: sorted(batch.patches) };
+}
+
+function contentOf(record: RequestRecord): string {
+  return JSON.stringify(record, Object.keys(record).sort());
+}
+
+/** The name is that of the earlier record, so it does not depend on which of them was read first. */
+function joinViolations(known: Violation, added: Violation): Violation {
+  const isAddedEarlier = (order(added.time, known.time) || order(added.name ?? '', known.name ?? '')) < 0;
+  const joined = isAddedEarlier ? joinRecords(added, known) : joinRecords(known, added);
+  return known.byWorkload || added.byWorkload ? { ...joined, byWorkload: true } : joined;
+}
+
+function isRunOfCronJob(violation: Violation): boolean {
+  return violation.resource === 'jobs.batch' && hasGeneratedName(violation);
+}
+
+/** A function of 0.8.0 counts the Jobs of a CronJob together. Its record of one request is still about one Job. */
+function withOwnJobName(violation: Violation): Violation {
+  const { byWorkload: _, ...single } = violation;
+  return violation.count === 1 && isRunOfCronJob(violation) ? single : violation;
 }
 
 function keyOf(record: RequestRecord, ...own: readonly unknown[]): string {

@@ -1,10 +1,17 @@
 /** Reads what the function kept in the store about violations. */
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { activeExceptions } from '#engine/policy';
+import { activeExceptions, viewOf } from '#engine/policy';
 import { clusterNames, policiesOf, readCluster } from '#fleet/operations';
-import { type BundleStore, type RequestRecord, readChannel, StoreError } from '#runtime/bundle';
-import { createMerger } from './merge-batches.ts';
+import {
+  type BundleStore, hasGeneratedName,
+  isInEffect,
+  type RequestRecord,
+  readChannel,
+  StoreError,
+  type ViolationBatch,
+} from '#runtime/bundle';
+import { createMerger, inOrderOfTime } from './merge-batches.ts';
 import { CLUSTERS_AT_ONCE, daysOf, hourAt, type Period, readDay } from './read-day.ts';
 import { type Rollup, rollupKey, writeRollup } from './rollup.ts';
 import type { ClusterViolations } from './summary.ts';
@@ -47,7 +54,11 @@ export async function readViolations(store: BundleStore, options: ReadOptions): 
     const exceptions = policies
       ? activeExceptions(policies, { cluster, labels: connection?.labels, now: options.now })
       : [];
-    found.push({ cluster, ...records, policies, exceptions, ...(isFiltered && { isFiltered }) });
+    const suspended = (document?.suspensions ?? []).filter((suspension) => isInEffect(suspension, options.now));
+    const enforced = (policies ? viewOf(policies, { labels: connection?.labels }).validating : []).filter(
+      ({ name }) => !suspended.some(({ policy }) => policy === name),
+    );
+    found.push({ cluster, ...records, policies, enforced, exceptions, ...(isFiltered && { isFiltered }) });
   }
   return found;
 }
@@ -78,13 +89,21 @@ async function readPeriod(
     if (read.isChanged && rollup.hours.size > 0) await cache(rollupKey(cluster, day), rollup, read.addedFiles);
 
     unreadable += read.unreadable;
-    for (const [hour, { batch }] of rollup.hours) {
-      if (hour < firstHour) continue;
-      merger.add(batch);
-      hours += 1;
-    }
+    const batches = [...rollup.hours].flatMap(([hour, { batch }]) => (hour < firstHour ? [] : [batch]));
+    hours += batches.length;
+    merger.add(totalOf(batches, options.isKept));
   }
   return hours + unreadable === 0 ? undefined : { batch: merger.result(), unreadable };
+}
+
+/**
+ * Adds up the hours of a day as its stored total does, so that the answer is the same with and without that. Whether a
+ * record with a generated name concerns an object depends on its count, so `isKept` gets those only after the addition.
+ */
+function totalOf(hours: readonly ViolationBatch[], isKept: ReadOptions['isKept']): ViolationBatch {
+  const merger = createMerger(true, (record) => hasGeneratedName(record) || (isKept?.(record) ?? true));
+  for (const batch of hours) merger.add(batch);
+  return inOrderOfTime(merger.result());
 }
 
 /** A reader without the right to write tries once, and not for each day of each cluster. */

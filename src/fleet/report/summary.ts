@@ -3,6 +3,7 @@
 import {
   type CompiledException,
   type CompiledPolicies,
+  type CompiledValidatingPolicy,
   exemptsByName,
   namesValues,
   notedExceptions,
@@ -18,6 +19,8 @@ export interface ClusterViolations {
   /** Files that are not batches. */
   readonly unreadable: number;
   readonly policies: CompiledPolicies | undefined;
+  /** Its validating policies that are not suspended, with the bindings for this cluster. */
+  readonly enforced?: readonly CompiledValidatingPolicy[];
   /** Those that hold for it now. */
   readonly exceptions?: readonly CompiledException[];
   /** Some cluster of the report has a prefilter, so the function does not see all requests that policies match. */
@@ -60,7 +63,7 @@ export interface Count {
 export interface PolicySummary extends Count {
   /** Different objects. */
   readonly objects: number;
-  /** Objects that it only warns about, or audits. */
+  /** Objects that it only warns about, or audits. Those that it would deny by now are left out. */
   readonly wouldDeny: readonly string[];
   /** Those of them without an exception: a switch to `Deny` would hit them. */
   readonly wouldHit: readonly string[];
@@ -86,6 +89,7 @@ export function summaryOf(
   const patches = clusters.flatMap(
     ({ cluster, batch }) => batch.patches?.map((patch) => ({ cluster, ...patch })) ?? [],
   );
+  const enforced = new Map(clusters.map((found) => [found.cluster, found.enforced ?? []]));
   const groups = groupBy(objects, ({ policy }) => policy);
   return {
     clusters: clusters.map(({ cluster }) => cluster),
@@ -95,7 +99,7 @@ export function summaryOf(
     unreadable: sum(clusters.map(({ unreadable }) => unreadable)),
     policies: counts(objects, ({ policy }) => policy).map((count) => ({
       ...count,
-      ...hits(groups.get(count.name) ?? []),
+      ...hits(groups.get(count.name) ?? [], enforced),
     })),
     objects: [...objects].sort((a, b) => b.count - a.count),
     byNamespace: counts(objects, ({ namespace = '' }) => namespace),
@@ -154,9 +158,34 @@ function unused(clusters: readonly ClusterViolations[]): Pick<Summary, 'unusedEx
   };
 }
 
-function hits(violations: readonly ObjectViolation[]): Pick<PolicySummary, 'objects' | 'wouldDeny' | 'wouldHit'> {
+/**
+ * Whether the request of a warning would be denied today: its binding denies, or another one that matches as much or
+ * more. Under such a binding, an exception still gives a warning.
+ */
+function isDeniedNow(violation: ObjectViolation, enforced: readonly CompiledValidatingPolicy[]): boolean {
+  if (violation.exception) return false;
+
+  const { bindings = [] } = enforced.find(({ name }) => name === violation.policy) ?? {};
+  const own = bindings.find(({ name }) => name === violation.binding);
+  const denying = bindings.filter(({ validationActions }) => validationActions.includes('Deny'));
+  if (!own) return denying.length > 0 && denying.length === bindings.length;
+
+  const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+  return denying.some(
+    ({ matchResources, paramRef }) =>
+      isSame(paramRef, own.paramRef) && (!matchResources || isSame(matchResources, own.matchResources)),
+  );
+}
+
+/** `enforced` is by cluster. */
+function hits(
+  violations: readonly ObjectViolation[],
+  enforced: ReadonlyMap<string, readonly CompiledValidatingPolicy[]>,
+): Pick<PolicySummary, 'objects' | 'wouldDeny' | 'wouldHit'> {
   const denied = new Set(violations.filter(({ action }) => action === 'Deny').map(objectText));
-  const others = violations.filter(({ action }) => action === 'Warn' || action === 'Audit');
+  const others = violations
+    .filter(({ action }) => action === 'Warn' || action === 'Audit')
+    .filter((violation) => !isDeniedNow(violation, enforced.get(violation.cluster) ?? []));
   const listed = (some: readonly ObjectViolation[]): readonly string[] =>
     [...new Set(some.map(objectText))].filter((object) => !denied.has(object)).sort(order);
   return {
@@ -203,11 +232,12 @@ function sum(numbers: readonly number[]): number {
 export function withoutDays(objects: readonly ObjectViolation[]): readonly ObjectViolation[] {
   const found = new Map<string, ObjectViolation>();
   for (const violation of objects) {
-    const { time, last: _, count, ...what } = violation;
+    const { time, last: _, count, byWorkload, ...what } = violation;
     const key = JSON.stringify(what);
     const known = found.get(key);
     const last = known && known.time > time ? known.time : time;
-    found.set(key, { ...what, time: last, count: count + (known?.count ?? 0) });
+    const mark = (byWorkload ?? known?.byWorkload) && { byWorkload: true as const };
+    found.set(key, { ...what, ...mark, time: last, count: count + (known?.count ?? 0) });
   }
   return [...found.values()].sort((a, b) => b.count - a.count);
 }

@@ -226,7 +226,7 @@ it('a draft covers recorded violators that are gone, but none that was fixed, de
     0,
     ['Pod unclear | all | all', 'Deployment preview | host-network | all', 'Job migrate,Pod hook-* | tags | all'],
   ]);
-  expect(err).toMatch(/all of pods: pods shop\/unclear.*no exception from pods: widgets.example.com shop\/custom/s);
+  expect(err).toMatch(/no exception from pods: widgets.example.com shop\/custom.*all of pods: pods shop\/unclear/s);
   expect((await draft('--context', 'prod', '--cluster', 'prod', '-n', 'blog')).scopes).toEqual([]);
 });
 
@@ -254,7 +254,8 @@ it('a report names the checks of an exception that nothing needed, and who fails
     { name: 'earlier', check: 'tags' },
     { name: 'b', check: 'other' },
   ];
-  await recording([PODS, exception('e', spec)], records);
+  const warning = policy('pods', '', { resources: ['pods'], spec: { validations }, binding: { validationActions: ['Warn'] } });
+  await recording([warning, exception('e', spec)], records);
   const report = async (output) => (await run('report', '--since', '30d', '-o', output)).out;
   expect(JSON.parse(await report('json'))).toMatchObject({
     unusedExceptions: [],

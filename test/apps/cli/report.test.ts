@@ -31,7 +31,7 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: ${name}}
-spec: {policyName: ${name}, validationActions: [Deny]}
+spec: {policyName: ${name}, validationActions: [${name === 'latest-tag' ? 'Warn' : 'Deny'}]}
 `,
 );
 

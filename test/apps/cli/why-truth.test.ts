@@ -209,7 +209,9 @@ it.each([
   await project.publish(policies);
 
   const note = expect.stringMatching(/^The exception grace of team-shop, from \w+, ended at 2027-01-08T08:00:00Z/);
-  expect((await why(project, 'deploy/web')).notes).toEqual(Array(count).fill(note));
+  const { events, notes } = await why(project, 'deploy/web');
+  const ofDryRuns = events.some(({ result }) => result === 'denied') ? [] : [expect.stringContaining('A dry run')];
+  expect(notes).toEqual([...Array(count).fill(note), ...ofDryRuns]);
 });
 
 it('a denial of an older function stays one, though it quotes the note of an exception', async () => {

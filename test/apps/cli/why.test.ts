@@ -109,6 +109,7 @@ describe('without a record', () => {
 
     expect(code).toBe(0);
     expect(out).toMatch(/^Nothing is recorded about ConfigMap shop\/web .*none at all of dev in.*compliant.*was down/s);
+    expect(out).toMatch(/dry run.*denied.*Flux/s);
   });
 
   it('it advises `keepRecords` only to a project without it', async () => {
@@ -182,6 +183,38 @@ it('counts the denied Pods of a workload together, though each has another name'
   expect((await jsonOf('report')).objects).toMatchObject([
     { name: expect.stringMatching(/^web-5d8f7c9b6d-\w{5}$/), count: 3 },
   ]);
-  for (const suffix of ['x2k9z', 'b4n7q', 'm7w2d'])
-    expect((await jsonOf('why', `pod/web-5d8f7c9b6d-${suffix}`, '-n', 'shop')).events).toHaveLength(1);
+  expect((await run('report')).out).toContain('or others of its workload, 3 times');
+  for (const suffix of ['x2k9z', 'b4n7q', 'm7w2d']) {
+    const asked = ['why', `pod/web-5d8f7c9b6d-${suffix}`, '-n', 'shop'];
+    expect((await jsonOf(...asked)).events).toMatchObject([{ uncertain: true }]);
+    expect((await run(...asked)).out).toContain('counts all pods of Deployment/web together');
+  }
+});
+
+it('keeps the Jobs of a CronJob apart, also if each was denied twice', async () => {
+  const resourceRules = [{ apiGroups: ['batch'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['jobs'] }];
+  const { run, send } = await recordingProject([
+    policy('jobs', 'false', { spec: { matchConstraints: { resourceRules } } }),
+  ]);
+  const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'CronJob', name: 'backup', uid: 'u', controller: true }];
+  for (const name of ['backup-29453760', 'backup-29453760', 'backup-29453880', 'backup-29453880'])
+    await send({ ...object('Job', name, 'shop', { ownerReferences }), apiVersion: 'batch/v1' });
+
+  const jsonOf = async (...args) => JSON.parse((await run(...args, '-o', 'json')).out);
+  const { events } = await jsonOf('why', 'job/backup-29453760', '-n', 'shop');
+  expect(events.map(({ count, uncertain }) => [count, uncertain])).toEqual([[2, undefined]]);
+  expect((await jsonOf('why', 'job/backup-29453820', '-n', 'shop')).events).toEqual([]);
+  expect((await jsonOf('report')).objects).toMatchObject([{ count: 4, byWorkload: true }]);
+});
+
+it('names dry runs if it has events, but no denial', async () => {
+  const { run, send } = await recordingProject([
+    policy('warns', 'false', { binding: { validationActions: ['Warn'] } }),
+    policy('denies'),
+  ]);
+  await send(object('ConfigMap', 'bad'), { dryRun: true });
+  for (const name of ['good', 'bad']) await send(object('ConfigMap', name));
+
+  expect((await run('why', 'cm/good')).out).toContain('A dry run leaves no record');
+  expect((await run('why', 'cm/bad')).out).not.toMatch(/dry run|2 times/);
 });

@@ -49,7 +49,10 @@ function printDenied({ objects }: Summary, io: Io): void {
   for (const denial of denials.slice(0, MOST_ROWS)) {
     const { policy, message, count, time } = denial;
     const reason = wrap(oneLine(`${policy}: ${message}`), 96).map((line) => `    ${line}\n`);
-    io.out(`  ${objectText(denial)}, ${plural(count, 'time')}, last on ${time.slice(0, 10)}\n${reason.join('')}`);
+    const others = denial.byWorkload ? ' or others of its workload' : '';
+    io.out(
+      `  ${objectText(denial)}${others}, ${plural(count, 'time')}, last on ${time.slice(0, 10)}\n${reason.join('')}`,
+    );
   }
   if (denials.length > MOST_ROWS) io.out(`  and ${denials.length - MOST_ROWS} more\n`);
 }

@@ -40,11 +40,16 @@ export function reasonsForNothing(search: Search): readonly string[] {
       : 'Records were off at that moment. Other requests are recorded, so this is unlikely.',
     'The request was compliant. That leaves no record, and with a prefilter it makes no call to the function.',
     'The function was down, so the fail mode decided. `postern status` says whether it answers now.',
-    "It was a dry run, or is not stored yet. That takes up to 20 seconds; on Lambda, a patch waits for the instance's next write.",
+    'It was a dry run, which leaves no record even if it is denied. Flux tries each object in a dry run first, and stops at a denial: `flux get kustomizations` has the message.',
+    "The record is not stored yet. That takes up to 20 seconds; on Lambda, a patch waits for the instance's next write.",
     suspensions.length > 0 &&
       `A suspended mutation leaves no record, but a suspended validation does. ${suspensions.join(' ')}`,
   ].filter((reason) => reason !== false);
 }
+
+/** For an answer that has events, but no denial. */
+export const NOTE_ON_DRY_RUNS =
+  'A dry run leaves no record, even if it is denied. Flux stops at such a denial: `flux get kustomizations` has the message.';
 
 /** What can be missing from any answer. `native` are the policies that API servers run too. */
 export function notesOnGaps(found: readonly ClusterViolations[], native: readonly string[]): readonly string[] {

@@ -47,9 +47,14 @@ function eventText(event: ObjectEvent, io: Pick<Io, 'colours'>): string {
     `${timeText(time)}  ${paint(io, COLOURS[result], outcome)} in ${cluster}, revision ${revision}`,
     `${requestText(event)}${repeats}`,
     ...wrap(oneLine(reason), 96),
-    ...(event.uncertain ? ['This may be about another object: the record fits only by its name.'] : []),
+    ...(event.uncertain ? [`This may be about another object: ${doubtText(event)}.`] : []),
   ];
   return `\n${lines.join('\n  ')}\n`;
+}
+
+function doubtText({ name, resource, workload }: ObjectEvent): string {
+  if (name !== undefined || workload === undefined) return 'the record fits only by its name';
+  return `the record counts all ${resource} of ${workload} together, without their names`;
 }
 
 /** `CREATE pods web-5d8f7c9b6d-*`, `CREATE pods of Deployment/web`. */

@@ -11,7 +11,7 @@ import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { rollupAdvice } from '../report/roll-up.ts';
 import { defineVerb, type Verb } from '../verb.ts';
 import { notesOnEndedExceptions } from './ended-exceptions.ts';
-import { notesOnGaps, notesOnSuspensions, reasonsForNothing } from './notes.ts';
+import { NOTE_ON_DRY_RUNS, notesOnGaps, notesOnSuspensions, reasonsForNothing } from './notes.ts';
 import { whyText } from './why-text.ts';
 
 const WEEK_MS = 7 * 86_400_000;
@@ -62,9 +62,11 @@ export const why: Verb = defineVerb({
     const search = { asked, clusters, found, elsewhere: anywhere, keepsRecords: project.keepRecords === true };
     const documents = [...(await readClusters(store, clusters.toSorted())).clusters];
     const suspensions = notesOnSuspensions(documents, since, now);
+    const isAnyDenied = events.some(({ result, deniedByError }) => result === 'denied' || deniedByError);
     const notes = [
       ...(await notesOnEndedExceptions(project, store, new Map(documents), events)),
       ...(events.length === 0 ? reasonsForNothing({ ...search, suspensions }) : suspensions),
+      ...(events.length > 0 && !isAnyDenied ? [NOTE_ON_DRY_RUNS] : []),
       ...notesOnGaps(found, await nativePolicies(store, names)),
     ];
 

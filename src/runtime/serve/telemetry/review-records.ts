@@ -25,7 +25,9 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
   if (decisions.length === 0 && undecided === undefined) return [];
 
   const named = requestOf(review, review.name);
-  const request = hasGeneratedName(named) ? { ...named, byWorkload: true as const } : named;
+  // The controller of a CronJob retries a denied Job under the same name, so those keep theirs.
+  const request =
+    named.resource === 'pods' && hasGeneratedName(named) ? { ...named, byWorkload: true as const } : named;
   const anonymous = (message: string): string => keepingNote(message, (text) => withoutUsername(text, username));
   const denial = review.allowed === false && ({ deniedByError: true } as const);
 
