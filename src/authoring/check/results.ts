@@ -59,7 +59,7 @@ export interface Judged {
   readonly assumedNamespace?: string;
   /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
   readonly assumedUnlabelled?: string;
-  /** One line for each param or looked-up object that no file has, and that was assumed not to exist. */
+  /** One line for each param or looked-up object that was assumed not to exist, and for each warning that will not arrive. */
   readonly hints?: readonly string[];
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];

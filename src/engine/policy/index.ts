@@ -110,4 +110,4 @@ export { checkOf, checksOf, OTHER_CHECKS } from './validating/checks.ts';
 export { CONTAINER_LISTS, containerNames, containersIn, withoutContainers } from './validating/containers.ts';
 export { canDeny } from './validating/dispatch-validating.ts';
 export { helpText } from './validating/help.ts';
-export { warningText } from './validating/warnings.ts';
+export { deliverableWarning, isDroppedWarning, warningText } from './validating/warnings.ts';

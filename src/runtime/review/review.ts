@@ -4,7 +4,7 @@
  */
 
 import type { AdmissionRequest, GroupVersionKind, GroupVersionResource, Operation, UserInfo } from '#engine/kubernetes';
-import type { Outcome } from '#engine/policy';
+import { deliverableWarning, type Outcome } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
 import { annotationKey } from './annotation.ts';
 import { encodePatch } from './patch.ts';
@@ -66,7 +66,7 @@ export function encodeReview(
       ...(status === undefined || allowed ? {} : { status: { ...status, code: clamp(status.code) } }),
       ...(patched ? { patch: encodePatch(outcome.patch), patchType: 'JSONPatch' } : {}),
       ...(annotations.length > 0 ? { auditAnnotations: Object.fromEntries(annotations) } : {}),
-      ...(warnings.length > 0 ? { warnings } : {}),
+      ...(warnings.length > 0 ? { warnings: warnings.map(deliverableWarning) } : {}),
     },
   });
 }

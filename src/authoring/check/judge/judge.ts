@@ -24,10 +24,12 @@ import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
 import {
   type CompiledPolicies,
   type Decision,
+  isDroppedWarning,
   isImageWarning,
   type Outcome,
   type Undecided,
   type Verdict,
+  warningText,
 } from '#engine/policy';
 import { editAt, type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
@@ -226,7 +228,7 @@ async function judgeWithHints(given: ObjectToJudge, context: Context): Promise<R
   if (isSkipped(result)) return result;
 
   const hints = absences.hints(result.findings);
-  return hints.length > 0 ? { ...result, hints } : result;
+  return hints.length > 0 ? { ...result, hints: [...(result.hints ?? []), ...hints] } : result;
 }
 
 async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
@@ -269,6 +271,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   const dependentPatches = answers.flatMap(({ dependent, patch }) =>
     dependent && patch?.length ? [{ dependent, patch }] : [],
   );
+  const hints = answers.flatMap((answer) => answer.hints ?? []);
   return {
     name: nameOf(given.object),
     subject,
@@ -278,6 +281,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     ...(isBootstrapped(object) ? { isBootstrapped: true } : {}),
     ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
     ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),
+    ...(hints.length > 0 && { hints }),
     patch: own.patch ?? [],
     ...(dependentPatches.length > 0 && { dependentPatches }),
   };
@@ -361,6 +365,8 @@ async function ofDependents(
 interface Answer {
   readonly findings: readonly Finding[];
   readonly violators?: readonly Violator[];
+  /** As in `Judged`. */
+  readonly hints?: readonly string[];
   /** Set with `--missing-facts`. */
   readonly partial?: PartialAdmission | undefined;
   /** The object after the mutating phase, if that has changed it. */
@@ -452,6 +458,7 @@ async function ask(
     return {
       findings: [...findings, ...imageFindings(verdict).map((one) => ({ ...one, ...about }))],
       violators,
+      hints: droppedWarningHints(decisions),
       partial,
       mutated: patch.length > 0 ? result.mutated?.object : undefined,
       oldObject: request.oldObject,
@@ -471,4 +478,15 @@ async function ask(
 /** The warnings that the webhook gives for images whose registry has not answered. */
 function imageFindings({ rawWarnings }: Verdict): readonly RequestFinding[] {
   return rawWarnings.filter(isImageWarning).map((message) => ({ policy: '', action: 'Warn', message }));
+}
+
+/** `check` prints these warnings, but nobody who applies the object will see them. */
+function droppedWarningHints(decisions: readonly Decision[]): readonly string[] {
+  const cause = 'its text has a line break or another control character. An error quotes its whole expression';
+  return decisions
+    .filter(
+      ({ action, policy, binding = '', message }) =>
+        action === 'Warn' && isDroppedWarning(warningText(policy, binding, message)),
+    )
+    .map(({ policy }) => `the API server drops a warning of ${policy}, so kubectl will not show it: ${cause}`);
 }

@@ -62,7 +62,9 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
       ? await changeOfUpdate(subject, subject.previous, admission, tryOut)
       : changeIn(admission);
     const manifest = inJudgedNamespace(subject.object, result);
-    manifests.push(before && after && before !== after ? mutatedManifest({ manifest, before, after }, defaulting) : manifest);
+    manifests.push(
+      before && after && before !== after ? mutatedManifest({ manifest, before, after }, defaulting) : manifest,
+    );
   }
   reporter.end();
   assumed.end();

@@ -155,7 +155,13 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
         return defined && named.has(defined.folder) ? skipped('harmless', ONLY_AS_PART, place) : undefined;
       if (!defined) {
         const origin = isDiscovered ? 'discovered' : 'named';
-        return { file, deliveries, origin, roleOf: unusedRoles(file, byFolder, named), chunks: await openText(file, io) };
+        return {
+          file,
+          deliveries,
+          origin,
+          roleOf: unusedRoles(file, byFolder, named),
+          chunks: await openText(file, io),
+        };
       }
       if (defined.isPlain && defined.resources.every((resource) => atHand.has(resource)))
         return skipped('harmless', `a ${defined.kind} that adds and changes no object`, place);

@@ -13,7 +13,9 @@ export interface WrittenField extends Pick<FieldWrite, 'node' | 'value' | 'patch
 
 export function writtenFields(expressions: readonly ParsedExpression[]): readonly WrittenField[] {
   const writes = writesIn(expressions.map(({ use, variable, expr }) => ({ use, name: variable, expr })));
-  const owners = new Map(expressions.flatMap((expression) => partsOf(expression.expr).map((node) => [node, expression])));
+  const owners = new Map(
+    expressions.flatMap((expression) => partsOf(expression.expr).map((node) => [node, expression])),
+  );
 
   return writes.filter(setsValue).flatMap(({ node, value, patch, steps }) => {
     const expression = owners.get(node);

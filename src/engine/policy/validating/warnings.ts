@@ -1,5 +1,6 @@
 /** Selects the warnings that the client gets (API server: endpoints/filters/warning.go, apimachinery net.NewWarningHeader). */
 import { codePoints } from '#engine/cel/runtime.ts';
+import { notedExceptions } from '../matching/exceptions.ts';
 
 /** When all warnings of a request together have more runes, each is cut. */
 const TOTAL_RUNES = 4096;
@@ -8,8 +9,20 @@ const ITEM_RUNES = 256;
 
 const CONTROL = /\p{Cc}/u;
 
+const POLICY_WARNING = 'Validation failed for ValidatingAdmissionPolicy';
+
 export function warningText(policy: string, binding: string, message: string): string {
-  return `Validation failed for ValidatingAdmissionPolicy '${policy}' with binding '${binding}': ${message}`;
+  return `${POLICY_WARNING} '${policy}' with binding '${binding}': ${message}`;
+}
+
+/** Whether it is a policy's own warning with a control character. The API server drops those, with or without postern. */
+export function isDroppedWarning(text: string): boolean {
+  return CONTROL.test(text) && text.startsWith(POLICY_WARNING) && notedExceptions(text).length === 0;
+}
+
+/** A warning that only postern gives, such as that of an exception, gets spaces for its line breaks, so that it arrives. */
+export function deliverableWarning(text: string): string {
+  return isDroppedWarning(text) ? text : text.replace(/\p{Cc}+/gu, ' ');
 }
 
 /** Drops warnings that are empty, repeated or have control characters, and cuts the others if they are too long together. */
