@@ -1,4 +1,5 @@
 export { conditionOf, regexOfNames, withRequestNames } from './exceptions.ts';
+export { withInlineParams } from './inline-params.ts';
 export { exceededLimits } from './limits.ts';
 export { type NativeCopies, nativeCopiesOf, outside } from './native-copies.ts';
 export { nativeFiles } from './native-files.ts';

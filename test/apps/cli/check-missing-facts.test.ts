@@ -327,8 +327,7 @@ describe('--old, with a mutation of new objects', () => {
 });
 
 describe('-o yaml prints what the cluster would store', () => {
-  const onOperations = (operations, resources) =>
-    rule.replace('CREATE', operations).replace('pods', resources);
+  const onOperations = (operations, resources) => rule.replace('CREATE', operations).replace('pods', resources);
   const defaultTeam = (operations, condition = 'true', resources = 'namespaces') =>
     mutating({
       rule: onOperations(operations, resources),
@@ -349,16 +348,28 @@ ${neverReinvoked(apply('Object{metadata: Object.metadata{labels: {"team": "none"
       [`after the mutated object of ${flag}`, defaultTeam(BOTH), { [flag]: [stored({ team: 'none' })] }, 'none'],
       [`without overwriting a value of ${flag}`, defaultTeam(BOTH), { [flag]: [stored({ team: 'a' })] }, 'a'],
       [`by a label of ${flag}`, defaultTeam(BOTH, IN_PROD), { [flag]: [stored({ env: 'prod' })] }, 'none'],
-      [`not against a label of ${flag}`, defaultTeam(BOTH, `!${IN_PROD}`), { [flag]: [stored({ env: 'prod' })] }, undefined],
+      [
+        `not against a label of ${flag}`,
+        defaultTeam(BOTH, `!${IN_PROD}`),
+        { [flag]: [stored({ env: 'prod' })] },
+        undefined,
+      ],
     ]),
-    ['with both flags', defaultTeam(BOTH), { old: [shop()], ofCluster: [stored({ team: 'none', env: 'prod' })] }, 'none'],
+    [
+      'with both flags',
+      defaultTeam(BOTH),
+      { old: [shop()], ofCluster: [stored({ team: 'none', env: 'prod' })] },
+      'none',
+    ],
   ])('%s', async (_, policies, before, team) => {
     const { out, text } = await check(policies, [shop({ tier: 'web' })], { ...before, flags: ['-o', 'yaml'] });
     expect(parse(out), text).toEqual(shop({ tier: 'web', team }));
   });
 
   it('with the sidecar of its creation, and the new image', async () => {
-    const sidecar = jsonPatch('[JSONPatch{op: "add", path: "/spec/containers/0", value: {"name": "logs", "image": "l"}}]');
+    const sidecar = jsonPatch(
+      '[JSONPatch{op: "add", path: "/spec/containers/0", value: {"name": "logs", "image": "l"}}]',
+    );
     const containers = [{ name: 'a', image: 'new' }];
     const { out } = await check(mutating({ rule, spec: neverReinvoked(sidecar) }), [pod({ containers })], {
       old: [pod()],

@@ -113,6 +113,22 @@ it.each([
   expect(await run('suspend', ...args, '--out', out)).toEqual({ code, text: expect.stringMatching(text) });
 });
 
+it.each([
+  ['resource-limits', 'run `postern suspend prod --policy resource-limits --for 2h`'],
+  ['prd', 'did you mean `prod`'],
+])('suspend prod %s changes nothing', async (name, hint) => {
+  const before = await read('out/prod/webhooks.yaml');
+  for (const flags of [['--out', out], []])
+    expect(await run('suspend', 'prod', name, ...flags)).toEqual({ code: 2, text: expect.stringContaining(hint) });
+  expect(await read('out/prod/webhooks.yaml')).toBe(before);
+});
+
+it('suspend takes a cluster that only has its folder, and says how to make controllers try again', async () => {
+  await rm(join(folder, 'fleet/dev.yaml'));
+  const text = expect.stringMatching(/^prod {2}suspended.*dev {2}suspended.*kubectl annotate/s);
+  expect(await run('suspend', 'prod', 'dev', '--out', out)).toEqual({ code: 0, text });
+});
+
 it('suspend does not guess the context of that cluster', async () => {
   expect(await run('suspend', 'dev')).toEqual({ code: 1, text: expect.stringContaining('its file has an error') });
 });

@@ -5,7 +5,16 @@ import { runMove } from '#apps/cli/fleet/run-move.ts';
 import { fleetStatus, makeMove, readHistory, rotateToken } from '#fleet/operations';
 import { createWorld } from '../../fleet/operations/world.ts';
 import { testIo } from '../../support/fake-io.ts';
-import { build, exception, NOT_BAD, object, policy, withParam } from '../../support/fixtures/manifests.ts';
+import {
+  build,
+  exception,
+  mutation,
+  NATIVE,
+  NOT_BAD,
+  object,
+  policy,
+  withParam,
+} from '../../support/fixtures/manifests.ts';
 import { recordingProject } from './recording-project.ts';
 
 const [STRICT, BINDING] = policy('strict');
@@ -35,6 +44,35 @@ describe('suspend --policy', () => {
     const { notes } = JSON.parse((await run('why', 'cm/bad', '-o', 'json')).out);
     expect(notes[0]).not.toContain('suspended');
     expect(notes.at(-1)).toContain('a suspended validation does. The policy strict is suspended in prod');
+  });
+
+  it('says that a validation has the name of a mutation', async () => {
+    const { run } = await recordingProject([policy('team'), mutation('team'), mutation('other')]);
+    const outOf = async (name) => (await run('suspend', 'prod', '--policy', name, '--for', '2h')).out;
+
+    expect(await outOf('team')).toContain(
+      'a validating and a mutating policy have the name team, and both are suspended',
+    );
+    expect(await outOf('other')).not.toContain('validating');
+  });
+
+  it('takes the name of a native copy, and says what that opens', async () => {
+    const teams = ['sales', 'billing'].map((name) => {
+      const [copied, binding] = policy('strict', NOT_BAD, { ...NATIVE, ...withParam({ name, namespace: 'default' }) });
+      return [copied, { ...binding, metadata: { name } }, object('ConfigMap', name)];
+    });
+    const { run, send } = await recordingProject([teams[0], teams[1].slice(1)]);
+    const suspend = (name, ...flags) => run('suspend', 'prod', '--policy', name, ...flags);
+    expect((await suspend('strict.default.other', '--for', '2h')).code).toBe(2);
+
+    const { out } = await suspend('strict.default.sales', '--for', '2h');
+    expect(out).toMatch(
+      /prod: strict is suspended.*native copy of strict.*all bindings of the policy: (?=.*sales).*billing/s,
+    );
+    expect((await send(BAD)).response.allowed).toBe(true);
+
+    await suspend('strict.default.sales', '--resume');
+    expect((await send(BAD)).response.allowed).toBe(false);
   });
 
   it('names all policies that begin with an unknown name, as the rules of an imported policy do', async () => {
@@ -144,5 +182,66 @@ describe('a rollback', () => {
     const fix = 'run `postern sync --no-publish`';
     expect(io.output()).toMatch(new RegExp(`^the rollback is pending in prod.*${fix}\n`));
     expect((await fleetStatus(world.fleet(), true)).clusters[0].reason).toContain(fix);
+  });
+});
+
+describe('the report lists a warning under "if they denied"', () => {
+  const bound = (name, action, more = {}) => ({
+    ...BINDING,
+    metadata: { name },
+    spec: { ...BINDING.spec, validationActions: [action], ...more },
+  });
+  const WARNING = bound('first', 'Warn');
+  const ELSEWHERE = { matchResources: { namespaceSelector: { matchLabels: { env: 'prod' } } } };
+  const inDev = (binding) => ({
+    ...binding,
+    metadata: { name: 'dev', annotations: { 'postern/clusters': 'env=dev' } },
+  });
+
+  it.each([
+    ['while its binding warns', [WARNING], true],
+    ['not after that denies', [bound('first', 'Deny')], false],
+    ['not after another has replaced it', [bound('second', 'Deny')], false],
+    ['not after another denies too', [WARNING, bound('second', 'Deny')], false],
+    ['if the other is for some namespaces', [WARNING, bound('second', 'Deny', ELSEWHERE)], true],
+    ['if the other is for other clusters', [WARNING, inDev(bound('second', 'Deny'))], true],
+  ])('%s', async (_, bindings, isListed) => {
+    const { run, send, publish } = await recordingProject([STRICT, WARNING]);
+    await send(BAD);
+    await publish([STRICT, ...bindings]);
+
+    expect((await run('report')).out.includes('if they denied')).toBe(isListed);
+  });
+
+  it('while the policy is suspended', async () => {
+    const { run, send } = await recordingProject(POLICIES);
+    await run('suspend', 'prod', '--policy', 'strict', '--for', '2h');
+    await send(BAD);
+
+    expect((await run('report')).out).toContain('if they denied');
+  });
+});
+
+describe('an error whose expression has a line break', () => {
+  const BROKEN = "object.data.a == 'a' &&\nobject.data.b == 'b'";
+
+  it('does not lose the warning of an exception', async () => {
+    const grace = exception('grace', { policies: ['strict'], namespaces: ['default'], expires: '2099-01-01' });
+    const { send } = await recordingProject([policy('strict', BROKEN), grace]);
+
+    expect((await send(BAD)).response.warnings).toEqual([expect.stringMatching(/^\P{Cc}*exception 'grace'\P{Cc}*$/u)]);
+  });
+
+  it.each([
+    [BROKEN, true],
+    [BROKEN.replace('\n', ' '), false],
+  ])("is a policy's own warning, and `check` says if the API server drops it (%#)", async (expression, isDropped) => {
+    const items = policy('strict', expression, { binding: { validationActions: ['Warn'] } });
+    const { run, send, write } = await recordingProject(items);
+    const policies = await write('policies.json', { apiVersion: 'v1', kind: 'List', items });
+
+    const { err } = await run('check', await write('bad.json', BAD), '-f', policies);
+    expect(err.includes('the API server drops a warning of strict')).toBe(isDropped);
+    expect((await send(BAD)).response.warnings[0].includes('\n')).toBe(isDropped);
   });
 });

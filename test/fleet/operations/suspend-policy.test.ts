@@ -278,6 +278,23 @@ describe('it says what it cannot reach:', () => {
     ]);
   });
 
+  it.each([true, false])('a local copy while the function is down (%s)', async (wantsLocalCopy) => {
+    const fleet = await exportedFleet();
+    await fleet.join({ wantsLocalCopy });
+    await fleet.sync(BOTH);
+    const down = { ...fleet.ci(), call: () => Promise.reject(new Error('connection refused')) };
+
+    for (const [operation, effect] of [
+      [suspendPolicy, 'still enforces the policy. `postern suspend prod`'],
+      [resumePolicy, 'keeps the suspension'],
+    ]) {
+      const { warnings } = await operation(down, new Map([['prod', await fleet.document()]]), 'strict', HOUR_MS);
+      expect(warnings.filter((warning) => warning.includes('only through the function'))).toEqual(
+        wantsLocalCopy ? [expect.stringContaining(effect)] : [],
+      );
+    }
+  });
+
   it.each([
     [8, [expect.stringMatching(/^in prod, the local copy is too old/)]],
     [9, []],

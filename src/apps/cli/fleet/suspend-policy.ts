@@ -17,6 +17,7 @@ import type { Arguments, Flag } from '../arguments.ts';
 import { durationOf } from '../duration.ts';
 import { readUsableProject } from '../project-flag.ts';
 import { selectorOf } from '../selector-flag.ts';
+import { retryAdvice } from './retry-advice.ts';
 
 export const POLICY_FLAGS = {
   policy: { value: 'name', once: true, help: 'only this policy: a validation then warns, and a mutation is skipped' },
@@ -50,7 +51,7 @@ export async function suspendOnePolicy(args: SuspendArguments, io: Io): Promise<
   const result = { ...changed, clusters: [...changed.clusters, ...skipped] };
 
   const isJson = args.text('output') === 'json';
-  io.out(`${isJson ? JSON.stringify(result, null, 2) : resultLines(result, args).map(oneLine).join('\n')}\n`);
+  io.out(`${isJson ? JSON.stringify(result, null, 2) : resultLines(result, args, io.now()).join('\n')}\n`);
   return result.clusters.some(({ failure }) => failure !== undefined) ? 1 : 0;
 }
 
@@ -92,20 +93,24 @@ async function chosenClusters({ project, store }: Fleet, args: SuspendArguments)
   return { clusters: new Map(selected), unreadable };
 }
 
-function resultLines({ policy, until, clusters, warnings }: SuspensionResult, args: SuspendArguments): string[] {
-  if (clusters.length === 0) return [`${policy} is not suspended in these clusters; nothing to do`];
+function resultLines(
+  { policy, until, clusters, warnings }: SuspensionResult,
+  args: SuspendArguments,
+  now: number,
+): string[] {
+  if (clusters.length === 0) return [oneLine(`${policy} is not suspended in these clusters; nothing to do`)];
 
   const done = until === undefined ? `the suspension of ${policy} has ended` : `${policy} is suspended until ${until}`;
   const lines = clusters.map(({ name, failure }) => `${name}: ${failure === undefined ? done : `failed: ${failure}`}`);
-  if (until === undefined || clusters.every(({ failure }) => failure !== undefined)) return lines;
+  if (clusters.every(({ failure }) => failure !== undefined)) return lines.map(oneLine);
+
+  lines.push(...warnings.map((warning) => `warning: ${warning}`));
+  if (until === undefined) return lines.map(oneLine);
 
   const selector = args.text('selector');
   const byFlag = selector === undefined ? ['--all'] : ['--selector', selector];
   const target = args.paths.length > 0 ? args.paths : byFlag;
   const resume = shellCommand(['postern', 'suspend', ...target, '--policy', policy, '--resume']);
-  return [
-    ...lines,
-    ...warnings.map((warning) => `warning: ${warning}`),
-    `this counts within seconds. To end it earlier, run \`${resume}\``,
-  ];
+  const effect = `this counts within seconds${warnings.length > 0 ? ', unless a warning says otherwise' : ''}`;
+  return [...[...lines, `${effect}. To end it earlier, run \`${resume}\``].map(oneLine), ...retryAdvice(now)];
 }

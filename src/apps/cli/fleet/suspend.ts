@@ -1,5 +1,7 @@
-import { type ExitCode, type Io, oneLine } from '#authoring/output';
-import { kubectlClient } from '#cluster-client';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type ExitCode, type Io, oneLine, shellCommand } from '#authoring/output';
+import { contextNames, kubectlClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { selectorMatches } from '#engine/kubernetes';
 import {
@@ -15,6 +17,7 @@ import { type Arguments, didYouMean } from '../arguments.ts';
 import { PROJECT_FLAG, readUsableProject } from '../project-flag.ts';
 import { selectorOf } from '../selector-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
+import { retryAdvice } from './retry-advice.ts';
 import { isForOnePolicy, POLICY_FLAGS, suspendOnePolicy } from './suspend-policy.ts';
 
 const SKIPPED = 'its file has an error: fix that, or give its name with --context or --out';
@@ -63,6 +66,8 @@ export const suspend: Verb = defineVerb({
     const needsContext = hasAccess(delivery) && !args.given('context');
     const unknown = skipped.filter((name) => args.paths.length === 0 || (needsContext && args.paths.includes(name)));
     const names = chosen(project, args).filter((name) => !unknown.includes(name));
+    await requireKnown(args.paths, [...Object.keys(project.clusters), ...skipped], delivery, io);
+
     const contexts = names.map(
       (name) => [name, args.text('context') ?? declaredIn(project, name)?.context ?? name] as const,
     );
@@ -71,7 +76,9 @@ export const suspend: Verb = defineVerb({
     if (args.text('output') === 'json') io.out(`${JSON.stringify({ clusters }, null, 2)}\n`);
     else {
       const isAnyDone = clusters.some(({ failure }) => failure === undefined);
-      io.out(`${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next] : [])].join('\n')}\n`);
+      io.out(
+        `${[...clusters.flatMap((one) => linesOf(one, done)), ...(isAnyDone ? [next, ...retryAdvice(io.now())] : [])].join('\n')}\n`,
+      );
       for (const { name, failure } of clusters) {
         const isUnknown = failure !== undefined && !declaredIn(project, name) && !skipped.includes(name);
         const similar = isUnknown && didYouMean(name, Object.keys(project.clusters));
@@ -118,6 +125,31 @@ async function suspendBy(
         next: `commit and push these files: the clusters open when Flux or Argo CD applies them. ${syncCommand(project, delivery)} undoes this`,
       };
   }
+}
+
+/**
+ * Of several names, each must be a cluster before the first one is opened: `suspend prod resource-limits` means one
+ * policy. A cluster that is not `declared` counts by its context, or by its folder. Throws `InputError`.
+ */
+async function requireKnown(
+  names: readonly string[],
+  declared: readonly string[],
+  delivery: SyncDelivery,
+  io: Io,
+): Promise<void> {
+  const others = names.length > 1 ? names.filter((name) => !declared.includes(name)) : [];
+  if (others.length === 0) return;
+
+  const contexts = delivery.kind === 'apply' ? await contextNames(io) : undefined;
+  const exists = (name: string): boolean =>
+    delivery.kind === 'export' ? existsSync(join(delivery.folder, name)) : contexts?.has(name) === true;
+  const unknown = others.find((name) => !exists(name));
+  if (unknown === undefined) return;
+
+  const clusters = names.filter((name) => name !== unknown);
+  const command = shellCommand(['postern', 'suspend', ...clusters, '--policy', unknown, '--for', '2h']);
+  const hint = didYouMean(unknown, declared) || `to suspend only a policy of that name, run \`${command}\``;
+  throw new InputError(oneLine(`there is no cluster \`${unknown}\`, so nothing was suspended; ${hint}`));
 }
 
 function chosen({ clusters }: Project, args: Arguments<'all' | 'selector' | 'context'>): readonly string[] {

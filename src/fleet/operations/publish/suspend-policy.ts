@@ -4,8 +4,6 @@
  */
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { nearest } from '#engine/kubernetes';
-import type { CompiledPolicies } from '#engine/policy';
 import { type Cluster, isInEffect, type PolicySuspension, readChannel, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { iso } from '../documents/channels.ts';
@@ -13,11 +11,10 @@ import { changeSuspensions } from '../documents/clusters.ts';
 import { formatOfFunction, olderFunctionText } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
-import { SUSPENSION_FORMAT, suspensionGaps } from './suspension-gaps.ts';
+import { type Bundles, checkPolicyName, extentWarnings, policyNamed } from './suspended-name.ts';
+import { localCopyWarnings, SUSPENSION_FORMAT, suspensionGaps } from './suspension-gaps.ts';
 
 type Clusters = ReadonlyMap<string, Cluster>;
-/** `undefined` stands for one that the store has lost. */
-type Bundles = readonly (CompiledPolicies | undefined)[];
 
 export interface SuspensionResult {
   readonly policy: string;
@@ -25,24 +22,26 @@ export interface SuspensionResult {
   readonly until?: string;
   /** A cluster with a `failure` may be as it was. After `resumePolicy`, only those in which it was suspended. */
   readonly clusters: readonly { readonly name: string; readonly failure?: string }[];
-  /** What can still block requests. */
+  /** What else the suspension opens, and what can still block requests. */
   readonly warnings: readonly string[];
 }
 
 /** A cluster's document keeps so many suspensions that have ended, for `history` and `why`. */
 const MOST_ENDED = 20;
 
-/** Replaces an earlier suspension of the policy. Throws `InputError` before any change. */
+/** `given` names the policy, or one of its native copies. Replaces an earlier suspension of it. Throws `InputError` before any change. */
 export async function suspendPolicy(
   fleet: Fleet,
   clusters: Clusters,
-  policy: string,
+  given: string,
   durationMs: number,
 ): Promise<SuspensionResult> {
   requireSigner(fleet);
   const bundles = await bundlesOf(fleet, clusters);
+  const policy = policyNamed(bundles, given);
   const nameWarnings = checkPolicyName(bundles, policy);
-  const functionWarnings = await checkFunction(fleet);
+  const format = await formatOfFunction(fleet);
+  const functionWarnings = checkFunction(fleet, format);
 
   const { author } = await fleet.origin();
   const now = fleet.now();
@@ -52,28 +51,38 @@ export async function suspendPolicy(
     suspension,
   ]);
 
-  const isMutation = bundles.some((bundle) => bundle?.mutating.some(({ name }) => name === policy));
   const warnings = [
     ...nameWarnings,
+    ...extentWarnings(bundles, policy, given),
     ...functionWarnings,
-    ...(isMutation ? ['objects no longer get its patch, so a validation that relies on that can deny them'] : []),
+    ...(typeof format === 'string' ? localCopyWarnings(clusters, 'suspension') : []),
     ...(await suspensionGaps(fleet, clusters, policy)),
   ];
   return { policy, until: suspension.until, clusters: results, warnings };
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */
-export async function resumePolicy(fleet: Fleet, clusters: Clusters, policy: string): Promise<SuspensionResult> {
+export async function resumePolicy(fleet: Fleet, clusters: Clusters, given: string): Promise<SuspensionResult> {
   requireSigner(fleet);
   const now = fleet.now();
+  const withSuspension = (name: string): Clusters =>
+    new Map(
+      [...clusters].filter(([, { suspensions }]) => suspensions?.some((suspension) => mayHold(suspension, name, now))),
+    );
 
-  const suspendedIn = [...clusters]
-    .filter(([, { suspensions }]) => suspensions?.some((suspension) => mayHold(suspension, policy, now)))
-    .map(([name]) => name);
-  if (suspendedIn.length === 0) checkPolicyName(await bundlesOf(fleet, clusters), policy);
+  let policy = given;
+  if (withSuspension(given).size === 0) {
+    const bundles = await bundlesOf(fleet, clusters);
+    policy = policyNamed(bundles, given);
+    checkPolicyName(bundles, policy);
+  }
 
-  const results = await changeEach(fleet, suspendedIn, (stored) => ended(stored, policy, now));
-  return { policy, clusters: results, warnings: [] };
+  const suspendedIn = withSuspension(policy);
+  const results = await changeEach(fleet, [...suspendedIn.keys()], (stored) => ended(stored, policy, now));
+
+  const ifDown = localCopyWarnings(suspendedIn, 'end');
+  const isDown = ifDown.length > 0 && typeof (await formatOfFunction(fleet)) === 'string';
+  return { policy, clusters: results, warnings: isDown ? ifDown : [] };
 }
 
 /** This machine's clock can be so far ahead of the function's. */
@@ -130,34 +139,8 @@ async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise
   return pMap(digests, (digest) => unlessLost(archive.policies(digest)), IN_PARALLEL);
 }
 
-/** A lost bundle gets only a warning: a running function still denies with it. Throws `InputError`. */
-function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
-  const policies = bundles.flatMap((bundle) => (bundle ? [...bundle.validating, ...bundle.mutating] : []));
-  const names = policies.map((policy) => policy.name);
-  if (names.includes(name)) return [];
-  if (bundles.includes(undefined))
-    return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern doctor` says more'];
-
-  // A denial names the binding too.
-  const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
-  throw new InputError(
-    `no policy \`${name}\` is published for these clusters; ${nameHint(name, names, ofBinding?.name)}`,
-  );
-}
-
-function nameHint(name: string, names: readonly string[], ofBinding: string | undefined): string {
-  // An imported Kyverno policy has one policy for each rule.
-  const longer = [...new Set(names)].filter((other) => other.startsWith(name)).map((other) => `\`${other}\``);
-  if (ofBinding === undefined && longer.length > 1)
-    return `these begin with that name, and each needs its own command: ${longer.join(', ')}`;
-
-  const meant = ofBinding ?? nearest(name, names);
-  return meant === undefined ? 'a denial and `postern why` name the policy' : `did you mean \`${meant}\`?`;
-}
-
 /** A function that this machine cannot reach gets only a warning: one that is too old ignores the suspension. */
-async function checkFunction(fleet: Fleet): Promise<readonly string[]> {
-  const format = await formatOfFunction(fleet);
+function checkFunction(fleet: Fleet, format: number | string): readonly string[] {
   if (typeof format === 'string')
     return [`the function did not tell its version (${format}). Before 0.8.0 it ignores a suspension`];
 

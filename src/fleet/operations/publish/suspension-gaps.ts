@@ -41,6 +41,25 @@ export async function suspensionGaps(
   );
 }
 
+/** For a function that does not answer. A local copy reads the store through it. */
+export function localCopyWarnings(
+  clusters: ReadonlyMap<string, Cluster>,
+  change: 'suspension' | 'end',
+): readonly string[] {
+  const names = [...clusters]
+    .filter(([name, cluster]) => connectionOf(name, cluster).service === LOCAL_SERVICE)
+    .map(([name]) => name);
+  if (names.length === 0) return [];
+
+  const cause = `in ${names.join(', ')}, the local copy learns of this only through the function, which did not answer`;
+  if (change === 'end') return [`${cause}. While that is down, the copy keeps the suspension until its time is over`];
+
+  const command = shellCommand(['postern', 'suspend', ...names]);
+  return [
+    `${cause}. While that is down, the copy still enforces the policy. \`${command}\` switches off all policies there`,
+  ];
+}
+
 /** What a sync does to each suspension that is in effect. Rejects with `StoreError`. */
 export function suspensionWarnings(
   { store, now }: Fleet,

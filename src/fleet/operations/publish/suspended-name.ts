@@ -1,0 +1,64 @@
+/** What the name in `postern suspend --policy` stands for. */
+import { someOf } from '#authoring/output';
+import { withInlineParams } from '#compiler/native';
+import { InputError } from '#engine/diagnostics';
+import { nearest } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+
+/** `undefined` stands for one that the store has lost. */
+export type Bundles = readonly (CompiledPolicies | undefined)[];
+
+/** The policy of this name, or the one whose native copy has it: `<policy>.<namespace>.<param>`. Otherwise the name itself. */
+export function policyNamed(bundles: Bundles, name: string): string {
+  const found = bundles.filter((bundle) => bundle !== undefined);
+  if (found.some(({ validating, mutating }) => [...validating, ...mutating].some((policy) => policy.name === name)))
+    return name;
+
+  const [copied] = found.flatMap(({ validating, params }) =>
+    validating.filter(
+      (policy) => policy.backstop && withInlineParams(policy, params).some((copy) => copy.name === name),
+    ),
+  );
+  return copied?.name ?? name;
+}
+
+/** What a suspension of `policy` opens besides the denial that showed the name `given`. */
+export function extentWarnings(bundles: Bundles, policy: string, given: string): readonly string[] {
+  const validations = bundles.flatMap((bundle) => bundle?.validating ?? []).filter(({ name }) => name === policy);
+  const mutations = bundles.flatMap((bundle) => bundle?.mutating ?? []).filter(({ name }) => name === policy);
+  const bindings = new Set([...validations, ...mutations].flatMap((found) => found.bindings.map(({ name }) => name)));
+
+  return [
+    given !== policy && `${given} is a native copy of ${policy}, so that whole policy is suspended`,
+    validations.length > 0 &&
+      mutations.length > 0 &&
+      `a validating and a mutating policy have the name ${policy}, and both are suspended: the validation now admits its violators`,
+    bindings.size > 1 && `the suspension holds for all bindings of the policy: ${someOf([...bindings], 'bindings')}`,
+    mutations.length > 0 && 'objects no longer get its patch, so a validation that relies on that can deny them',
+  ].filter((warning) => warning !== false);
+}
+
+/** A lost bundle gets only a warning: a running function still denies with it. Throws `InputError`. */
+export function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
+  const policies = bundles.flatMap((bundle) => (bundle ? [...bundle.validating, ...bundle.mutating] : []));
+  const names = policies.map((policy) => policy.name);
+  if (names.includes(name)) return [];
+  if (bundles.includes(undefined))
+    return ['a bundle is missing or damaged, so the name of the policy is not checked; `postern doctor` says more'];
+
+  // A denial names the binding too.
+  const ofBinding = policies.find(({ bindings }) => bindings.some((binding) => binding.name === name));
+  throw new InputError(
+    `no policy \`${name}\` is published for these clusters; ${nameHint(name, names, ofBinding?.name)}`,
+  );
+}
+
+function nameHint(name: string, names: readonly string[], ofBinding: string | undefined): string {
+  // An imported Kyverno policy has one policy for each rule.
+  const longer = [...new Set(names)].filter((other) => other.startsWith(name)).map((other) => `\`${other}\``);
+  if (ofBinding === undefined && longer.length > 1)
+    return `these begin with that name, and each needs its own command: ${longer.join(', ')}`;
+
+  const meant = ofBinding ?? nearest(name, names);
+  return meant === undefined ? 'a denial and `postern why` name the policy' : `did you mean \`${meant}\`?`;
+}
