@@ -30,5 +30,6 @@ export {
   objectText,
   type Summary,
   summaryOf,
+  warningPolicies,
   withoutDays,
 } from './summary.ts';

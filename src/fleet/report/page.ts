@@ -8,6 +8,7 @@ import {
   type PolicySummary,
   type Summary,
   total,
+  warningPolicies,
   withoutDays,
 } from './summary.ts';
 
@@ -38,7 +39,7 @@ const MOST_ROWS = 200;
 
 export function reportPage(summary: Summary, days: Days, note = '', standing: Markup = html``): string {
   const { clusters, reviews, dropped, policies, objects, byNamespace, byCluster, byDay, unmatched } = summary;
-  const warned = policies.filter(({ wouldHit }) => wouldHit.length > 0);
+  const warned = warningPolicies(summary);
   const sums = RESULTS.map(([name, count]) => {
     const sum = policies.reduce((all, { actions }) => all + count(actions), 0);
     return html`<div><dt><i class="${name}"></i>${name}</dt><dd>${sum}</dd></div>`;

@@ -4,7 +4,8 @@ import { InputError } from '#engine/diagnostics';
 import { activeExceptions, viewOf } from '#engine/policy';
 import { clusterNames, policiesOf, readCluster } from '#fleet/operations';
 import {
-  type BundleStore, hasGeneratedName,
+  type BundleStore,
+  hasGeneratedName,
   isInEffect,
   type RequestRecord,
   readChannel,

@@ -63,10 +63,12 @@ export interface Count {
 export interface PolicySummary extends Count {
   /** Different objects. */
   readonly objects: number;
-  /** Objects that it only warns about, or audits. Those that it would deny by now are left out. */
+  /** Objects that it only warns about, or audits. Warnings from before a switch to `Deny` do not count. */
   readonly wouldDeny: readonly string[];
   /** Those of them without an exception: a switch to `Deny` would hit them. */
   readonly wouldHit: readonly string[];
+  /** Those of `wouldHit` that passed during a suspension which has ended. Never empty. */
+  readonly deniedAgain?: readonly string[];
 }
 
 export interface ObjectViolation extends Violation {
@@ -74,6 +76,9 @@ export interface ObjectViolation extends Violation {
   /** The exception that covers the object now. */
   readonly exception?: string;
 }
+
+/** How the function begins the message of a suspended validation. */
+const SUSPENDED = '(suspended until ';
 
 const NO_ACTIONS: Actions = { Deny: 0, Warn: 0, Audit: 0, Error: 0, Undecided: 0 };
 
@@ -181,18 +186,35 @@ function isDeniedNow(violation: ObjectViolation, enforced: readonly CompiledVali
 function hits(
   violations: readonly ObjectViolation[],
   enforced: ReadonlyMap<string, readonly CompiledValidatingPolicy[]>,
-): Pick<PolicySummary, 'objects' | 'wouldDeny' | 'wouldHit'> {
+): Omit<PolicySummary, keyof Count> {
   const denied = new Set(violations.filter(({ action }) => action === 'Deny').map(objectText));
-  const others = violations
-    .filter(({ action }) => action === 'Warn' || action === 'Audit')
-    .filter((violation) => !isDeniedNow(violation, enforced.get(violation.cluster) ?? []));
   const listed = (some: readonly ObjectViolation[]): readonly string[] =>
     [...new Set(some.map(objectText))].filter((object) => !denied.has(object)).sort(order);
+
+  const warnings = violations.filter(({ action }) => action === 'Warn' || action === 'Audit');
+  const isStillWarning = (violation: ObjectViolation): boolean =>
+    !isDeniedNow(violation, enforced.get(violation.cluster) ?? []);
+  const others = warnings.filter((violation) => isStillWarning(violation) || violation.message.startsWith(SUSPENDED));
+
+  const wouldHit = listed(others.filter(({ exception }) => !exception));
+  const stillWarned = new Set(warnings.filter(isStillWarning).map(objectText));
+  const deniedAgain = wouldHit.filter((object) => !stillWarned.has(object));
   return {
     objects: new Set(violations.map(objectText)).size,
     wouldDeny: listed(others),
-    wouldHit: listed(others.filter(({ exception }) => !exception)),
+    wouldHit,
+    ...(deniedAgain.length > 0 && { deniedAgain }),
   };
+}
+
+/** The policies that only warn or audit today, each with the objects that a switch to `Deny` would hit. */
+export function warningPolicies({ policies }: Summary): readonly PolicySummary[] {
+  return policies
+    .map((policy) => {
+      const deniedAgain = new Set(policy.deniedAgain);
+      return { ...policy, wouldHit: policy.wouldHit.filter((object) => !deniedAgain.has(object)) };
+    })
+    .filter(({ wouldHit }) => wouldHit.length > 0);
 }
 
 /** The most frequent first. */

@@ -254,7 +254,11 @@ it('a report names the checks of an exception that nothing needed, and who fails
     { name: 'earlier', check: 'tags' },
     { name: 'b', check: 'other' },
   ];
-  const warning = policy('pods', '', { resources: ['pods'], spec: { validations }, binding: { validationActions: ['Warn'] } });
+  const warning = policy('pods', '', {
+    resources: ['pods'],
+    spec: { validations },
+    binding: { validationActions: ['Warn'] },
+  });
   await recording([warning, exception('e', spec)], records);
   const report = async (output) => (await run('report', '--since', '30d', '-o', output)).out;
   expect(JSON.parse(await report('json'))).toMatchObject({

@@ -213,12 +213,20 @@ describe('the report lists a warning under "if they denied"', () => {
     expect((await run('report')).out.includes('if they denied')).toBe(isListed);
   });
 
-  it('while the policy is suspended', async () => {
+  it('while the policy is suspended, and not afterwards', async () => {
     const { run, send } = await recordingProject(POLICIES);
     await run('suspend', 'prod', '--policy', 'strict', '--for', '2h');
     await send(BAD);
 
     expect((await run('report')).out).toContain('if they denied');
+
+    await run('suspend', 'prod', '--policy', 'strict', '--resume');
+    expect((await run('report')).out).not.toContain('if they denied');
+    expect((await run('report', '-o', 'html')).out).not.toContain('If they denied');
+    const hit = ['prod: configmaps default/bad'];
+    expect(JSON.parse((await run('report', '-o', 'json')).out).policies).toMatchObject([
+      { wouldHit: hit, deniedAgain: hit },
+    ]);
   });
 });
 

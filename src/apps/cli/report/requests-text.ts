@@ -1,6 +1,6 @@
 /** The violations and patches of requests for a terminal. */
 import { type Io, oneLine, plural, table, wrap } from '#authoring/output';
-import { type Count, objectText, type PatchSummary, type Summary, withoutDays } from '#fleet/report';
+import { type Count, objectText, type PatchSummary, type Summary, warningPolicies, withoutDays } from '#fleet/report';
 
 /** The most rows that a table shows, and the most objects for one policy. */
 const MOST_ROWS = 15;
@@ -20,7 +20,7 @@ export function printRequests(summary: Summary, period: string, io: Io): void {
   printDenied(summary, io);
   printPatches(summary.patches, clusters.length > 1, io);
 
-  const warned = policies.filter(({ wouldHit }) => wouldHit.length > 0);
+  const warned = warningPolicies(summary);
   if (warned.length > 0) io.out('\nif they denied, these policies would also hit:\n');
   for (const { name, wouldHit } of warned) {
     const more = wouldHit.length > MOST_OBJECTS ? [`and ${wouldHit.length - MOST_OBJECTS} more`] : [];
