@@ -3,7 +3,7 @@
  * selectors count as true, so the result is an upper bound.
  */
 import { singleRules } from '#compiler/prefilter';
-import { groupsOf } from '#engine/values';
+import { groupsOf, memo } from '#engine/values';
 import { commonRule, coversRule, type Rule } from '#engine/webhook';
 import { isSatisfiable, type Requirements } from './label-sets.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
@@ -18,8 +18,8 @@ export interface PossibleCall {
 }
 
 export interface CallChain<Call> {
-  /** One of the resources whose requests can make these calls, as a rule names it. */
-  readonly resource: string;
+  /** One kind of request that can make these calls, as a rule with one operation and one resource. */
+  readonly request: Rule;
   /** In the order of the input. */
   readonly calls: readonly Call[];
   readonly weight: number;
@@ -30,23 +30,33 @@ const MAX_STEPS = 20_000;
 
 /** For each kind of request, the chain with the largest weight. The heaviest comes first. */
 export function heaviestChains<Call extends PossibleCall>(calls: readonly Call[]): readonly CallChain<Call>[] {
-  const matched = kindsOfRequests(calls.flatMap(({ rules }) => rules)).map((request) => ({
-    request,
-    matching: calls.filter(({ rules }) => rules.some((rule) => coversRule({ ...rule, apiVersions: ['*'] }, request))),
-  }));
-  const distinct = groupsOf(matched, ({ request, matching }) =>
-    String([request.scope, ...matching.map((call) => calls.indexOf(call))]),
-  );
+  const chains = distinctRequests(calls.map(({ rules }) => rules)).map(({ request, matches }) => {
+    const possible = withoutAlternatives(calls.filter((_, index) => matches[index]));
+    // An object without a namespace matches every selector.
+    const met = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
+    return { request, calls: calls.filter((call) => met.includes(call)), weight: weightOf(met) };
+  });
+  return chains.sort((a, b) => b.weight - a.weight);
+}
 
-  return distinct
-    .map(([{ request, matching }]) => {
-      const possible = withoutAlternatives(matching);
-      // An object without a namespace matches every selector.
-      const met = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
-      const inOrder = calls.filter((call) => met.includes(call));
-      return { resource: request.resources[0] ?? '*', calls: inOrder, weight: weightOf(inOrder) };
-    })
-    .sort((a, b) => b.weight - a.weight);
+interface MatchedRequest {
+  readonly request: Rule;
+  /** For each webhook, whether its rules match. */
+  readonly matches: readonly boolean[];
+}
+
+/** Most clusters of a fleet have webhooks with the same rules. */
+const knownRequests = memo<readonly MatchedRequest[]>(32);
+
+/** One request for each combination of webhooks that some request matches. */
+function distinctRequests(webhooks: readonly (readonly Rule[])[]): readonly MatchedRequest[] {
+  return knownRequests(JSON.stringify(webhooks), () => {
+    const matched = kindsOfRequests(webhooks.flat()).map((request) => ({
+      request,
+      matches: webhooks.map((rules) => rules.some((rule) => coversRule({ ...rule, apiVersions: ['*'] }, request))),
+    }));
+    return groupsOf(matched, ({ request, matches }) => `${request.scope} ${matches}`).map(([first]) => first);
+  });
 }
 
 /** Rules with one operation, group, resource and scope. Pods come first, because they make the best example. */

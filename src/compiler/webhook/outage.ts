@@ -209,5 +209,5 @@ const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `fa
 function selectorLimitText(entries: readonly RoutingEntry[]): string {
   const unshared = entries.filter(({ share }) => !share);
   const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));
-  return `The webhooks have reached their limit with ${selectors.size} selectors, of which those of \`Deny\` bindings come first: let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
+  return `The number of selectors with a webhook of their own is limited, here to ${selectors.size}, and \`Deny\` bindings come first: let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
 }

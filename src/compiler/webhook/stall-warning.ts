@@ -2,8 +2,8 @@
 import { bindingFilter, casesOf, compileTime, type Subject, singleRules } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
-import { groupsOf, memo } from '#engine/values';
-import { coversRule, type Rule } from '#engine/webhook';
+import type { Rule } from '#engine/webhook';
+import { heaviestChains } from './call-chains.ts';
 import { copiesOf, type RoutingEntry, rulesOf, webhooksOf } from './routing-entry.ts';
 import { subjectsOf } from './subjects.ts';
 
@@ -48,48 +48,20 @@ export function stallWarnings(
   ];
 }
 
-/** A request compiles the conditions of all webhooks whose rules match it, one after the other. */
+/** A request compiles the conditions of all webhooks whose rules and selectors match it, one after the other. */
 function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
-  const webhooks = entries.flatMap((entry) =>
-    webhooksOf(entry).map(({ matchConditions = [], ...webhook }) => ({
+  const webhooks = entries.flatMap((entry, index) =>
+    webhooksOf(entry).map(({ matchConditions = [], ...webhook }, part) => ({
       rules: rulesOf(webhook),
-      milliseconds: copiesOf(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
+      namespaces: entry.checks.namespace,
+      weight: copiesOf(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
+      key: `${index} ${part}`,
     })),
   );
 
-  const stalls = distinctRequests(webhooks.map(({ rules }) => rules)).map(({ request, matches }): Stall => {
-    const matching = webhooks.filter((_, index) => matches[index]).sort(longestFirst);
-    return {
-      request,
-      rules: matching[0]?.rules ?? [],
-      milliseconds: sum(matching.map(({ milliseconds }) => milliseconds)),
-    };
-  });
-  return stalls.sort(longestFirst)[0];
-}
-
-interface MatchedRequest {
-  readonly request: Rule;
-  /** For each webhook. */
-  readonly matches: readonly boolean[];
-}
-
-const knownRequests = memo<readonly MatchedRequest[]>(16);
-
-/** One request for each combination of webhooks that some request matches. */
-function distinctRequests(webhooks: readonly (readonly Rule[])[]): readonly MatchedRequest[] {
-  return knownRequests(JSON.stringify(webhooks), () => {
-    const matched = webhooks
-      .flat()
-      .flatMap(singleRules)
-      .map((request) => ({
-        request,
-        matches: webhooks.map((rules) =>
-          rules.some((rule) => coversRule({ ...rule, apiVersions: ['*'], scope: '*' }, request)),
-        ),
-      }));
-    return groupsOf(matched, ({ matches }) => String(matches)).map(([first]) => first);
-  });
+  const [longest] = heaviestChains(webhooks);
+  const [costliest] = longest?.calls.toSorted((a, b) => b.weight - a.weight) ?? [];
+  return longest && { request: longest.request, rules: costliest?.rules ?? [], milliseconds: longest.weight };
 }
 
 /** By the length of their filters for the resources of these rules. */
@@ -111,15 +83,8 @@ function costliestBindings(
     return { name: subject.binding.name, length: sum([...texts].map(({ length }) => length)) };
   });
 
-  return lengths
-    .filter(({ length }) => length > 0)
-    .sort((a, b) => b.length - a.length)
-    .slice(0, NAMED_BINDINGS)
-    .map(({ name }) => name);
+  const longestFirst = lengths.filter(({ length }) => length > 0).sort((a, b) => b.length - a.length);
+  return [...new Set(longestFirst.map(({ name }) => name))].slice(0, NAMED_BINDINGS);
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
-
-function longestFirst(a: Pick<Stall, 'milliseconds'>, b: Pick<Stall, 'milliseconds'>): number {
-  return b.milliseconds - a.milliseconds;
-}

@@ -57,14 +57,14 @@ function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
   );
 }
 
-function hangingText({ resource, calls, weight }: CallChain<Wait>, timeout: number): string {
+function hangingText({ request, calls, weight }: CallChain<Wait>, timeout: number): string {
   const needsReinvocation = calls.length * timeout < REQUEST_SECONDS;
   const premise = needsReinvocation ? ', if another webhook changes the object and so causes a reinvocation' : '';
-  return `while the function hangs, a request for ${resource} can wait for ${weight} calls of ${timeout} seconds each${premise}. The API server gives up after ${REQUEST_SECONDS} seconds, and then refuses even a compliant request`;
+  return `while the function hangs, a request for ${request.resources} can wait for ${weight} calls of ${timeout} seconds each${premise}. The API server gives up after ${REQUEST_SECONDS} seconds, and then refuses even a compliant request`;
 }
 
-function slowText({ resource, weight }: CallChain<Wait>, timeout: number): string {
-  return `a request for ${resource} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
+function slowText({ request, weight }: CallChain<Wait>, timeout: number): string {
+  return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
 }
 
 function warning(message: string, { weight }: CallChain<Wait>, { mutateFirst }: Routing): Diagnostic {

@@ -188,6 +188,14 @@ describe('the warning of a slow filter', () => {
     expect(warningsFor(comparing('a', 'services', 560), comparing('b', 'secrets', 550, WARN))).toEqual([]);
   });
 
+  it('nor for those of different namespaces', () => {
+    const inTier = (tier) => ({ matchResources: { namespaceSelector: { matchLabels: { tier } } } });
+    const warningsWith = (tier) =>
+      warningsFor(comparing('a', 'services', 560, inTier('gold')), comparing('b', 'services', 550, tier));
+
+    expect([warningsWith(inTier('silver')).length, warningsWith({}).length]).toEqual([0, 1]);
+  });
+
   it('adds up the webhooks of one request, and names its bindings by cost', () => {
     const policies = [
       comparing('a', 'services', 550),

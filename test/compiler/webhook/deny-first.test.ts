@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { lintWebhooks } from '#authoring/lint';
 import { manifestOf } from '#compiler/manifest';
 import { configurationsOf, denyBindingsIn, planRouting, uncoveredBindings } from '#compiler/webhook';
-import { compile, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
+import { viewOf } from '#engine/policy';
+import { compile, exception, NOT_BAD, policy } from '../../support/fixtures/manifests.ts';
 
 const ROUTING = 'a'.repeat(24);
 const URL = { url: 'https://postern.test/v1/clusters/prod/token' };
@@ -62,9 +63,7 @@ it('beyond the limit, the plan names it as the cause', () => {
   const { holding, diagnostics } = plan([policy('all'), ...forTeams(70, 'deny', 'Deny', 'team')]);
 
   expect(holding).toBe(65);
-  expect(diagnostics).toMatchObject([
-    { code: 'not-filtered', help: expect.stringContaining('limit with 64 selectors') },
-  ]);
+  expect(diagnostics).toMatchObject([{ code: 'not-filtered', help: expect.stringContaining('limited, here to 64') }]);
 });
 
 it('a long chain of certificates leaves room for fewer', () => {
@@ -87,4 +86,14 @@ it('the long conditions of warnings take no room from those of a Deny in another
   const denials = [6, 7].map((index) => policy(`deny-${index}`, long(index)));
 
   expect(plan([...warnings, ...denials])).toMatchObject({ total: 2, holding: 2 });
+});
+
+it('a binding does not hold if its exceptions had to be widened to the whole policy', () => {
+  const spec = { policies: ['excepted'], namespaces: ['shop'], expires: '2099-01-01' };
+  const view = viewOf(compile([policy('excepted'), policy('strict', 'false'), exception('shop', spec)]), { now: 0 });
+  const { routing } = planRouting([view], { prefilter: true });
+  expect(denyBindingsIn(routing, view, []).holding).toBe(2);
+
+  routing.entries[0].prefilter.exact.widened = 'policies';
+  expect(denyBindingsIn(routing, view, []).holding).toBe(1);
 });

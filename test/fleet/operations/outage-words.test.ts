@@ -54,6 +54,14 @@ describe('a denial that depends on a patch', () => {
     expect(findings).toContainEqual({ check: 'outage', result: 'ok', warning: true, message: text });
   });
 
+  it('is no problem with a local copy, which goes on patching', async () => {
+    const fleet = await exportedFleet({ prod: { prefilter: true } });
+    await fleet.join({ wantsLocalCopy: true });
+
+    const plan = await fleet.sync([policy('teams', HAS_TEAM), labelling('team')]);
+    expect([plan.failure, plan.outage.refusesViolators, warningsOf(plan)]).toEqual([undefined, ['teams'], []]);
+  });
+
   const secrets = { resources: ['configmaps', 'secrets'] };
   const onlyFor = (resource) => ({
     ...secrets,
