@@ -42,7 +42,11 @@ export function authoredConditions(
     variables.reduceRight((text, { name, expression }) => {
       if (text.length > 100_000) list.refuse('the conditions are too long with their variables written in place');
       const definition = printCel(expression).replace(/\/\/.*$/, '$&\n');
-      return replaceInCode(text, /(?<![\w.])variables\.(\w+)/g, (match, used) =>
+      // `has` needs a field. A declared variable is always there, unless its definition fails.
+      const withoutTests = replaceInCode(text, /(?<![\w.])has\(\s*variables\.(\w+)\s*\)/g, (match, used) =>
+        used === name ? `(size([variables.${name}]) == 1)` : match,
+      );
+      return replaceInCode(withoutTests, /(?<![\w.])variables\.(\w+)/g, (match, used) =>
         used === name ? `(${definition})` : match,
       );
     }, rewrite(cel)),

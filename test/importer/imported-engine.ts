@@ -16,6 +16,8 @@ export interface Situation {
   readonly username?: string;
   readonly params?: readonly JsonObject[];
   readonly namespaceLabels?: JsonObject;
+  /** Further fields of the request, such as its subresource. */
+  readonly fields?: JsonObject;
 }
 
 const isIngress = ({ kind }: JsonObject): boolean => kind === 'Ingress';
@@ -47,6 +49,7 @@ export function engineFor(
       username = 'jane',
       params = [],
       namespaceLabels,
+      fields,
     },
   ) => {
     const [kind, namespace] = [stringAt(object, 'kind'), stringAt(object, 'metadata', 'namespace')];
@@ -61,6 +64,7 @@ export function engineFor(
       userInfo: { username, groups: ['system:authenticated'] },
       ...(operation === 'DELETE' ? { object: null, oldObject: object } : { object, oldObject }),
       options: null,
+      ...fields,
     };
     const metadata = {
       name: namespace || 'default',

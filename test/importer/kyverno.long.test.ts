@@ -576,3 +576,22 @@ it.each([
 
   expect(entriesOf(source)[0].refusal.message).toContain(cause);
 });
+
+it('a match condition can test a variable with `has`', () => {
+  const source = validating({ team: "object.metadata.?labels.team.orValue('')" }, 'false');
+  const matchConditions = [{ name: 'no-team', expression: "has(variables.team) && variables.team == ''" }];
+  const documents = [{ ...source, spec: { ...source.spec, matchConditions } }];
+
+  expect([good, bad].map((object) => allows(documents, { object }))).toEqual([true, false]);
+});
+
+it('the scale of a kind without its definition is recognised by its plural', () => {
+  const policy = clusterPolicy('match: {resources: {kinds: [example.com/v1/Proxy/scale]}}, validate: {deny: {}}');
+  const scale = yaml('apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a, namespace: shop}');
+  const isAllowed = (resource) => {
+    const fields = { resource: { group: 'example.com', version: 'v1', resource }, subResource: 'scale' };
+    return allows([policy], { object: scale, oldObject: scale, fields });
+  };
+
+  expect(['proxies', 'proxysets'].map(isAllowed)).toEqual([false, true]);
+});
