@@ -187,6 +187,7 @@ it('docs/reference/lint.md has a row for each code of a warning, and no other', 
     'unknown-annotation',
     'unknown-cluster',
     'denied-before-mutation',
+    'workloads-differ',
   ];
   expect(rows.filter((code) => !source.includes(`'${code}'`) && !elsewhere.includes(code))).toEqual([]);
 });

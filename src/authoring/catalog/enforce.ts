@@ -2,18 +2,29 @@
  * Switches copies of shipped policies from Warn to Deny. Users edit `binding.yaml`, for example to select namespaces.
  * So it is not replaced: it gets the differences between the shipped binding and each binding of `deny.yaml.off`.
  */
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, parse, parseAllDocuments } from 'yaml';
-import { type MergeVersions, withLineEndsOf, writeWhole } from '#authoring/files';
-import type { Io } from '#authoring/output';
+import { loadPolicyFiles, type MergeVersions, readManifests, withLineEndsOf, writeWhole } from '#authoring/files';
+import { isForWorkloads } from '#authoring/lint/split-bindings.ts';
+import { type Io, placeOf } from '#authoring/output';
+import type { Manifest } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { isList, isObject, type Json, valueAt } from '#engine/values';
+import { isList, isObject, type Json, objectsAt, stringAt, valueAt } from '#engine/values';
 import { type AddOptions, requireShipped } from './add.ts';
 import { BINDING, DENY_OFF, filesOf, OLD_DENY, POLICY } from './copy-files.ts';
 import { shippedFolder } from './shipped.ts';
-import { allowingScaling, denies, denyingWorkloads, nameOf, workloadNote } from './workload-bindings.ts';
+import {
+  allowingScaling,
+  denies,
+  denyingWorkloads,
+  documentText,
+  nameOf,
+  type Surroundings,
+  workloadNote,
+} from './workload-bindings.ts';
 
 interface Switch {
   readonly folder: string;
@@ -31,9 +42,10 @@ export async function enforcePolicies(
   io: Io,
 ): Promise<readonly string[]> {
   await requireShipped(names, io);
+  const project = workloads ? await documentsBelow(to, io) : undefined;
   const switches = await Promise.all(
     [...new Set(names)].map((name) =>
-      planSwitch(name, join(to, name), io).then((planned) => withWorkloads(planned, workloads)),
+      planSwitch(name, join(to, name), io).then((planned) => withWorkloads(planned, project)),
     ),
   );
 
@@ -46,11 +58,30 @@ export async function enforcePolicies(
   return switches.map(({ folder, outcome }) => `${folder} ${outcome}`);
 }
 
-async function withWorkloads(planned: Switch, isDenied: boolean): Promise<Switch> {
+async function documentsBelow(folder: string, io: Io): Promise<readonly Manifest[]> {
+  return existsSync(folder) ? loadPolicyFiles(await readManifests([folder], io)).documents : [];
+}
+
+function surroundingsOf(folder: string, project: readonly Manifest[]): Surroundings {
+  const [name, path] = [basename(folder), join(folder, BINDING)];
+  const policy = project.find((document) => document.kind === 'ValidatingAdmissionPolicy' && document.name === name);
+  const rules = objectsAt(policy?.object ?? {}, 'spec', 'matchConstraints', 'resourceRules');
+  const others = project
+    .filter(
+      ({ kind, object }) =>
+        kind === 'ValidatingAdmissionPolicyBinding' && stringAt(object, 'spec', 'policyName') === name,
+    )
+    .filter(({ span }) => resolve(placeOf(span([])).file) !== resolve(path));
+
+  return { path, others: others.map(({ object }) => object), judgesPods: !policy || !rules.every(isForWorkloads) };
+}
+
+/** Without `project`, which has all documents of the policies' folder, workloads stay as they are. */
+async function withWorkloads(planned: Switch, project: readonly Manifest[] | undefined): Promise<Switch> {
   const { folder, outcome } = planned;
   const files = await filesOf(folder);
   const forPods = planned.text ?? files.get(BINDING) ?? '';
-  const text = isDenied ? denyingWorkloads(forPods) : forPods;
+  const text = project ? denyingWorkloads(forPods, surroundingsOf(folder, project)) : forPods;
 
   if (text === forPods) return { ...planned, outcome: outcome + workloadNote(text) };
 
@@ -184,9 +215,6 @@ function documentsIn(path: string, text: string): readonly Document[] {
   if (bindings.length === 0) throw byHand(path, 'it has no binding');
   return bindings;
 }
-
-const documentText = (document: Document): string =>
-  document.toString({ directives: false, lineWidth: 0, indentSeq: false, flowCollectionPadding: false });
 
 function byHand(path: string, reason: string): InputError {
   return new InputError(

@@ -9,6 +9,7 @@ import { exceptionReach } from './exception-reach.ts';
 import { expiredExceptions, fleetSlips } from './fleet-slips.ts';
 import { stoppedOwnWork } from './own-work.ts';
 import { deniedBeforeRepair } from './repaired-later.ts';
+import { differingBindings } from './split-bindings.ts';
 import { staleRoots } from './stale-roots.ts';
 import { findTraps } from './traps/index.ts';
 import { type FilteringCluster, unfilteredBindings } from './unfiltered.ts';
@@ -64,6 +65,7 @@ export function lintAll(
     ...(compiled.compiled ? exceptionReach(others, compiled.compiled) : []),
     ...(compiled.compiled ? stoppedOwnWork(others, compiled.compiled, now) : []),
     ...(compiled.compiled ? deniedBeforeRepair(others, compiled.compiled) : []),
+    ...differingBindings(others),
     ...fleetSlips(others, declared),
     ...staleRoots(others, compiled.compiled?.attestors ?? [], now),
     ...expiredExceptions(others, compiled.compiled?.exceptions ?? [], now),
