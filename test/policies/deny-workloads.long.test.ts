@@ -1,11 +1,11 @@
 /** `postern add --workloads`: a team denies at the Deployment. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { testIo } from '../support/fake-io.ts';
-import { requestOf } from '../support/fixtures/manifests.ts';
+import { object, requestOf } from '../support/fixtures/manifests.ts';
 import { VALIDATING } from './all-denying.ts';
 
 const SPLIT = VALIDATING.filter((name) => readFileSync(`policies/${name}/deny.yaml.off`, 'utf8').includes('Warn'));
@@ -34,8 +34,8 @@ function deployment(image, replicas = 3) {
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas, template: { metadata: {}, spec } } };
 }
 
-function update(oldObject, object) {
-  const request = { ...requestOf(object), operation: 'UPDATE', oldObject };
+function update(oldObject, changed) {
+  const request = { ...requestOf(changed), operation: 'UPDATE', oldObject };
   const review = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', request };
   return run(['eval', '-f', folder, '-'], JSON.stringify(review));
 }
@@ -111,3 +111,24 @@ it.each([
     expect(await warns()).toBe(after);
   },
 );
+
+it('`lint` names each shipped pair in which a mutation repairs the Pods, and no other', async () => {
+  const mutations = readdirSync('policies').filter((name) => !VALIDATING.includes(name));
+  await add(...VALIDATING, ...mutations, '--deny', '--workloads');
+  writeFileSync(join(folder, 'attestor.yaml'), readFileSync('policies/image-pinning/test/attestor.yaml.off'));
+  const mirrors = object('ConfigMap', 'image-mirror', 'kube-system', { data: { 'quay.io': 'registry.example.com' } });
+  writeFileSync(join(folder, 'image-mirror/params.yaml'), JSON.stringify(mirrors));
+
+  const { diagnostics } = JSON.parse((await run(['lint', folder, '-o', 'json'])).text);
+  const pairs = diagnostics
+    .filter(({ code }) => code === 'denied-before-mutation')
+    .map(({ message, place }) => `${/`(.+)`/.exec(message)[1]} repairs ${basename(dirname(place.file))}`);
+  expect(pairs.sort()).toEqual([
+    'default-resource-requests repairs resource-limits',
+    'image-mirror repairs image-registries',
+    'image-pinning repairs image-digests',
+    'image-pinning repairs latest-tag',
+    'secure-defaults repairs pod-security-restricted',
+    'security-context-defaults repairs pod-security-restricted',
+  ]);
+});

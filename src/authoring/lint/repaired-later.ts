@@ -7,7 +7,7 @@ import type { PolicyDocument } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type CompiledPolicies, type Decision, viewOf, withoutGroups } from '#engine/policy';
-import { type JsonObject, objectAt, once } from '#engine/values';
+import { groupsOf, type JsonObject, objectAt, once } from '#engine/values';
 import { WORKLOADS } from './other-denials.ts';
 import { OWN_NAMESPACE } from './own-requests.ts';
 import { BARE_POD, trialPods } from './trial-pods.ts';
@@ -54,12 +54,25 @@ export function deniedBeforeRepair(
     const denialsOf = (request: AdmissionRequest): readonly Decision[] | undefined =>
       validate(request)?.decisions.filter(({ action, ignored }) => action !== 'Audit' && !ignored);
 
-    const found = trials.find(({ before, after }) =>
-      denialsOf(before)?.some(({ check }) => denialsOf(after)?.every((remaining) => remaining.check !== check)),
+    const repairing = groupsOf(trials, ({ mutation }) => mutation).flatMap(
+      (ofMutation) => ofMutation.find(({ before, after }) => isRepaired(denialsOf(before), denialsOf(after))) ?? [],
     );
     const document = documents.find(({ kind, name }) => kind === 'ValidatingAdmissionPolicy' && name === policy.name);
-    return found && document ? [diagnosticOf(document, found.before.kind.kind, found.mutation)] : [];
+    return document ? repairing.map(({ before, mutation }) => diagnosticOf(document, before.kind.kind, mutation)) : [];
   });
+}
+
+/**
+ * Whether some check has fewer faults after the mutation. A message can list several, with `; ` between them. The
+ * trial Pod may then still fail for another one, such as a missing limit, which a real Pod does not have.
+ */
+function isRepaired(before: readonly Decision[] | undefined, after: readonly Decision[] | undefined): boolean {
+  const faultsIn = (denials: readonly Decision[], wanted: Decision['check']): number =>
+    denials.filter(({ check }) => check === wanted).flatMap(({ message }) => message.split('; ')).length;
+
+  return (
+    after !== undefined && (before ?? []).some(({ check }, _, all) => faultsIn(after, check) < faultsIn(all, check))
+  );
 }
 
 function repairsBy(mutation: CompiledPolicies['mutating'][number], view: CompiledPolicies): readonly Repair[] {
@@ -81,11 +94,20 @@ function repairsBy(mutation: CompiledPolicies['mutating'][number], view: Compile
   return matching ? repairsOf(matching.pod) : [];
 }
 
-/** Mutations of images look for a public registry, a moving tag, or the scope of an attestor. */
-function usualPods({ attestors = [] }: CompiledPolicies): readonly JsonObject[] {
-  const attested = attestors.flatMap(({ images }) => images).map((glob) => `${glob.replace(/\*+/g, 'app')}:1`);
+/** Such as `quay.io`, the key of a registry in the params of a mirror. */
+const HOST_NAME = /^[a-z\d-]+(?:\.[a-z\d-]+)+$/;
+/** Bounds the trials for a param with many keys. */
+const MOST_REGISTRIES = 8;
+
+/** Mutations of images look for a public registry, one in their params, a moving tag, or the scope of an attestor. */
+function usualPods({ attestors = [], params }: CompiledPolicies): readonly JsonObject[] {
+  const keys = params.flatMap((param) => Object.keys(objectAt(param, 'data') ?? {}));
+  const mirrored = keys.filter((key) => HOST_NAME.test(key)).map((host) => `${host}/team/app`);
+  const attested = attestors.flatMap(({ images }) => images).map((glob) => glob.replace(/\*+/g, 'app'));
+  const repositories = ['nginx', ...mirrored.slice(0, MOST_REGISTRIES), ...attested];
+
   const withImage = (image: string): JsonObject => ({ ...BARE_POD, spec: { containers: [{ name: 'app', image }] } });
-  return [BARE_POD, ...['nginx:latest', ...attested].map(withImage)];
+  return [BARE_POD, ...repositories.map((repository) => withImage(`${repository}:latest`))];
 }
 
 const builtinKinds = once(() => kindsOf({}));
