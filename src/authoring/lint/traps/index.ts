@@ -28,6 +28,7 @@ import { selectorWithoutLabels } from './object-selectors.ts';
 import { patternInLoop } from './patterns.ts';
 import { initContainers } from './pod-containers.ts';
 import { privateMessage } from './private-messages.ts';
+import { quantityOfInteger } from './quantities.ts';
 import { readingsOf } from './readings.ts';
 import { repeatedChange } from './repeated-change.ts';
 import { sharedFields } from './shared-fields.ts';
@@ -43,6 +44,7 @@ export const TRAPS: readonly Trap[] = [
   expressionInMessage,
   privateMessage,
   patternInLoop,
+  quantityOfInteger,
   missingParent,
   replacedMap,
   repeatedChange,
@@ -64,7 +66,8 @@ export const TRAPS: readonly Trap[] = [
 /** The traps in the policies among the documents. Give all documents together: policies can write the same field. */
 export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): readonly Diagnostic[] {
   const native = linkNative(builtinNative());
-  const custom = documents.filter(isDefinition).flatMap((one) => customResource(one) ?? []);
+  const definitions = documents.filter(isDefinition);
+  const custom = definitions.flatMap((one) => customResource(one) ?? []);
   const served = servedResources(custom);
   const policies = documents.filter(isPolicy).map((document): TrapPolicy => {
     const spec: PolicySpec = specOf<'ValidatingAdmissionPolicy'>(document);
@@ -76,7 +79,8 @@ export function findTraps(documents: readonly PolicyDocument[], traps = TRAPS): 
     const hasNamespacedParams = [...BUILTIN_RESOURCES, ...custom].some(
       ({ kind, namespaced }) => namespaced && kind === spec.paramKind?.kind,
     );
-    return { document, spec, bindings, hasNamespacedParams, matched, native, ...readingsOf(expressionsOf(document)) };
+    const readings = readingsOf(expressionsOf(document));
+    return { document, spec, bindings, hasNamespacedParams, definitions, matched, native, ...readings };
   });
   return policies.flatMap((policy) =>
     traps.flatMap(({ code, find }) =>

@@ -28,7 +28,11 @@ export interface Readings {
   readonly reads: readonly Reading[];
   /** Fields that are tested by `has`, `in` or `?`, or compared with null, each with the expressions that do so. */
   readonly tests: ReadonlyMap<string, readonly ParsedExpression[]>;
+  /** Fields that are the argument of one of `WATCHED_FUNCTIONS`. The node is the call. */
+  readonly passed: readonly (Reading & { readonly to: string })[];
 }
+
+const WATCHED_FUNCTIONS: ReadonlySet<string> = new Set(['quantity', 'isQuantity', 'type']);
 
 /** Reads expressions in the order of their evaluation. What does not parse is left out. */
 export function readingsOf(written: readonly WrittenExpression[]): Readings {
@@ -38,7 +42,7 @@ export function readingsOf(written: readonly WrittenExpression[]): Readings {
   });
   const walker = new Walker();
   for (const expression of expressions) walker.read(expression);
-  return { expressions, reads: walker.reads, tests: walker.tests };
+  return { expressions, reads: walker.reads, tests: walker.tests, passed: walker.passed };
 }
 
 /** A value that comes from an object. */
@@ -62,6 +66,7 @@ const MAX_PLACES = 64;
 class Walker {
   readonly reads: Reading[] = [];
   readonly tests = new Map<string, ParsedExpression[]>();
+  readonly passed: Readings['passed'][number][] = [];
   readonly #variables = new Map<string, Places>();
   #expression: ParsedExpression | undefined;
 
@@ -119,6 +124,8 @@ class Walker {
     const args = expr.args.map((argument) => this.#walk(argument, scope));
     const [first = [], second = [], third = []] = args;
     const [left, right] = expr.args;
+    if (WATCHED_FUNCTIONS.has(expr.name)) this.#pass(expr, first);
+
     switch (expr.name) {
       case '_?._':
       case '_[?_]':
@@ -176,6 +183,12 @@ class Walker {
         this.reads.push({ expression: this.#expression, node, path: steps.join('.'), steps });
       return { steps, optional };
     });
+  }
+
+  #pass(call: Extract<Expr, { kind: 'call' }>, argument: Places): void {
+    const expression = this.#expression;
+    for (const { steps } of argument)
+      if (expression) this.passed.push({ expression, node: call, path: steps.join('.'), steps, to: call.name });
   }
 
   #test(operand: Places, field: string | undefined): Places {

@@ -13,6 +13,8 @@ export interface TrapPolicy extends Readings {
   readonly bindings: readonly Partial<ValidatingAdmissionPolicyBinding['spec']>[];
   /** Whether its `paramKind` is known to have namespaces. */
   readonly hasNamespacedParams: boolean;
+  /** The CustomResourceDefinitions among the documents. */
+  readonly definitions: readonly PolicyDocument[];
   readonly matched: MatchedKinds;
   readonly native: NativeSchema;
 }

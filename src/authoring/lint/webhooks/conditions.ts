@@ -33,6 +33,7 @@ export function conditionTraps(entries: readonly WrittenEntry[]): readonly Diagn
       spec: { matchConstraints, failurePolicy },
       bindings: [],
       hasNamespacedParams: false,
+      definitions: [],
       matched: matchedKinds(matchConstraints, served),
       native: native(),
       ...readingsOf(written),
