@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { oldRelease } from '../../cluster/harness/old-release.ts';
 import { NODE } from '../../support/short-lived-node.ts';
 
-const COMMITS = { '0.7.0': 'a6540b5', '0.6.0': '1cfc54b', '0.5.0': 'cac01ea' };
+const COMMITS = { '0.8.0': '5e4c9489', '0.7.0': 'a6540b5', '0.6.0': '1cfc54b', '0.5.0': 'cac01ea' };
 
 /** From the newest to the oldest. The first is that of this tree. */
 const VERSIONS = readFileSync('CHANGELOG.md', 'utf8').match(/(?<=^## )\S+/gm);
