@@ -190,11 +190,11 @@ it('`status` names an instance that refuses the snapshots of a clock that is beh
   await sendFacts(world.fleet({ now: () => world.now() - 3_600_000 }), 'prod');
   world.tick(2);
   expect(await verdictsIn(cluster, 'shop')).toMatchObject({ label: 'warned' });
-  expect(await factsProblem()).toMatch(/refuses the store's snapshot.*clock is behind.*postern facts push prod/);
+  expect(await factsProblem()).toMatch(/refuses the store's snapshot.*clock is behind.*the sender's next snapshot/);
 
   await sendFacts(world.fleet({ now: () => world.now() + 3_600_000 }), 'prod');
   world.tick(2);
-  expect(await factsProblem()).toMatch(/in the future.*postern facts push prod/);
+  expect(await factsProblem()).toMatch(/in the future.*the sender's next snapshot/);
 
   await sendFacts(world.fleet(), 'prod');
   world.tick(2);

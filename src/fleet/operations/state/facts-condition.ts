@@ -15,6 +15,8 @@ import type { ObservedCluster } from './cluster-state.ts';
 import { failing, type Problem } from './condition.ts';
 import { readersText, sourceProblems, withNextStep } from './source-problems.ts';
 
+const CLOCK_FIX = `Correct a wrong clock, and then wait a minute for the sender's next snapshot ${OLD_FACTS_RUNBOOK}`;
+
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
   const problem = needsFacts(name, cluster, observed.installed)
@@ -50,22 +52,18 @@ export function snapshotProblem(
 }
 
 /** An instance keeps its newer facts until a snapshot has a later date. A writer with a correct clock always gives it one. */
-function refusalProblem({ name, observed: { probed } }: ObservedCluster): string | undefined {
+function refusalProblem({ observed: { probed } }: ObservedCluster): string | undefined {
   const facts = probed?.kind === 'answered' ? probed.report.facts : undefined;
   if (!facts?.startsWith(REFUSED_SNAPSHOT)) return undefined;
 
   const [refusal = ''] = facts.split(';');
-  return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind the function's. ${clockFix(name)}`;
+  return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind the function's. ${CLOCK_FIX}`;
 }
 
 /** A new instance takes such a snapshot for current until its date has passed, also if the sender has stopped. */
-function futureProblem({ name, now, observed: { snapshot } }: ObservedCluster): string | undefined {
+function futureProblem({ now, observed: { snapshot } }: ObservedCluster): string | undefined {
   if (snapshot?.kind !== 'stored' || snapshot.time <= now + MAX_SKEW_MS) return undefined;
-  return `its facts are dated ${iso(snapshot.time)}, in the future, so their age is unknown. The clock of the sender is ahead, or that of this machine is behind. ${clockFix(name)}`;
-}
-
-function clockFix(name: string): string {
-  return `Correct a wrong clock, and then wait a minute for the sender's next snapshot, or run \`postern facts push ${name}\``;
+  return `its facts are dated ${iso(snapshot.time)}, in the future, so their age is unknown. The clock of the sender is ahead, or that of this machine is behind. ${CLOCK_FIX}`;
 }
 
 /** A sender that still reports is not away, and its report says why its snapshots do not arrive. */
