@@ -21,6 +21,7 @@ spec:
   validations:
   - expression: variables.loose.size() == 0
     messageExpression: "'choose a version for the image of ' + variables.loose.map(c, c.name).join(', ')"
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -46,6 +47,7 @@ spec:
   validations:
   - expression: object.spec.replicas >= 2
     message: run at least two replicas in production
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
