@@ -43,13 +43,8 @@ export function overview(byTitle: Readonly<Record<string, readonly Verb[]>>, sho
 }
 
 /** With `showsAll`, it has the hidden flags and the former names too. */
-export function helpOf({ name, usage, summary, description, flags, examples }: Verb, showsAll: boolean): string {
-  const shown = Object.entries(showsAll ? withFormerNames(flagsOf({ flags })) : visibleFlags({ flags }));
-  const rows = shown.map(([flag, { short, value, choices, help }]) => {
-    const left = `${short ? `-${short}, ` : '    '}--${flag}${value === undefined ? '' : ` <${value}>`}`;
-    return [left, choices ? `${help} (${choices.join(', ')})` : help] as const;
-  });
-  const width = Math.max(...rows.map(([left]) => left.length)) + 2;
+export function helpOf(verb: Verb, showsAll: boolean): string {
+  const { name, usage, summary, description, examples } = verb;
   return [
     `postern ${name}: ${summary}`,
     '',
@@ -57,12 +52,31 @@ export function helpOf({ name, usage, summary, description, flags, examples }: V
     '',
     ...wrap(description),
     '',
-    ...rows.flatMap(([left, help]) =>
-      wrap(help, COLUMNS - width - 2).map((line, index) => `  ${(index === 0 ? left : '').padEnd(width)}${line}`),
-    ),
+    ...flagLines(verb, showsAll),
     '',
     'examples:',
     ...examples.flatMap(([command, what]) => [`  # ${what}`, ...command.split('\n').map((line) => `  ${line}`)]),
     '',
   ].join('\n');
+}
+
+function flagLines({ flags, usualFlags }: Verb, showsAll: boolean): readonly string[] {
+  const shown = Object.entries(showsAll ? withFormerNames(flagsOf({ flags })) : visibleFlags({ flags }));
+  if (!usualFlags) return flagTable(shown);
+
+  const usual = usualFlags.flatMap((name) => shown.filter(([flag]) => flag === name));
+  const others = shown.filter(([flag]) => !usualFlags.includes(flag));
+  return [...flagTable(usual), '', 'less common flags:', ...flagTable(others)];
+}
+
+function flagTable(flags: readonly (readonly [string, Flag])[]): readonly string[] {
+  const rows = flags.map(([flag, { short, value, choices, help }]) => {
+    const left = `${short ? `-${short}, ` : '    '}--${flag}${value === undefined ? '' : ` <${value}>`}`;
+    return [left, choices ? `${help} (${choices.join(', ')})` : help] as const;
+  });
+
+  const width = Math.max(...rows.map(([left]) => left.length)) + 2;
+  return rows.flatMap(([left, help]) =>
+    wrap(help, COLUMNS - width - 2).map((line, index) => `  ${(index === 0 ? left : '').padEnd(width)}${line}`),
+  );
 }

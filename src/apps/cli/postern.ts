@@ -13,6 +13,9 @@ import { ALL, COMMANDS, loadVerbs, TASKS } from './commands.ts';
 import { exitCodeOf } from './exit-code.ts';
 import { flagsOf, helpOf, overview } from './help.ts';
 
+/** After `help`, either shows the rare commands and flags too. */
+const ALL_WORDS: readonly string[] = ['--all', 'all'];
+
 /** Runs a command line. Never rejects. */
 export async function postern(args: readonly string[], io: Io): Promise<ExitCode> {
   const safe = withoutControls(io);
@@ -29,8 +32,8 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
     return 0;
   }
   const isHelp = ['help', '--help', '-h'].includes(name);
-  const showsAll = isHelp && rest.includes('--all');
-  const asked = name === 'help' ? rest.find((word) => word !== '--all') : undefined;
+  const showsAll = isHelp && rest.some((word) => ALL_WORDS.includes(word));
+  const asked = name === 'help' ? rest.find((word) => !ALL_WORDS.includes(word)) : undefined;
   if (isHelp && asked === undefined) {
     io.out(await overviewText(showsAll));
     return 0;
@@ -45,7 +48,12 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
     io.out(helpOf(verb, showsAll));
     return 0;
   }
-  return verb.run(parsed, io);
+
+  const code = await exitCodeOf(() => verb.run(parsed, io), io);
+  const context = parsed.text('context');
+  if (code !== 0 && context !== undefined)
+    await (await import('./context-hint.ts')).printContextHint(context, parsed.text('project'), io);
+  return code;
 }
 
 async function overviewText(showsAll: boolean): Promise<string> {

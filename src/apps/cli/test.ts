@@ -54,6 +54,7 @@ export const test: Verb = defineVerb({
     },
     verbose: { short: 'v', help: 'also list the tests that pass' },
   },
+  usualFlags: ['run', 'coverage', 'verbose', 'output', 'project'],
   examples: [
     ['postern test policies/', 'all tests below a folder'],
     ["postern test policies/latest-tag --run 'digest' -v", 'some tests of one policy'],

@@ -29,6 +29,20 @@ it('--help lists at most 20 commands, and `help --all` every one', async () => {
   expect(await listed('help', '--all')).toEqual([...COMMANDS.keys()]);
 });
 
+it('`help all` is the same as `help --all`', async () => {
+  expect(await printed('help', 'all')).toBe(await printed('help', '--all'));
+  expect(await printed('help', 'sync', 'all')).toBe(await printed('help', 'sync', '--all'));
+});
+
+it('a command with many flags shows at most ten before the less common ones', async () => {
+  for (const name of namesIn(TASKS)) {
+    const [usual] = (await printed(name, '--help')).split('less common flags:');
+    expect(usual.match(/^ {2}(?:-\w, | {4})--/gm).length, name).toBeLessThanOrEqual(10);
+  }
+
+  expect(await printed('sync', '--help')).toMatch(/--dry-run.*less common flags:.*--take-over/s);
+});
+
 it('the former name of a flag is only in the whole help', async () => {
   for (const name of ['publish', 'promote']) expect(await printed(name, '--help')).toContain('--allow-removal');
   expect(await printed('sync', '--help')).not.toContain('--allow-removal');

@@ -77,6 +77,7 @@ export const check: Verb = defineVerb({
       help: 'format of the report; yaml prints the manifests with the changes of the policies',
     },
   },
+  usualFlags: ['policies', 'cluster', 'context', 'namespace', 'render', 'explain', 'outage', 'output', 'project'],
   examples: [
     ['postern check deploy/', 'would my manifests be admitted?'],
     ['postern check . --render', 'the same for a repository with kustomizations and charts'],

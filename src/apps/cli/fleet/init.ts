@@ -53,6 +53,7 @@ export const init: Verb = defineVerb({
     },
     upgrade: { help: 'bring this version of postern into a project, and merge its templates into your files' },
   },
+  usualFlags: ['context', 'url', 'store', 'platform', 'prefilter', 'gitops'],
   examples: [
     ['postern init fleet --context prod --prefilter', 'on this machine'],
     ['postern init admission --gitops --store s3://postern-bundles', 'for production on AWS Lambda'],

@@ -8,7 +8,7 @@ export const CERTIFICATE_FLAGS = {
   'renew-certificate': { help: 'replace the self-signed certificate of the function without a gap; needs no tls.key' },
   'certificate-applied': {
     formerly: 'applied',
-    help: 'with --renew-certificate: what this machine cannot see has got the files of the last run',
+    help: 'with --renew-certificate: confirm that you have applied the files of the last run wherever this command cannot check that',
   },
 } satisfies Readonly<Record<string, Flag>>;
 

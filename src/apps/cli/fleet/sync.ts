@@ -35,6 +35,7 @@ export const sync: Verb = defineVerb({
     'or the policies were not published because a rollback took them back. 3: a part of the impact is not known.',
   ].join(' '),
   flags: SYNC_FLAGS,
+  usualFlags: ['dry-run', 'impact', 'selector', 'allow-deletion', 'output', 'project'],
   examples: [
     ['postern sync', 'after any change of the policies or of postern.yaml'],
     ['postern sync --dry-run -o markdown', 'the plan, for a pull request'],

@@ -44,6 +44,7 @@ export const serve: Verb = defineVerb({
     'output. On SIGTERM it ends the running requests and stops. docs/reference/settings.md lists the environment variables.',
   ].join(' '),
   flags: FLAGS,
+  usualFlags: ['port', 'policies', 'project'],
   examples: [
     ['postern serve -f policies/', 'try policies with curl'],
     ['postern serve -f policies/ --webhooks hooks.yaml --url https://host.docker.internal:8443', 'in a test cluster'],
