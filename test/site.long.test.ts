@@ -138,6 +138,13 @@ describe.skipIf(!browserPath)('the site', () => {
       ['audit mode', 'guides/exceptions.html#begin-in-audit-mode'],
       ['background scan', 'guides/audit.html#audits-by-the-sender'],
       ['autogen', 'guides/policies.html#pods-and-their-workloads'],
+      ['uninstall', 'operate/teardown.html#remove-postern'],
+      ['EKS', 'guides/fleet.html#providers'],
+      ['failurePolicy', 'guides/fail-modes.html#the-modes'],
+      ['cost', 'operate/function.html#cost'],
+      ['most denied', 'guides/exceptions.html#reports'],
+      ['private cluster', 'guides/fleet.html#a-cluster-that-cannot-call-out'],
+      ['generate', 'guides/migration.html#what-stays-in-kyverno'],
       // This word is in deploy/prometheus-rules.yaml too.
       ['PosternFilterFailing', 'operate/function.html#monitoring'],
     ]) {
@@ -145,6 +152,17 @@ describe.skipIf(!browserPath)('the site', () => {
       await expect.poll(async () => (await hits())[0], { timeout: 30_000 }).toBe(`${address}docs/${section}`);
       expect((await hits()).filter((link) => /\.\w+\.html/.test(link))).toEqual([]);
     }
+  });
+
+  it('ranks no decision and no notes of a release above the manual', async () => {
+    const page = await open('');
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill('store format');
+    await page.locator('.results a').first().waitFor();
+
+    const hits = await page.locator('.results a').evaluateAll((links) => links.map((link) => link.href));
+    const isHistory = hits.map((link) => /adr\/|CHANGELOG|older-upgrades|#from-0/.test(link));
+    expect([isHistory[0], isHistory]).toEqual([false, isHistory.toSorted()]);
   });
 
   it.each([1280, 1440])('shows the first example without scrolling, in a window of %i pixels', async (width) => {

@@ -1,7 +1,7 @@
 /** The settings of VitePress. `npm run site` first collects the pages in site/pages: see scripts/site. */
 import { defineConfig, type MarkdownRenderer } from 'vitepress';
 import sidebar from '../pages/sidebars.json';
-import { renderForSearch } from './search.ts';
+import { boostOfHit, renderForSearch } from './search.ts';
 
 const base = process.env['SITE_BASE'] ?? '/';
 const { GITHUB_SERVER_URL, GITHUB_REPOSITORY } = process.env;
@@ -58,7 +58,7 @@ export default defineConfig({
       provider: 'local',
       options: {
         // A hit has all the words, as users expect of a search.
-        miniSearch: { searchOptions: { combineWith: 'AND' } },
+        miniSearch: { searchOptions: { combineWith: 'AND', boostDocument: boostOfHit } },
         _render: renderForSearch,
       },
     },

@@ -3,11 +3,27 @@ import type { MarkdownEnv, MarkdownRenderer } from 'vitepress';
 
 /** What users call the topic of a heading. The search shows it beside the heading, and ranks it as a title. */
 const ALIASES = {
+  'A cluster that cannot call out': 'private cluster',
   'A policy blocks production': 'disable a policy',
   'Audits by the sender': 'background scan',
   'Open a cluster in an outage': 'break glass',
   'Pods and their workloads': 'autogen',
+  Providers: 'EKS, GKE, AKS, OpenShift',
+  'Remove postern': 'uninstall',
+  Reports: 'most denied',
+  'The modes': 'failurePolicy, fail open, fail closed',
+  'What stays in Kyverno': 'generate, cleanup',
 };
+
+/**
+ * The factor for the score of a hit. Guides come before the reference, and decisions and the notes of releases last.
+ * VitePress sends this function to the browser as text, so it can use nothing outside its body.
+ */
+export function boostOfHit(address: string): number {
+  if (/\/adr\/|CHANGELOG|older-upgrades|upgrade\.html#from-/.test(address)) return 0.001;
+
+  return /\/(?:reference|maintainers)\//.test(address) ? 0.6 : 1;
+}
 
 /** The HTML to index for a page's Markdown. It has no source code, which would match almost every field of Kubernetes. */
 export function renderForSearch(text: string, page: MarkdownEnv, markdown: MarkdownRenderer): string {
