@@ -34,6 +34,8 @@ spec:
       oldObject.spec.?template.or(oldObject.spec.?jobTemplate).orValue(oldObject.spec)
   validations:
   - expression: request.namespace != 'default'
-    messageExpression: "object.kind + ': its namespace is default, write the one of your team'"
+    messageExpression: >-
+      object.kind + ': its namespace is default, write the one of your team. If it already runs, back up its volumes first: ' +
+      'a deploy tool moves objects by deleting them'
     message: workloads must not run in the namespace default
     reason: Forbidden

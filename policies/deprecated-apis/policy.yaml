@@ -56,7 +56,8 @@ spec:
   - expression: "request.kind.kind == 'Endpoints' // check: old-version"
     messageExpression: >-
       request.kind.kind + ' ' + object.metadata.name + ': ' + request.kind.group + '/' + request.kind.version +
-      ' has a stable successor, write ' + request.kind.group + (request.kind.group == 'autoscaling' ? '/v2' : '/v1')
+      ' has a stable successor, write ' + request.kind.group + (request.kind.group == 'autoscaling' ? '/v2' : '/v1') +
+      '. Terraform would replace an existing object for that, so remove it from the state and import it again'
     message: the API version has a stable successor
     reason: Forbidden
   - expression: "request.kind.kind != 'Endpoints' // check: endpoints"

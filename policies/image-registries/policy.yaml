@@ -43,9 +43,9 @@ spec:
     # Of the Pod itself, or of the template of a workload.
     expression: object.spec.?template.or(object.spec.?jobTemplate.spec.template).orValue(object).spec
   - name: running
-    # A running Pod may keep the images that it has.
+    # A running Pod may keep the images that it has. A template may have `auto`, which Istio replaces in the Pod.
     expression: >-
-      oldObject == null || object.kind != 'Pod' ? [] :
+      object.kind != 'Pod' ? ['auto'] : oldObject == null ? [] :
         (oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) +
           oldObject.spec.?ephemeralContainers.orValue([])).map(c, c.?image.orValue('')) +
         oldObject.spec.?volumes.orValue([]).map(v, v.?image.?reference.orValue(''))

@@ -33,7 +33,8 @@ spec:
       !object.metadata.?ownerReferences.hasValue() &&
       !object.metadata.?annotations.orValue({}).exists(key, key in ['helm.sh/hook', 'argocd.argoproj.io/hook']) ?
         ['Job ' + object.metadata.name + ': ttlSecondsAfterFinished is not set, write after how many seconds it is ' +
-        'deleted, such as 86400'] : []
+        'deleted, such as 86400. But Flux, Argo CD, Helm and Terraform run a deleted Job again: if one of them manages it, ' +
+        'make it a hook or ask for an exception instead'] : []
   - name: pileUps
     expression: >-
       object.kind == 'CronJob' && object.spec.?concurrencyPolicy.orValue('Allow') == 'Allow' ?

@@ -52,16 +52,18 @@ spec:
         variables.spec.containers + variables.spec.?initContainers.orValue([])
   - name: found
     # Each container with its variables that hold a secret. References to others, paths and switches are no secrets.
+    # Nor are references to a vault, of which the README has examples.
     expression: >-
       variables.containers.map(c, {'container': dyn(c.name), 'names': dyn(c.?env.orValue([]).filter(e,
         e.name.matches('(?i)(pass(word|wd|phrase)|secret|token|credentials?|key(_?base)?|[_.-](pass|pwd))$') &&
         !e.name.matches('(?i)(public|sort|partition|routing|cache|label|topology|primary)[_.-]?key$') &&
-        !e.?value.orValue('').matches('^$|^/|^[$][({]|^[$][A-Z_]+$|^(?i:true|false|yes|no)$')).map(e, e.name))})
+        !e.?value.orValue('').matches(r'^($|/|\$[({]|\$[A-Z_]+$|(?i:true|false|yes|no)$|>*(vault|bao):(login$|v\d+:|.+#)|(op|sm|ref\+\w+)://|arn:aws|gcp:secret)|@azurekeyvault\b'))
+        .map(e, e.name))})
   - name: violations
     expression: >-
       variables.found.map(f, size(f.names) > 0,
         'container ' + f.container + ': the value of env ' + f.names.join(', ') +
-        ' is in plain text, put it into a Secret and mount that as a file')
+        ' is in plain text, put it into a Secret and mount that as a file, but do not commit the Secret to Git unencrypted')
   validations:
   - expression: size(variables.violations) == 0
     messageExpression: variables.violations.join('; ')

@@ -22,6 +22,7 @@ spec:
   - expression: oldObject.metadata.?labels['deletion-protection'].orValue('') == 'false'
     messageExpression: >-
       'CustomResourceDefinition ' + oldObject.metadata.name +
-      ': all its objects would be deleted too, set the label deletion-protection: false first'
+      ': all its objects would be deleted too, set the label deletion-protection: false first' +
+      '. Do that only if you mean to lose the data: a deploy tool also deletes what was renamed or moved'
     message: all objects of the definition would be deleted too
     reason: Forbidden

@@ -46,7 +46,8 @@ spec:
       request.operation != 'DELETE' || oldObject.metadata.?labels['deletion-protection'].orValue('') != 'true'
     messageExpression: >-
       oldObject.kind + ' ' + oldObject.metadata.name +
-      ': it has the label deletion-protection: true, remove the label first'
+      ': it has the label deletion-protection: true, remove the label first' +
+      '. Do that only if you mean to lose the data: a deploy tool also deletes what was renamed or moved'
     message: it is protected from deletion
     reason: Forbidden
   - expression: |-

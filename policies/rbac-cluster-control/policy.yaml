@@ -28,12 +28,13 @@ spec:
       operations: ["CREATE", "UPDATE"]
       resources: ["roles", "clusterroles", "clusterrolebindings"]
   matchConditions:
-  # Kubernetes writes its own roles.
+  # Kubernetes writes its own roles, and GKE, EKS, k3s and RKE2 those of their add-ons.
   - name: not-by-kubernetes
     expression: >-
       !(request.userInfo.username in
         ['system:apiserver', 'system:kube-controller-manager',
-        'system:serviceaccount:kube-system:clusterrole-aggregation-controller'])
+        'system:serviceaccount:kube-system:clusterrole-aggregation-controller',
+        'system:addon-manager', 'eks:addon-manager', 'system:k3s-supervisor', 'system:rke2-supervisor'])
   - name: role-is-not-exempt
     expression: >-
       !params.?data.?roles.orValue('').split('\n').exists(name,

@@ -33,9 +33,14 @@ const spread = {
   labelSelector: { matchLabels: { app: 'web' } },
 };
 const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/part-0';
+const ONLY_ON_PURPOSE =
+  'Do that only if you mean to lose the data: a deploy tool also deletes what was renamed or moved';
 const blog = { metadata: { namespace: 'blog' } };
 
-/** The end of a message, what gets it, and each way to follow it. A manifest stands for its creation. */
+/**
+ * The end of a message, what gets it, and each way to follow it. A manifest stands for its creation. If following the
+ * advice can do harm under Flux, Argo CD, Helm or Terraform, the row includes the sentence that warns of it.
+ */
 const ADVICE = [
   // Pods
   ['remove it', a.pod({ spec: { hostPID: true } }), a.pod({ spec: { hostPID: null } })],
@@ -98,7 +103,7 @@ const ADVICE = [
     withVolume({ emptyDir: {} }),
   ],
   [
-    'put it into a Secret and mount that as a file',
+    'put it into a Secret and mount that as a file, but do not commit the Secret to Git unencrypted',
     a.podWith({ env: [{ name: 'DB_PASSWORD', value: 'a' }] }),
     a.secret(),
     SECRET_FILE,
@@ -138,7 +143,11 @@ const ADVICE = [
   ['create one first', a.pod(blog), a.networkPolicy(blog), inCluster(a.pod(blog), a.networkPolicy(blog))],
 
   // Workloads
-  ['write the one of your team', a.deployment({ metadata: { namespace: 'default' } }), a.deployment()],
+  [
+    /write the one of your team\. If it already runs, back up its volumes first: .*$/,
+    a.deployment({ metadata: { namespace: 'default' } }),
+    a.deployment(),
+  ],
   ['write them into metadata.labels', a.deployment({ metadata: { labels: null } }), a.deployment()],
   [
     'so that requests wait until it is ready',
@@ -146,7 +155,7 @@ const ADVICE = [
     a.deployment(),
   ],
   [
-    'or strategy.type Recreate if only one may run',
+    /Recreate if only one may run \(with rollingUpdate null\)\. If it has an autoscaler, ask for an exception .*$/,
     webWith({}, 1),
     webWith({}, 2),
     a.deployment({ spec: { replicas: 1, strategy: { type: 'Recreate' } } }),
@@ -156,7 +165,14 @@ const ADVICE = [
     webWith({}, 3),
     webWith({ topologySpreadConstraints: [spread] }, 3),
   ],
-  ['it is deleted, such as 86400', a.job({ spec: { ttlSecondsAfterFinished: null } }), a.job()],
+  [
+    /such as 86400\. But Flux, Argo CD, Helm and Terraform run a deleted Job again: .* make it a hook .*$/,
+    a.job({ spec: { ttlSecondsAfterFinished: null } }),
+    a.job(),
+    ...['helm.sh/hook', 'argocd.argoproj.io/hook'].map((hook) =>
+      a.job({ metadata: { annotations: { [hook]: 'a' } }, spec: { ttlSecondsAfterFinished: null } }),
+    ),
+  ],
   [
     'so that slow runs do not pile up',
     a.cronJob({ spec: { concurrencyPolicy: 'Allow' } }),
@@ -188,12 +204,12 @@ const ADVICE = [
     a.volume({ spec: { csi: null, hostPath: { path: '/opt/local-path-provisioner/a' } } }),
   ],
   [
-    /write at most \w+ for the class.*$/,
+    /write at most \w+ for the class.*\. Do not go below the size of an existing claim: .*$/,
     a.claim({ spec: { resources: { requests: { storage: '2Ti' } } } }),
     a.claim({ spec: { resources: { requests: { storage: '1Ti' } } } }),
   ],
   [
-    'remove the label first',
+    `remove the label first. ${ONLY_ON_PURPOSE}`,
     { oldObject: a.claim(PROTECTED) },
     a.update(a.claim(PROTECTED), UNLABELLED),
     a.update(a.namespace(PROTECTED), UNLABELLED),
@@ -208,7 +224,7 @@ const ADVICE = [
   ],
   ['write whenScaled Retain', retaining('Delete'), retaining('Retain')],
   [
-    'set the label deletion-protection: false first',
+    `set the label deletion-protection: false first. ${ONLY_ON_PURPOSE}`,
     { oldObject: a.definition() },
     { oldObject: a.definition({ metadata: { labels: { 'deletion-protection': 'false' } } }) },
   ],
@@ -236,8 +252,17 @@ const ADVICE = [
     annotated(a.ingress, { 'nginx.org/server-snippets': 'a' }),
     annotated(a.ingress, { 'nginx.org/client-max-body-size': '1m' }),
   ],
+  [
+    'line breaks and a final backslash',
+    annotated(a.ingress, { 'nginx.ingress.kubernetes.io/auth-url': 'https://login.example.com/;' }),
+    annotated(a.ingress, { 'nginx.ingress.kubernetes.io/auth-url': 'https://login.example.com/' }),
+  ],
   ['name its hosts', a.route({ spec: { hostnames: null } }), a.route()],
-  [/has a stable successor, write \S+$/, a.route({ apiVersion: 'gateway.networking.k8s.io/v1beta1' }), a.route()],
+  [
+    /has a stable successor, write \S+\. Terraform would replace an existing object .*$/,
+    a.route({ apiVersion: 'gateway.networking.k8s.io/v1beta1' }),
+    a.route(),
+  ],
   [
     'write from Same, or a Selector with labels',
     routesFrom({ from: 'All' }),

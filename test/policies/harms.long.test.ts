@@ -11,6 +11,8 @@ import * as a from './compliant-objects.ts';
 
 const DENIED = { action: 'Deny' };
 const WARNED = { action: 'Warn' };
+/** Ordinary work that a peer's rule of this kind has denied, by a public report. */
+const ADMITTED = {};
 
 const labelled = (labels) => ({ metadata: { labels } });
 const annotated = (annotations) => ({ metadata: { annotations } });
@@ -20,6 +22,7 @@ const ALIAS = (host) => annotated({ 'nginx.ingress.kubernetes.io/server-alias': 
 const inSite = { metadata: { namespace: 'site' } };
 const reclaiming = (persistentVolumeReclaimPolicy) => ({ spec: { persistentVolumeReclaimPolicy } });
 const byController = (name, request) => ({ ...request, user: `system:serviceaccount:kube-system:${name}` });
+const by = (user, object) => ({ object, user });
 const vault = a.pod(labelled({ exec: 'false' }));
 const routesOf = (matchExpressions) =>
   a.gatewayWith({ allowedRoutes: { namespaces: { from: 'Selector', selector: { matchExpressions } } } });
@@ -35,12 +38,40 @@ const inEachContainer = (container) => [
     WARNED,
   ],
 ];
+const templateWith = (...containers) =>
+  a.deployment({ spec: { template: { spec: { containers: containers.flatMap(a.containersWith) } } } });
 const withImage = (image) => [
   ...inEachContainer({ image }),
   ['an update of the image', a.update(a.pod(), { spec: { containers: a.containersWith({ image }) } }), DENIED],
   ['an image as a volume', a.pod({ spec: { volumes: [{ name: 'tools', image: { reference: image } }] } }), DENIED],
+  ["Istio's placeholder in a Pod", a.podWith({ image: 'auto' }), DENIED],
+  ["Istio's placeholder in a template", templateWith({ image: 'auto' }), 'placeholder `image: auto`'],
+  [
+    "an image beside Istio's placeholder",
+    a.update(a.deployment(), templateWith({ name: 'istio-proxy', image: 'auto' }, { image })),
+    WARNED,
+  ],
+  ['a bare ReplicaSet, by its Pod', byController('replicaset-controller', { object: a.podWith({ image }) }), DENIED],
 ];
 const PRIVILEGED = inEachContainer({ securityContext: { privileged: true } });
+
+const ADD_ON_MANAGERS = ['system:addon-manager', 'eks:addon-manager'];
+const SUPERVISORS = ['system:k3s-supervisor', 'system:rke2-supervisor'];
+const OF_AN_ADD_ON = {
+  metadata: { name: 'system:gke-reader', labels: { 'addonmanager.kubernetes.io/mode': 'Reconcile' } },
+};
+
+/** A provider's users may write the object. A tenant who imitates one may not. */
+const asAnAddOn = (object) => [
+  ...[...ADD_ON_MANAGERS, ...SUPERVISORS].map((user) => [`an add-on by ${user}`, by(user, object), 'add-on managers']),
+  ['the name and label of an add-on', a.patched(object, OF_AN_ADD_ON), DENIED],
+  ["a tenant's account named addon-manager", by('system:serviceaccount:system:addon-manager', object), DENIED],
+];
+
+const ofNginx = (key, value) => a.ingress(annotated({ [`nginx.ingress.kubernetes.io/${key}`]: value }));
+const withPath = (path) => a.ingress({ spec: { rules: [{ http: { paths: [{ path }] } }] } });
+const withVariable = (name, value) => a.podWith({ env: [{ name, value }] });
+const portForward = { subResource: 'portforward', object: { ...a.exec.object, kind: 'PodPortForwardOptions' } };
 
 const BY_BUILT_IN_ROLE = [
   ...['edit', 'admin', 'system:aggregate-to-edit'].map((name) => [`the role ${name}`, a.boundEverywhere(name), DENIED]),
@@ -58,6 +89,8 @@ const BY_AGGREGATION = [
   ['a changed aggregation', a.update(a.aggregating({ mine: 'true' }), a.aggregating(BOOTSTRAPPED)), DENIED],
 ];
 const ofRights = (rule) => [
+  ...asAnAddOn(a.clusterRole(rule)),
+  ['a wildcard in its own API group', a.clusterRole(a.rule('external.metrics.k8s.io', '*', '*')), ADMITTED],
   ...BY_BUILT_IN_ROLE,
   ...BY_AGGREGATION,
   ...['edit', 'admin'].map((name) => [
@@ -108,12 +141,14 @@ const HARMS = {
     ['the garbage collector', byController('generic-garbage-collector', { oldObject: a.definition() }), DENIED],
   ],
   'protect-pods-from-exec': [
+    ['a forwarded port', portForward, '`kubectl port-forward`', vault],
     ['attach', { subResource: 'attach', object: { ...a.exec.object, kind: 'PodAttachOptions' } }, DENIED, vault],
     ['a debug container', a.debugging({}, vault), DENIED, vault],
     ['an update that drops the label', a.update(vault, labelled({ exec: null })), 'can remove its label', vault],
     ['a copy', a.pod({ metadata: { name: 'copy' } }), '`kubectl debug --copy-to`', vault],
   ],
   'pod-exec': [
+    ['a forwarded port', portForward, '`kubectl port-forward`'],
     ['attach', { subResource: 'attach', object: { ...a.exec.object, kind: 'PodAttachOptions' } }, DENIED],
     ['a debug container', a.debugging({}), DENIED],
     ['a copy', a.podWith({ command: ['env'] }), '`kubectl debug --copy-to`'],
@@ -132,10 +167,30 @@ const HARMS = {
     ],
   ],
   'default-service-account': [
+    [
+      'a Pod that turns the token off',
+      a.pod({ spec: { serviceAccountName: null, automountServiceAccountToken: false } }),
+      ADMITTED,
+    ],
+    [
+      'a projected token',
+      a.pod({
+        spec: {
+          serviceAccountName: null,
+          volumes: [{ name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }],
+        },
+      }),
+      DENIED,
+    ],
     ['an unnamed account', a.pod({ spec: { serviceAccountName: null, automountServiceAccountToken: null } }), DENIED],
   ],
 
   'anonymous-access': [
+    [
+      'an account without a namespace',
+      a.roleBinding({ subjects: [{ kind: 'ServiceAccount', name: 'web' }] }),
+      ADMITTED,
+    ],
     [
       'a further subject',
       a.update(a.roleBinding(), { subjects: [{ kind: 'User', name: 'system:anonymous' }] }),
@@ -148,6 +203,7 @@ const HARMS = {
     ],
   ],
   'cluster-admins': [
+    ...SUPERVISORS.map((user) => [`a HelmChart, by ${user}`, by(user, a.boundEverywhere('cluster-admin')), DENIED]),
     ...BY_BUILT_IN_ROLE,
     ...BY_AGGREGATION,
     ['a RoleBinding', a.roleBinding({ roleRef: { kind: 'ClusterRole', name: 'cluster-admin' } }), DENIED],
@@ -157,10 +213,12 @@ const HARMS = {
   'rbac-escalation': ofRights(a.rule('', 'serviceaccounts', 'impersonate')),
   'rbac-pod-creation': ofRights(a.rule('batch', 'cronjobs', 'patch')),
   'rbac-cluster-control': [
+    ['the kubelet by any API group', a.clusterRole(a.rule('*', 'nodes/proxy', 'get')), DENIED],
     ...ofRights(a.rule('', 'nodes/proxy', 'get')),
     ["the role for the kubelet's API", a.boundEverywhere('system:kubelet-api-admin'), DENIED],
   ],
   'rbac-wildcards': [
+    ...asAnAddOn(a.clusterRole(a.rule('*', '*/scale', 'get'))),
     ...BY_AGGREGATION,
     ['the role cluster-admin', a.boundEverywhere('cluster-admin'), '`cluster-admins` guards'],
   ],
@@ -175,6 +233,13 @@ const HARMS = {
   ],
   'service-types': [['an update', a.update(a.service(), { spec: { type: 'LoadBalancer' } }), DENIED]],
   'network-policies': [
+    [
+      'a policy of Cilium alone',
+      a.pod(),
+      DENIED,
+      { ...a.networkPolicy(), apiVersion: 'cilium.io/v2', kind: 'CiliumNetworkPolicy' },
+    ],
+    ['a policy without rules', a.pod(), ADMITTED, a.networkPolicy()],
     ['the parent', a.deployment(), WARNED],
     ['the deletion of the last one', { oldObject: a.networkPolicy() }, 'After the last NetworkPolicy is deleted'],
   ],
@@ -194,6 +259,7 @@ const HARMS = {
     ['a rule without a host', a.ingress({ spec: { rules: [{}] } }), 'A rule without a host passes'],
   ],
   'unique-ingress-hosts': [
+    ["cert-manager's solver beside its Ingress", a.ingress({ metadata: { name: 'solver' } }), ADMITTED, a.ingress()],
     ['an alias', a.ingress({ ...a.hosts('a.example.com'), ...ALIAS('shop.example.com') }), DENIED, a.ingress(inSite)],
     [
       'the alias of the other',
@@ -204,14 +270,47 @@ const HARMS = {
     ['a wildcard', a.ingress(a.hosts('*.example.com')), 'compared as strings', a.ingress(inSite)],
   ],
   'ingress-snippets': [
+    ...['auth-url', 'auth-method', 'auth-tls-match-cn', 'mirror-target', 'mirror-host', 'permanent-redirect'].map(
+      (key) => [`the value of ${key}`, ofNginx(key, 'a;return 200'), DENIED],
+    ),
+    ...['/a;b', '/a"b', '/a\nb', '/a{b{c}}', '/a\\'].map((text) => [
+      `the value ${JSON.stringify(text)}`,
+      ofNginx('rewrite-target', text),
+      DENIED,
+    ]),
+    ['a changed value', a.update(ofNginx('auth-url', 'a;'), ofNginx('auth-url', 'b;'), 'status'), DENIED],
+    ['a path', withPath('/a;b'), 'Paths are not checked'],
+    ['a ConfigMap of headers', ofNginx('auth-proxy-set-headers', 'headers'), 'does not see the ConfigMap'],
     ['the status', a.update(a.ingress(), annotated({ 'nginx.org/server-snippets': 'a' }), 'status'), DENIED],
   ],
   'ingress-tls': [
+    [
+      "a provider's annotation",
+      a.ingress({ ...annotated({ 'networking.gke.io/managed-certificates': 'web' }), spec: { tls: null } }),
+      DENIED,
+    ],
     ['an update that drops tls', a.update(a.ingress(), { spec: { tls: null } }), DENIED],
     ['no redirect', a.update(a.ingress(), annotated({ 'nginx.ingress.kubernetes.io/ssl-redirect': 'False' })), DENIED],
   ],
-  'gateway-tls': [['an update', a.update(a.gatewayWith({}), a.gatewayWith({ protocol: 'HTTP' })), DENIED]],
+  'gateway-tls': [
+    [
+      'HTTP for the challenges of all namespaces',
+      a.gatewayWith(
+        {},
+        {
+          listeners: ['HTTP', 'HTTPS'].map((protocol) => ({
+            name: protocol,
+            protocol,
+            allowedRoutes: { namespaces: { from: 'All' } },
+          })),
+        },
+      ),
+      DENIED,
+    ],
+    ['an update', a.update(a.gatewayWith({}), a.gatewayWith({ protocol: 'HTTP' })), DENIED],
+  ],
   'gateway-allowed-routes': [
+    ['all namespaces, for challenges', a.gatewayWith({ allowedRoutes: { namespaces: { from: 'All' } } }), DENIED],
     [
       'the label that all namespaces have',
       routesOf([{ key: 'kubernetes.io/metadata.name', operator: 'Exists' }]),
@@ -225,12 +324,17 @@ const HARMS = {
     ['a ListenerSet', a.gatewayWith({}, { allowedListeners: { namespaces: { from: 'All' } } }), DENIED],
   ],
   'unique-route-hosts': [
+    ['an empty list of hosts', a.route({ spec: { hostnames: [] } }), DENIED],
     ['an update that drops the hosts', a.update(a.route(), { spec: { hostnames: null } }), DENIED],
     ['another kind of route', a.route({ kind: 'GRPCRoute' }), DENIED, a.route(inSite)],
     ['an Ingress', a.ingress(), 'against other Ingresses only', a.route(inSite)],
   ],
 
-  'privileged-containers': PRIVILEGED,
+  'privileged-containers': [
+    ...PRIVILEGED,
+    ['a host process of Windows', a.podWith({ securityContext: { windowsOptions: { hostProcess: true } } }), DENIED],
+  ],
+  'default-namespace': [['a Pod without a namespace', a.pod({ metadata: { namespace: null } }), DENIED]],
   'pod-security-baseline': PRIVILEGED,
   'pod-security-restricted': inEachContainer({ securityContext: { capabilities: null } }),
   'read-only-root': inEachContainer({ securityContext: { readOnlyRootFilesystem: null } }),
@@ -250,7 +354,39 @@ const HARMS = {
       DENIED,
     ],
   ],
-  'plain-text-secrets': inEachContainer({ env: [{ name: 'DB_PASSWORD', value: 'a' }] }),
+  'plain-text-secrets': [
+    ...inEachContainer({ env: [{ name: 'DB_PASSWORD', value: 'a' }] }),
+    ['a reference to a vault', withVariable('DB_PASSWORD', 'vault:secret/data/db#password'), 'references to a vault'],
+    ['only the prefix of a vault', withVariable('DB_PASSWORD', 'vault:a'), DENIED],
+    [
+      'a password beside a reference',
+      a.podWith({
+        env: [
+          { name: 'A_TOKEN', value: 'op://a/b/c' },
+          { name: 'B_TOKEN', value: 'a' },
+        ],
+      }),
+      DENIED,
+    ],
+    ['a password in a URL', withVariable('DATABASE_URL', 'postgres://web:a@db'), 'inside `DATABASE_URL`'],
+    ['another variable', withVariable('DB_PASSWORD', '$(OTHER)'), ADMITTED],
+    ['a file', withVariable('DB_PASSWORD_FILE', '/run/secrets/db'), ADMITTED],
+    ['a variable without a value', withVariable('DB_PASSWORD', null), ADMITTED],
+    ['a whole Secret', a.podWith({ envFrom: [{ secretRef: { name: 'db' } }] }), ADMITTED],
+  ],
+  'resource-limits': [
+    ['a debug container, which can have no resources', a.debugging({ resources: null }), ADMITTED],
+    [
+      'the subresource resize',
+      a.update(
+        a.pod(),
+        { spec: { containers: a.containersWith({ resources: { requests: { cpu: '99' } } }) } },
+        'resize',
+      ),
+      DENIED,
+    ],
+  ],
+  'topology-spread': [['a single replica', a.deployment({ spec: { replicas: 1 } }), ADMITTED]],
   'secrets-in-env': inEachContainer({ envFrom: [{ secretRef: { name: 'db' } }] }),
   'image-registries': withImage('elsewhere.example.org/shell:1'),
   'image-digests': withImage('registry.example.com/shell:1'),
@@ -282,6 +418,7 @@ const HARMS = {
     ['an autoscaler', byController('horizontal-pod-autoscaler', a.scaling(2, 1)), 'may scale to any number'],
   ],
   probes: [
+    ['a workload without ports', templateWith({ ports: null, readinessProbe: null }), ADMITTED],
     [
       'an update that drops the probe',
       a.update(a.deployment(), {
@@ -328,9 +465,15 @@ const HARMS = {
     ['an expansion', a.update(a.claim(), { spec: { resources: { requests: { storage: '10Ti' } } } }), DENIED],
   ],
   'bare-pods': [
+    ['a made-up owner', a.pod(), 'made-up `ownerReferences`'],
     ['an update that drops the owner', a.update(a.pod(), { metadata: { ownerReferences: null } }), 'becomes bare'],
   ],
   'job-hygiene': [
+    [
+      "Flux's label",
+      a.job({ ...labelled({ 'kustomize.toolkit.fluxcd.io/name': 'a' }), spec: { ttlSecondsAfterFinished: null } }),
+      DENIED,
+    ],
     ['an update that drops the field', a.update(a.cronJob(), { spec: { concurrencyPolicy: null } }), DENIED],
     ['a run by hand', a.job(), '`kubectl create job --from`'],
   ],
@@ -344,7 +487,10 @@ describe.for(Object.entries(HARMS))('%s', ([name, ways]) => {
 
     if (typeof expected === 'string')
       expect([decisions, readmeOf(name)]).toEqual([[], expect.stringContaining(expected)]);
-    else expect(new Set(decisions.map(({ action }) => action))).toEqual(new Set([expected.action]));
+    else
+      expect(new Set(decisions.map(({ action }) => action))).toEqual(
+        new Set(expected === ADMITTED ? [] : [expected.action]),
+      );
   });
 });
 

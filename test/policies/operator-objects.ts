@@ -20,6 +20,8 @@ const ownedBy = (apiVersion, kind) => ({
   ownerReferences: [{ apiVersion, kind, name: 'owner', uid: 'u1', controller: true }],
 });
 
+const named = (name) => ({ labels: { 'app.kubernetes.io/name': name } });
+
 const maker = (apiVersion, kind) => (name, metadata, spec) => ({
   apiVersion,
   kind,
@@ -30,6 +32,12 @@ const pod = maker('v1', 'Pod');
 const service = (name, metadata, type) => maker('v1', 'Service')(name, metadata, { type, ports: [{ port: 8089 }] });
 const budget = (name, minAvailable, matchLabels) =>
   maker('policy/v1', 'PodDisruptionBudget')(name, {}, { minAvailable, selector: { matchLabels } });
+const cephBudget = (name, maxUnavailable) =>
+  maker('policy/v1', 'PodDisruptionBudget')(
+    name,
+    { namespace: 'rook-ceph' },
+    { maxUnavailable, selector: { matchLabels: { app: 'osd' } } },
+  );
 const workload = (kind, name, metadata, spec) => {
   const labels = { app: name };
   return maker('apps/v1', kind)(name, metadata, {
@@ -154,6 +162,59 @@ export const OPERATORS = {
         { serviceAccountName: 'queue-server', containers: [hardened('rabbitmq', SERVING)] },
       ),
     ],
+  },
+  Rook: {
+    account: 'rook-ceph:rook-ceph-system',
+    // At the start of a drain, the budget that blocks one host stands beside the general one. The workload is a stand-in.
+    objects: [
+      cephBudget('rook-ceph-osd', 1),
+      cephBudget('rook-ceph-osd-host-b', 0),
+      workload(
+        'StatefulSet',
+        'osd',
+        { ...named('osd'), namespace: 'rook-ceph' },
+        { serviceAccountName: 'osd', containers: [hardened('osd')] },
+      ),
+    ],
+  },
+  ECK: {
+    account: 'elastic-system:elastic-operator',
+    objects: [
+      budget('search-es-default', 1, { app: 'search' }),
+      workload('StatefulSet', 'search', named('search'), {
+        serviceAccountName: 'search',
+        containers: [hardened('elasticsearch', SERVING)],
+      }),
+    ],
+  },
+  Istio: {
+    account: 'flux-system:helm-controller',
+    objects: [
+      workload(
+        'Deployment',
+        'istio-ingress',
+        { ...named('istio-ingress'), namespace: 'istio-ingress' },
+        {
+          serviceAccountName: 'istio-ingress',
+          containers: [hardened('istio-proxy', { image: 'auto', ports: SERVING.ports })],
+        },
+      ),
+    ],
+  },
+  Rancher: {
+    account: 'cattle-system:rancher',
+    objects: [
+      {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { name: 'rancher-token', namespace: 'cattle-system' },
+        type: 'kubernetes.io/service-account-token',
+      },
+    ],
+  },
+  Patroni: {
+    account: 'shop:postgres-pod',
+    objects: [{ apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'db-config', namespace: 'shop' } }],
   },
   'local-path-provisioner': {
     account: 'local-path-storage:local-path-provisioner-service-account',

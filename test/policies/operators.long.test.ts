@@ -7,6 +7,7 @@ import { viewOf } from '#engine/policy';
 import { readTexts } from '#sender/read-texts.ts';
 import { compile } from '../support/fixtures/manifests.ts';
 import { shippedDenying } from '../support/fixtures/workloads.ts';
+import { boundEverywhere } from './compliant-objects.ts';
 import { OPERATORS } from './operator-objects.ts';
 
 /** These deny each Pod until the user has named registries or keys, pinned images or written a NetworkPolicy. */
@@ -45,15 +46,38 @@ it.each([
   ['local-path-provisioner', 'pod-security-baseline'],
   ['local-path-provisioner', 'pod-security-restricted'],
   ['Actions Runner Controller', 'secrets-in-env'],
+  ['Rook', 'disruption-budgets'],
+  ['Rook', 'drainable-budgets'],
+  ['Patroni', 'deprecated-apis'],
+  ['ECK', 'drainable-budgets'],
+  ['Rancher', 'long-lived-tokens'],
 ])('the ready exception for %s in %s admits that operator, and no other user', async (name, policy) => {
   const { objects, account } = OPERATORS[name];
   expect(await denyingPolicies(withReady, objects, account)).not.toContain(policy);
   expect(await denyingPolicies(withReady, objects, 'shop:other')).toContain(policy);
 });
 
+it("the ready exceptions admit Istio's gateway", async () => {
+  const { objects, account } = OPERATORS.Istio;
+  expect(await denyingPolicies(compiled, objects, account)).toEqual(['probes', 'replicas', 'latest-tag']);
+  // No injector runs here, so the simulated Pod still has the placeholder.
+  expect(await denyingPolicies(withReady, objects, account)).toEqual(['latest-tag']);
+});
+
 it("the ready exceptions for Zalando's operator leave only what its settings fix", async () => {
   const { objects, account } = OPERATORS.Zalando;
   expect(await denyingPolicies(withReady, objects, account)).toEqual(['probes', 'required-labels']);
+});
+
+it.each([
+  ['system:addon-manager', []],
+  ['eks:addon-manager', []],
+  ['system:serviceaccount:shop:addon-manager', ['anonymous-access', 'cluster-admins']],
+])('with the ready exceptions, the binding of an add-on by %s is denied by %j', async (user, expected) => {
+  const object = boundEverywhere('cluster-admin', { subjects: [{ kind: 'Group', name: 'system:authenticated' }] });
+  const { findings } = await judgeFor({ compiled: withReady, objects: [object], user }, () => {})({ object });
+
+  expect(findings.filter(({ action }) => action === 'Deny').map(({ policy }) => policy)).toEqual(expected);
 });
 
 it('annotations whose key alone is tested stay out of the inventory', async () => {

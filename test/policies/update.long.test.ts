@@ -137,12 +137,7 @@ it('each policy whose rules have changed since 0.6.0 says how, unless only a mes
     );
   const isSilent = (name) => changesOf(name).length === changesOf(name, '0.6.0').length;
 
-  expect(NAMES.filter(hasChanged).filter(isSilent)).toEqual([
-    'external-ips',
-    'plain-text-secrets',
-    'pod-exec',
-    'privileged-containers',
-  ]);
+  expect(NAMES.filter(hasChanged).filter(isSilent)).toEqual(['external-ips', 'pod-exec', 'privileged-containers']);
 });
 
 it('params, deleted files and line ends stay', async () => {

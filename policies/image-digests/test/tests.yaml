@@ -103,3 +103,19 @@ tests:
       containers: [{name: app, image: "app@sha512:abc"}]
       volumes: [{name: tools, image: {reference: tools}}]
   expect: {violations: ['/^volume tools: /']}
+
+- name: a template with Istio's placeholder
+  object:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: gateway}
+    spec:
+      selector: {matchLabels: {app: gateway}}
+      template:
+        metadata: {labels: {app: gateway}}
+        spec: &placeholder {containers: [{name: istio-proxy, image: auto}]}
+  expect: {allowed: true, violations: []}
+
+- name: a Pod in which nothing has replaced the placeholder
+  object: {apiVersion: v1, kind: Pod, metadata: {name: gateway}, spec: *placeholder}
+  expect: {violations: [auto]}

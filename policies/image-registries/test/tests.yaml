@@ -133,3 +133,19 @@ tests:
       - {name: c2, image: "example.com/a"}
       - {name: c3, image: "nginx:1"}
   expect: {violations: ['/^container c0: [^;]*; container c1: [^;]*$/']}
+
+- name: a template with Istio's placeholder
+  object:
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: gateway}
+    spec:
+      selector: {matchLabels: {app: gateway}}
+      template:
+        metadata: {labels: {app: gateway}}
+        spec: &placeholder {containers: [{name: istio-proxy, image: auto}]}
+  expect: {allowed: true, violations: []}
+
+- name: a Pod in which nothing has replaced the placeholder
+  object: {apiVersion: v1, kind: Pod, metadata: {name: gateway}, spec: *placeholder}
+  expect: {violations: [auto]}

@@ -46,3 +46,27 @@ tests:
     spec:
       rules: [{host: example.org}]
   expect: {violations: ['nginx.org/server-snippets']}
+
+- name: code in the value of another annotation
+  object: &injection
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, annotations: {nginx.ingress.kubernetes.io/auth-url: "https://login.example.com/;\nreturn 200"}}
+  expect: {violations: ["the annotation nginx.ingress.kubernetes.io/auth-url can write code into nginx"]}
+
+- name: such a value that was there before
+  oldObject: *injection
+  object: *injection
+  expect: {allowed: true, violations: []}
+
+- name: lists and variables
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata:
+      name: web
+      annotations:
+        nginx.ingress.kubernetes.io/whitelist-source-range: "10.0.0.0/8,\n192.168.0.0/16\n"
+        nginx.ingress.kubernetes.io/auth-signin: "https://${host}/start?rd=${escaped_request_uri}"
+        example.com/note: "one; two"
+  expect: {allowed: true, violations: []}

@@ -118,3 +118,40 @@ tests:
       containers:
       - {name: app, image: "app:1", env: [{name: PUBLIC_KEY, value: a}, {name: DB_PASS, value: $ecret}]}
   expect: {violations: ['env DB_PASS is']}
+
+- name: references to a vault
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      containers:
+      - name: app
+        image: app:1
+        env:
+        - {name: A_PASSWORD, value: "vault:secret/data/db#password"}
+        - {name: B_PASSWORD, value: ">>bao:database/creds/db#password"}
+        - {name: C_PASSWORD, value: "vault:v1:bWFkZS11cA=="}
+        - {name: VAULT_TOKEN, value: "vault:login"}
+        - {name: D_PASSWORD, value: "op://shop/db/password"}
+        - {name: E_PASSWORD, value: "db@azurekeyvault?password"}
+        - {name: F_PASSWORD, value: "ref+vault://secret/db#/password"}
+        - {name: G_PASSWORD, value: "arn:aws:secretsmanager:eu-west-1:111122223333:secret:db"}
+        - {name: H_PASSWORD, value: "gcp:secretmanager:projects/shop/secrets/db"}
+        - {name: I_PASSWORD, value: "sm://shop/db"}
+  expect: {allowed: true, violations: []}
+
+- name: passwords that only resemble a reference
+  object:
+    apiVersion: v1
+    kind: Pod
+    metadata: {name: web}
+    spec:
+      containers:
+      - name: app
+        image: app:1
+        env:
+        - {name: A_PASSWORD, value: "vault:hunter2"}
+        - {name: B_PASSWORD, value: "shop://hunter2"}
+        - {name: C_PASSWORD, value: "me@azurekeyvault2"}
+  expect: {violations: ['env A_PASSWORD, B_PASSWORD, C_PASSWORD is']}

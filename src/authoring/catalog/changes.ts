@@ -23,6 +23,9 @@ const SPARES_SIDECARS: Change = {
   changed: `${SPARES_PLACEHOLDER}, and an annotation marks the default \`runAsNonRoot\`, so that an injected root container can start`,
 };
 const FORBIDS: Change = { changed: 'it denies with 403, because `kubectl apply --force` deletes an object after 422' };
+const ADD_ONS: Change = { looser: 'what the add-on managers of GKE, EKS, k3s and RKE2 write' };
+const PLACEHOLDER_IN_TEMPLATE = "Istio's `image: auto` in a workload, though not in a Pod";
+const SAFER_ADVICE: Change = { changed: 'its message says when the advice does harm under a deploy tool' };
 
 /**
  * By the release after which the change came, the oldest first. A copy records how many changes of its policy it has. So
@@ -102,10 +105,29 @@ const CHANGES: Readonly<Record<string, Readonly<Record<string, Change>>>> = {
     'pod-security-restricted': { stricter: '`hostCgroupNamespace` and writable cgroups of Kubernetes 1.38' },
   },
   '0.8.0': {
-    'latest-tag': FORBIDS,
+    'default-namespace': SAFER_ADVICE,
+    'deprecated-apis': SAFER_ADVICE,
+    'image-digests': { looser: PLACEHOLDER_IN_TEMPLATE },
+    'image-registries': { looser: PLACEHOLDER_IN_TEMPLATE },
+    'ingress-snippets': {
+      stricter: 'an annotation of ingress-nginx with characters that can end a directive, such as `;`',
+    },
+    'job-hygiene': SAFER_ADVICE,
+    'latest-tag': { ...FORBIDS, looser: PLACEHOLDER_IN_TEMPLATE },
+    'plain-text-secrets': { ...SAFER_ADVICE, looser: 'references to a vault, such as `vault:…#…` and `op://…`' },
     'pod-security-baseline': FORBIDS,
     'pod-security-restricted': FORBIDS,
+    'protect-crds': SAFER_ADVICE,
+    'protect-namespaces': SAFER_ADVICE,
+    'protect-volumes': SAFER_ADVICE,
+    'rbac-cluster-control': ADD_ONS,
+    'rbac-escalation': ADD_ONS,
+    'rbac-pod-creation': ADD_ONS,
+    'rbac-secrets': ADD_ONS,
+    'rbac-wildcards': ADD_ONS,
+    replicas: SAFER_ADVICE,
     'required-labels': FORBIDS,
+    'storage-sizes': SAFER_ADVICE,
   },
 };
 

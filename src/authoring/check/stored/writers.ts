@@ -38,13 +38,15 @@ const READS_OBJECTS = /\b(?:object|oldObject|namespaceObject)\b/;
 const COMMENT_OR_STRING = /\/\/.*|'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"/g;
 /** The users and groups of Kubernetes' own components. What they write is known by `knownWriter`. */
 const COMPONENT = /^system:(?:apiserver$|kube-|nodes$|node:|serviceaccounts?:kube-system(?::|$))/;
+/** The users with which providers write their add-ons. No team can be one of them, so exempting them excuses no team's object. */
+const PROVIDER = /^(?:(?:system|eks):addon-manager|system:(?:k3s|rke2)-supervisor)$/;
 
 /**
  * Whether a failed check could pass for the same object if somebody else wrote it. It reads only the policy's text, and in doubt it says yes.
  *
  * - `request.userInfo.username == 'operator'` as the validation: yes.
  * - A match condition that exempts the operator, by a literal or by a param: yes.
- * - A match condition that exempts only Kubernetes itself, or a param's empty list of users: no, if the validation is about the object.
+ * - A match condition that exempts only Kubernetes itself, a provider, or a param's empty list of users: no, if the validation is about the object.
  */
 export function dependsOnWriter(
   { validating, params }: CompiledPolicies,
@@ -89,7 +91,7 @@ export function isExceptedForSomebody(
 function namesSomebody(source: string): boolean {
   return [...source.matchAll(COMMENT_OR_STRING)]
     .map(([, single, double]) => (single ?? double ?? '').replace(/\\./g, ''))
-    .some((literal) => /[\p{L}\d]/u.test(literal) && !COMPONENT.test(literal));
+    .some((literal) => /[\p{L}\d]/u.test(literal) && !COMPONENT.test(literal) && !PROVIDER.test(literal));
 }
 
 /** Whether a param has a string that is not blank in a field with one of these names. `field` is the one that holds `value`. */
