@@ -209,5 +209,5 @@ const UNFILTERED_EFFECT = 'compliant requests can call the function too, and `fa
 function selectorLimitText(entries: readonly RoutingEntry[]): string {
   const unshared = entries.filter(({ share }) => !share);
   const selectors = new Set(unshared.flatMap(({ checks }) => digestOf(checks) || []));
-  return `The number of selectors with a webhook of their own is limited, here to ${selectors.size}, and \`Deny\` bindings come first: let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
+  return `The limit is up to 64 selectors for \`Deny\` bindings, and others count only while there are fewer than 8; these webhooks have ${selectors.size}. Let bindings share selectors (docs/reference/limits.md#the-prefilter)`;
 }

@@ -3,6 +3,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
 import { isForApiServer } from './parts.ts';
 import { type RoutingEntry, rulesOf, webhooksOf } from './routing-entry.ts';
+import { mayMatchNamespaces } from './scopes.ts';
 
 /** k8s: the API server ends a write after this time (apiserver: endpoints/handlers, `requestTimeoutUpperBound`). */
 export const REQUEST_SECONDS = 34;
@@ -67,11 +68,23 @@ function slowText({ request, weight }: CallChain<Wait>, timeout: number): string
   return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
 }
 
-function warning(message: string, { weight }: CallChain<Wait>, { mutateFirst }: Routing): Diagnostic {
+function fewerCallsText({ mutateFirst, entries }: Routing): string {
+  if (!mutateFirst) return 'let `mutateFirst: true` join the mutating calls';
+
+  const selectsNamespaceObjects = entries.some(
+    ({ phase, checks, terms }) =>
+      phase === 'mutate' && checks.namespace.length > 0 && terms.some(({ rule }) => mayMatchNamespaces(rule)),
+  );
+  return selectsNamespaceObjects
+    ? 'give Namespaces a mutation of their own with an `objectSelector`: a `namespaceSelector` on a mutation that matches them keeps all mutations with that selector from sharing a call'
+    : 'give the mutations fewer different selectors';
+}
+
+function warning(message: string, { weight }: CallChain<Wait>, routing: Routing): Diagnostic {
   const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
   const remedies = [
     ...(fitting >= 1 ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),
-    mutateFirst ? 'give the mutations fewer different selectors' : 'let `mutateFirst: true` join the mutating calls',
+    fewerCallsText(routing),
   ];
   const help = `${remedies.join(', or ')} (docs/guides/fail-modes.md#a-function-that-hangs)`;
   return { severity: 'warning', code: 'timeouts-add-up', message, help };

@@ -31,7 +31,7 @@ test('a denial reads as in kubectl, with the warnings before it', async () => {
   expect(client.map(({ text }) => text)).toEqual([
     'kubectl create -f object.yaml',
     "Warning: Validation failed for ValidatingAdmissionPolicy 'production-replicas' with binding 'production-replicas': run at least two replicas in production",
-    "Error from server (Forbidden): error when creating \"object.yaml\": deployments.apps \"web\" is forbidden: ValidatingAdmissionPolicy 'image-versions' with binding 'image-versions' denied request: choose a version for the image of nginx",
+    'Error from server (Forbidden): error when creating "object.yaml": deployments.apps "web" is forbidden: ValidatingAdmissionPolicy \'image-versions\' with binding \'image-versions\' denied request: choose a version for the image of nginx',
   ]);
 });
 

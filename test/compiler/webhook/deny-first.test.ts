@@ -63,7 +63,9 @@ it('beyond the limit, the plan names it as the cause', () => {
   const { holding, diagnostics } = plan([policy('all'), ...forTeams(70, 'deny', 'Deny', 'team')]);
 
   expect(holding).toBe(65);
-  expect(diagnostics).toMatchObject([{ code: 'not-filtered', help: expect.stringContaining('limited, here to 64') }]);
+  expect(diagnostics).toMatchObject([
+    { code: 'not-filtered', help: expect.stringContaining('these webhooks have 64') },
+  ]);
 });
 
 it('a long chain of certificates leaves room for fewer', () => {

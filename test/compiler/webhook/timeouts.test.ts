@@ -61,6 +61,21 @@ it('the remedy that it names ends it', () => {
   expect([timeoutSeconds, warningOf(generate(INDEPENDENT, { timeoutSeconds }))]).toEqual([4, undefined]);
 });
 
+it('so does that for a selector of a mutation of Namespaces', () => {
+  const alternating = row(...Array.from({ length: 8 }, (_, index) => (index % 2 ? inEnv('prod') : {})));
+  const warningWith = (matchResources) => {
+    const ofNamespaces = patching('n', add('/metadata/labels/a', "'x'"), {
+      resources: ['namespaces'],
+      binding: { matchResources },
+    });
+    return warningOf(generate([...alternating, ofNamespaces], { mutateFirst: true }));
+  };
+  const { namespaceSelector } = inEnv('prod').binding.matchResources;
+
+  expect(warningWith({ namespaceSelector }).help).toContain('with an `objectSelector`');
+  expect(warningWith({ objectSelector: namespaceSelector })).toBeUndefined();
+});
+
 it('`lint` finds nothing in seeded webhooks that the plan does not say', () => {
   const { chance, int, pick } = random(Number(process.env['POSTERN_TEST_SEED'] ?? 1));
   const selectors = [{}, {}, inEnv('prod'), inEnv('dev'), ...[...'xyz'].map(withLabel)];
