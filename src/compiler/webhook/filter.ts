@@ -1,77 +1,103 @@
 /**
- * The fields of a webhook entry that decide which requests it gets, for a list of terms: a request passes if it meets one of
- * them. What all terms have in common becomes a selector or a condition of its own; the rest is one condition.
+ * Builds the fields of a webhook that decide which requests it gets. A request must pass if it meets at least one of
+ * the terms. What all terms have in common becomes a selector, and the rest becomes match conditions.
  */
 import type { LabelSelectorRequirement, MatchCondition } from '#engine/kubernetes';
-import { memo } from '#engine/values';
+import { groupsOf, memo } from '#engine/values';
 import { coversRule, mergeRules, type Rule, restOfRule } from '#engine/webhook';
 import { allOf, anyOf, condition, namespaceText, objectText, ruleText } from './condition-text.ts';
 import { sendingNulls } from './null-metadata.ts';
 import type { Term } from './terms.ts';
 
-export interface Filter {
-  readonly rules: readonly Rule[];
+interface Selectors {
+  /** The requirements of the `namespaceSelector`. */
   readonly namespaces: readonly LabelSelectorRequirement[];
+  /** Those of the `objectSelector`. */
   readonly object: readonly LabelSelectorRequirement[];
+}
+
+export interface Filter extends Selectors {
+  readonly rules: readonly Rule[];
+  readonly conditions: readonly MatchCondition[];
+}
+
+/** The requests of a rule for which all conditions hold. */
+interface ConditionalRule {
+  readonly rule: Rule;
   readonly conditions: readonly MatchCondition[];
 }
 
 /** Clusters that differ in their params or exceptions have the same terms. */
 const filters = memo<Filter>(64);
 
+/** The rules, selectors and match conditions of a webhook that gets the requests of these terms. */
 export function filterOf(terms: readonly Term[]): Filter {
-  return filters(JSON.stringify(terms), () => newFilter(terms));
-}
-
-function newFilter(terms: readonly Term[]): Filter {
-  const [first] = terms;
-  const namespaces = (first?.namespaces ?? []).filter((one) => terms.every((term) => includes(term.namespaces, one)));
-  const object = first?.objects.find((selector) => terms.every(({ objects }) => includes(objects, selector))) ?? [];
-  const rest = terms.map((term): Rest => {
-    const names = term.namespaces.filter((one) => !includes(namespaces, one));
-    const objects = term.objects.filter((selector) => !includes([object], selector));
-    return {
-      rule: term.rule,
-      conditions: [
-        ...term.conditions,
-        ...condition('namespace-name', [namespaceText(names)]),
-        ...condition('object-labels', objects.map(objectText)),
-      ].map(sendingNulls),
-    };
+  return filters(JSON.stringify(terms), () => {
+    const selectors = sharedSelectors(terms);
+    const rules = mergeRules(terms.map(({ rule }) => rule));
+    const conditions = conditionsForAny(terms.map((term) => conditionalRuleOf(term, selectors)));
+    return { rules, ...selectors, conditions };
   });
-  return { rules: mergeRules(terms.map(({ rule }) => rule)), namespaces, object, conditions: conditionsFor(rest) };
 }
 
-interface Rest {
-  readonly rule: Rule;
-  readonly conditions: readonly MatchCondition[];
+/** The requirements on namespaces that all terms have, and one object selector that all of them have. */
+function sharedSelectors(terms: readonly Term[]): Selectors {
+  const { namespaces = [], objects = [] } = terms[0] ?? {};
+  return {
+    namespaces: namespaces.filter((requirement) => terms.every((term) => includesEqual(term.namespaces, requirement))),
+    object: objects.find((selector) => terms.every((term) => includesEqual(term.objects, selector))) ?? [],
+  };
 }
 
-function conditionsFor(rest: readonly Rest[]): readonly MatchCondition[] {
-  const free = mergeRules(rest.filter(({ conditions }) => conditions.length === 0).map(({ rule }) => rule));
-  const others = rest.filter(({ rule }) => !free.some((one) => coversRule(one, rule)));
-  const groups = new Map<string, { readonly conditions: Rest['conditions']; readonly rules: Rule[] }>();
-  for (const { rule, conditions } of others) {
-    const key = JSON.stringify(conditions);
-    const group = groups.get(key) ?? { conditions, rules: [] };
-    group.rules.push(rule);
-    groups.set(key, group);
-  }
-  const [only, ...more] = groups.values();
-  if (!only) return [];
-  if (free.length === 0 && more.length === 0) return only.conditions;
-  const sent = union(rest.map(({ rule }) => rule));
-  const rulesText = (rules: readonly Rule[]): string =>
-    anyOf(rules.map((rule) => ruleText(restOfRule(rule, sent), false)));
-  const texts = [only, ...more].map(({ rules, conditions }) =>
-    allOf([rulesText(mergeRules(rules)), ...conditions.map(({ expression }) => expression)]),
+/** Turns what the webhook's selectors do not test for a term into match conditions. */
+function conditionalRuleOf(term: Term, shared: Selectors): ConditionalRule {
+  const namespaces = term.namespaces.filter((requirement) => !includesEqual(shared.namespaces, requirement));
+  const objects = term.objects.filter((selector) => !includesEqual([shared.object], selector));
+
+  const conditions = [
+    ...term.conditions,
+    ...condition('namespace-name', [namespaceText(namespaces)]),
+    ...condition('object-labels', objects.map(objectText)),
+  ];
+  return { rule: term.rule, conditions: conditions.map(sendingNulls) };
+}
+
+/**
+ * Builds the match conditions that let a request through if it meets at least one of the rules.
+ *
+ * The API server ANDs a webhook's conditions, so the alternatives must share one expression. For a policy on all
+ * Services and one on Pods with a label, that is `(<is a Service>) || (<is a Pod> && <has the label>)`.
+ */
+function conditionsForAny(all: readonly ConditionalRule[]): readonly MatchCondition[] {
+  const unconditionalRules = mergeRules(
+    all.filter(({ conditions }) => conditions.length === 0).map(({ rule }) => rule),
   );
-  const alternatives = free.length === 0 ? texts : [rulesText(free), ...texts];
+  const conditional = all.filter(({ rule }) => !unconditionalRules.some((wider) => coversRule(wider, rule)));
+  const byConditions = groupsOf(conditional, ({ conditions }) => JSON.stringify(conditions));
+
+  const [firstGroup] = byConditions;
+  if (!firstGroup) return [];
+
+  // With a single alternative, the webhook's rules already test the resource, and its conditions keep their names.
+  if (unconditionalRules.length === 0 && byConditions.length === 1) return firstGroup[0].conditions;
+
+  // An alternative need not test what holds for every request of the webhook, such as their common API group.
+  const everyRequest = enclosingRule(all.map(({ rule }) => rule));
+  const matchesAnyOf = (rules: readonly Rule[]): string =>
+    anyOf(rules.map((rule) => ruleText(restOfRule(rule, everyRequest), false)));
+
+  const alternatives = [
+    ...(unconditionalRules.length > 0 ? [matchesAnyOf(unconditionalRules)] : []),
+    ...byConditions.map((group) => {
+      const rules = mergeRules(group.map(({ rule }) => rule));
+      return allOf([matchesAnyOf(rules), ...group[0].conditions.map(({ expression }) => expression)]);
+    }),
+  ];
   return [{ name: 'some-policy-matches', expression: alternatives.map((text) => `(${text})`).join(' ||\n') }];
 }
 
-/** A rule that covers all others; it may cover more. */
-function union(rules: readonly Rule[]): Rule {
+/** A rule that covers all of these. It may cover more. */
+function enclosingRule(rules: readonly Rule[]): Rule {
   return {
     operations: rules.flatMap(({ operations }) => operations),
     apiGroups: rules.flatMap(({ apiGroups }) => apiGroups),
@@ -81,7 +107,8 @@ function union(rules: readonly Rule[]): Rule {
   };
 }
 
-function includes(list: readonly unknown[], item: unknown): boolean {
+/** Compares by JSON, so the fields of equal items must have the same order. `requirementsOf` gives them one. */
+function includesEqual(list: readonly unknown[], item: unknown): boolean {
   const text = JSON.stringify(item);
   return list.some((other) => JSON.stringify(other) === text);
 }
