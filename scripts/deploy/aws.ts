@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { InputError } from '#engine/diagnostics';
 import { type Json, objectAt, objectsAt, stringAt } from '#engine/values';
+import { findLogin } from './aws-identity.ts';
+import { checkConcurrency, lacksFunctionUrls } from './aws-limits.ts';
 import { type Cloud, type Missing, ofAnotherProject, trustsAny } from './cloud.ts';
 import { type Command, failureOf, type Shell } from './shell.ts';
 
@@ -15,29 +17,38 @@ const MOST_POLLS = 60;
 export function openAws(shell: Shell, knownStore = ''): Cloud | Missing {
   const { env } = shell;
   const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || shell.ask(['aws', 'configure', 'get', 'region']).out;
-  const identity = shell.ask(['aws', 'sts', 'get-caller-identity', '--query', 'Account', '--output', 'text']);
-
-  const missing: string[] = [];
-  if (!identity.isOk)
-    missing.push(
-      `the AWS CLI with a login: get it at https://aws.amazon.com/cli/, and run \`aws configure\` or \`aws sso login\` (${identity.errors})`,
-    );
-  if (region === '') missing.push('the region: export AWS_REGION as that of your clusters, such as eu-west-1');
-  if (missing.length > 0) return { missing };
-
-  // All accounts share the names of buckets.
-  const bucket =
-    env['POSTERN_BUCKET'] || /^s3:\/\/([^/]+)/.exec(knownStore)?.[1] || `postern-${identity.out}-${region}`;
-  // Version 1 of the CLI reads only the second variable.
-  shell.export({ AWS_REGION: region, AWS_DEFAULT_REGION: region, POSTERN_BUCKET: bucket });
-
   const { service, provider, functions } = parse(readFileSync('serverless.yml', 'utf8'));
   const stagedName = `${service}-${provider.stage ?? 'dev'}`;
   const functionStack: string = provider.stackName ?? stagedName;
   const functionName: string = functions.admission.name ?? `${stagedName}-admission`;
 
+  // Version 1 of the CLI reads only the second variable.
+  if (region !== '') shell.export({ AWS_REGION: region, AWS_DEFAULT_REGION: region });
+
+  // The store's own key can be for another S3 server, or in an existing project be allowed by a bucket policy.
+  const login = findLogin(shell, provider, knownStore === '' && !env['AWS_ENDPOINT_URL_S3']);
+
+  const missing = 'missing' in login ? [...login.missing] : [];
+  if (region === '') missing.push('the region: export AWS_REGION as that of your clusters, such as eu-west-1');
+  else if (missing.length === 0 && functions.admission.url && lacksFunctionUrls(shell, functionName))
+    missing.push(`a region with Lambda function URLs, which ${region} lacks: export a nearby one as AWS_REGION`);
+  if ('missing' in login || missing.length > 0) return { missing };
+
+  // All accounts share the names of buckets.
+  const { account } = login;
+  const bucket = env['POSTERN_BUCKET'] || /^s3:\/\/([^/]+)/.exec(knownStore)?.[1] || `postern-${account}-${region}`;
+  shell.export({ POSTERN_BUCKET: bucket });
+
+  const concurrency = checkConcurrency(shell);
   return {
     store: `s3://${bucket}`,
+    target: `the AWS account ${account}, in ${region}`,
+    warnings: [...login.warnings, ...concurrency.warnings],
+    unchecked: [
+      'your rights to create CloudFormation stacks, with buckets, an IAM role, a function and its alarms',
+      'that your organization allows a public function URL',
+      ...concurrency.unchecked,
+    ],
     requireOwnFunction(publicKeys) {
       const deployed = lookUp(
         shell,
@@ -54,7 +65,7 @@ export function openAws(shell: Shell, knownStore = ''): Cloud | Missing {
       // For a bucket of another account, the answer is 403, and the deployment stops.
       const found = lookUp(
         shell,
-        ['s3api', 'head-bucket', '--bucket', bucket, '--expected-bucket-owner', identity.out],
+        ['s3api', 'head-bucket', '--bucket', bucket, '--expected-bucket-owner', account],
         '(404)',
       );
       const bucketRegion = stringAt(found, 'BucketRegion') || region;

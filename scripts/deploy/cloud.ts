@@ -1,13 +1,28 @@
 /** What a deployment needs of Cloudflare or AWS. */
 import { InputError } from '#engine/diagnostics';
 
+/** `existing` is the bucket of a finished deployment, whose records the user may count on. */
+export type BucketAge = 'just-created' | 'first-deployment' | 'existing';
+
 export interface Cloud {
   /** The address of the bucket, as in postern.yaml. */
   readonly store: string;
+  /** The account, and the region if there is one, in words. */
+  readonly target: string;
+  /** What the checks have found, and does not stop the deployment. */
+  readonly warnings: readonly string[];
+  /** What the deployment needs, and could not ask for. */
+  readonly unchecked: readonly string[];
+  /** A warning that stands again after a successful deployment, because success does not disprove it. */
+  readonly lastWarning?: string | undefined;
   /** Throws `InputError` if a function with our name exists, and is not that of a project with these keys. */
   requireOwnFunction(publicKeys: readonly string[]): void;
   hasBucket(): boolean;
   createBucket(): Promise<void>;
+  /** Makes the bucket delete old records, where `createBucket` does not. */
+  expireRecords?(age: BucketAge): void;
+  /** Waits until the bucket can be called, where that takes time. Throws `NotReady`. */
+  awaitBucket?(): Promise<void>;
   /** Resolves to the function's URL, if the tool has named one. */
   deployFunction(publicKeys: readonly string[]): Promise<string | undefined>;
 }

@@ -1,31 +1,24 @@
 /** The two Workers of wrangler.toml and wrangler.store.toml, and their bucket, through wrangler. */
-import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { writeWhole } from '#authoring/files';
+import { dirname } from 'node:path';
+import type { Io } from '#authoring/output';
 import { type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type Cloud, type Missing, ofAnotherProject, trustsAny } from './cloud.ts';
-import { SECRETS_FOLDER } from './project.ts';
-import { type Command, failureOf, type Shell } from './shell.ts';
+import { checkR2Token, findAccount, findApiUrl, hasSubdomain, jsonIn } from './cloudflare-account.ts';
+import { expireRecords } from './r2-expiry.ts';
+import { type Command, failureOf, type Reply, type Shell } from './shell.ts';
+import { awaitR2Certificate } from './waiting.ts';
+import { deployWorker } from './worker-upload.ts';
 
 const FUNCTION_CONFIG = 'wrangler.toml';
 const STORE_CONFIG = 'wrangler.store.toml';
-const R2_VARIABLES = ['POSTERN_STORE_ACCESS_KEY_ID', 'POSTERN_STORE_SECRET_ACCESS_KEY'];
 
 /** The error codes of Cloudflare's API, as wrangler prints them. */
 const NO_SUCH_BUCKET = 'code: 10006';
 const NO_SUCH_WORKER = 'code: 10007';
+const R2_NOT_ENABLED = 'code: 10042';
 
-/** The last finished deployment of each configuration. wrangler itself would make a new version each time. */
-const RECORD_FILE = join(SECRETS_FOLDER, 'workers.json');
-
-interface Deployment {
-  readonly version: string;
-  /** Of the files and the command. */
-  readonly digest: string;
-  readonly url: string | undefined;
-}
+/** A login of wrangler may not read the plan. But Cloudflare refuses `limits.cpu_ms` on the free one, with code 100328. */
+const FREE_PLAN_WARNING = `postern needs the Workers Paid plan, and cannot see which plan you have. On the free plan, a probe can pass while later reviews exceed its 10 ms of CPU, and fail as in an outage. To let Cloudflare check the plan, add \`limits = {cpu_ms = 30000}\` at the top of ${FUNCTION_CONFIG}`;
 
 interface LiveWorker {
   readonly version: string;
@@ -33,7 +26,7 @@ interface LiveWorker {
 }
 
 /** `knownStore` is that of an earlier run. */
-export async function openCloudflare(shell: Shell, knownStore = ''): Promise<Cloud | Missing> {
+export async function openCloudflare(shell: Shell, io: Io, knownStore = ''): Promise<Cloud | Missing> {
   const { unstable_readConfig: readConfig } = await import('wrangler');
   const configOf = (config: string) => readConfig({ config });
   const { bucket_name: bucket = '', jurisdiction } = configOf(STORE_CONFIG).r2_buckets[0] ?? {};
@@ -41,13 +34,39 @@ export async function openCloudflare(shell: Shell, knownStore = ''): Promise<Clo
 
   const chosen =
     configOf(FUNCTION_CONFIG).account_id || shell.env['CLOUDFLARE_ACCOUNT_ID'] || /^r2:\/\/(\w+)/.exec(knownStore)?.[1];
-  const { account, missing } = findAccount(shell, chosen);
-  if (missing.length > 0) return { missing };
+  const apiUrl = findApiUrl(shell, configOf(FUNCTION_CONFIG).compliance_region);
+  const login = await findAccount(shell, apiUrl, chosen);
+  if ('missing' in login) return { missing: [...login.missing, ...(await checkR2Token(shell))] };
+
+  const { account } = login;
+  const store = `r2://${account}${jurisdiction ? `.${jurisdiction}` : ''}/${bucket}`;
   shell.export({ CLOUDFLARE_ACCOUNT_ID: account });
 
   const [storage, admission] = [liveWorker(shell, STORE_CONFIG), liveWorker(shell, FUNCTION_CONFIG)];
+  const bucketCommand: Command = ['wrangler', 'r2', 'bucket', 'info', ...bucketArguments, '--json'];
+  const bucketReply = shell.ask(bucketCommand);
+
+  // An account takes its first Worker only if it has a subdomain, even if the Worker does not use that.
+  const takesWorkers = Boolean(storage || admission) || (await hasSubdomain(shell, apiUrl, account));
+  const subdomain = `a subdomain of workers.dev: register one at https://dash.cloudflare.com/${account}/workers/onboarding`;
+
+  const missing: string[] = [];
+  if (takesWorkers === false) missing.push(subdomain);
+  if (hasError(bucketReply, R2_NOT_ENABLED)) missing.push('R2: enable it in the dashboard');
+  missing.push(...(await checkR2Token(shell, store)));
+  if (missing.length > 0) return { missing };
+
+  const checksPlan = configOf(FUNCTION_CONFIG).limits?.cpu_ms !== undefined;
   return {
-    store: `r2://${account}${jurisdiction ? `.${jurisdiction}` : ''}/${bucket}`,
+    store,
+    target: `the Cloudflare account ${account}`,
+    warnings: [],
+    unchecked: [
+      'the Workers Paid plan',
+      'that your login may create Workers and buckets, and that the R2 token may write',
+      ...(takesWorkers ? [] : [subdomain]),
+    ],
+    lastWarning: checksPlan ? undefined : FREE_PLAN_WARNING,
     requireOwnFunction(publicKeys) {
       if (admission && !trustsAny(bindingField(admission, 'POSTERN_PUBLIC_KEYS', 'text'), publicKeys))
         throw ofAnotherProject(`the Worker ${configOf(FUNCTION_CONFIG).name}`, `change \`name\` in ${FUNCTION_CONFIG}`);
@@ -57,58 +76,38 @@ export async function openCloudflare(shell: Shell, knownStore = ''): Promise<Clo
           `change \`name\` in ${STORE_CONFIG} and \`service\` in ${FUNCTION_CONFIG}`,
         );
     },
-    hasBucket: () =>
-      lookUp(shell, ['wrangler', 'r2', 'bucket', 'info', ...bucketArguments, '--json'], NO_SUCH_BUCKET) !== undefined,
+    hasBucket: () => readLookUp(bucketCommand, bucketReply, NO_SUCH_BUCKET) !== undefined,
     createBucket: async () =>
       shell.change(['wrangler', 'r2', 'bucket', 'create', ...bucketArguments, '--no-update-config']),
+    expireRecords: (age) => expireRecords(shell, io, bucketArguments, age),
+    awaitBucket: () => awaitR2Certificate(store, shell, io),
     async deployFunction(publicKeys) {
       const sourcesOf = (config: string): readonly string[] => {
         const { main = '', assets } = configOf(config);
         return [dirname(main), ...(assets?.directory ? [assets.directory] : [])];
       };
-      await deployWorker(shell, STORE_CONFIG, [], sourcesOf(STORE_CONFIG), storage);
+      await deployWorker(shell, io, STORE_CONFIG, [], sourcesOf(STORE_CONFIG), storage?.version);
 
       const keys = ['--var', `POSTERN_PUBLIC_KEYS:${publicKeys.join(',')}`];
-      return deployWorker(shell, FUNCTION_CONFIG, keys, sourcesOf(FUNCTION_CONFIG), admission);
+      return deployWorker(shell, io, FUNCTION_CONFIG, keys, sourcesOf(FUNCTION_CONFIG), admission?.version);
     },
   };
 }
 
-function findAccount(shell: Shell, chosen: string | undefined): Missing & { readonly account: string } {
-  const user = shell.ask(['wrangler', 'whoami', '--json']);
-  const accounts = user.isOk ? objectsAt(jsonIn(user.out), 'accounts') : [];
-  const account = chosen || (accounts.length === 1 ? stringAt(accounts[0], 'id') : '');
-
-  const missing: string[] = [];
-  if (!user.isOk) {
-    const cause = user.errors && ` (${user.errors})`;
-    missing.push(`a login to Cloudflare: run \`npx wrangler login\`, or export CLOUDFLARE_API_TOKEN${cause}`);
-  } else if (account === '') {
-    const choices = accounts.map(({ id, name }) => `${id} (${name})`).join(', ');
-    missing.push(`the account: export CLOUDFLARE_ACCOUNT_ID as one of ${choices}`);
-  }
-  if (R2_VARIABLES.some((name) => !shell.env[name]))
-    missing.push(
-      `an R2 token with "Object Read & Write": create it in the dashboard, under R2 > Manage API tokens, and export ${R2_VARIABLES.join(' and ')}`,
-    );
-  return { account, missing };
-}
-
-/** wrangler can print a notice before its JSON, such as that it uses a proxy. */
-function jsonIn(output: string): Json {
-  return JSON.parse(output.slice(output.search(/^\{/m)));
-}
-
 /** `undefined` only for the error `absence`. Any other failure must not pass for a free name. */
-function lookUp(shell: Shell, command: Command, absence: string): Json | undefined {
-  const reply = shell.ask(command);
+function readLookUp(command: Command, reply: Reply, absence: string): Json | undefined {
   if (reply.isOk) return jsonIn(reply.out);
-  if (`${reply.errors}${reply.out}`.includes(absence)) return undefined;
+  if (hasError(reply, absence)) return undefined;
   throw failureOf(command, reply);
 }
 
+function hasError({ errors, out }: Reply, code: string): boolean {
+  return `${errors}${out}`.includes(code);
+}
+
 function liveWorker(shell: Shell, config: string): LiveWorker | undefined {
-  const deployment = lookUp(shell, ['wrangler', 'deployments', 'status', '--config', config, '--json'], NO_SUCH_WORKER);
+  const command: Command = ['wrangler', 'deployments', 'status', '--config', config, '--json'];
+  const deployment = readLookUp(command, shell.ask(command), NO_SUCH_WORKER);
   if (deployment === undefined) return undefined;
 
   const version = stringAt(objectsAt(deployment, 'versions')[0], 'version_id');
@@ -121,55 +120,4 @@ function bindingField({ bindings }: LiveWorker, binding: string, field: string):
     bindings.find(({ name }) => name === binding),
     field,
   );
-}
-
-/** Resolves to the Worker's URL, if it has one. `folders` have the files that wrangler uploads. */
-async function deployWorker(
-  shell: Shell,
-  config: string,
-  flags: readonly string[],
-  folders: readonly string[],
-  live: LiveWorker | undefined,
-): Promise<string | undefined> {
-  const command: Command = ['wrangler', 'deploy', '--config', config, ...flags];
-  const digest = digestOf(`${command}${readFileSync(config)}`, folders);
-  const record: Record<string, Deployment> = existsSync(RECORD_FILE)
-    ? JSON.parse(readFileSync(RECORD_FILE, 'utf8'))
-    : {};
-  const last = record[config];
-  if (last?.digest === digest && last.version === live?.version) return last.url;
-
-  const scratch = mkdtempSync(join(tmpdir(), 'postern-deploy-'));
-  try {
-    const outputFile = join(scratch, 'output.jsonl');
-    shell.change(command, { WRANGLER_OUTPUT_FILE_PATH: outputFile });
-    if (shell.isDryRun) return undefined;
-
-    const deployment = { ...readOutput(readFileSync(outputFile, 'utf8')), digest };
-    await writeWhole(RECORD_FILE, JSON.stringify({ ...record, [config]: deployment }));
-    return deployment.url;
-  } finally {
-    rmSync(scratch, { recursive: true });
-  }
-}
-
-/** A target is like `https://postern.acme.workers.dev`, or `postern.example.com (custom domain)` (wrangler: `triggersDeploy`). */
-function readOutput(lines: string): Omit<Deployment, 'digest'> {
-  const entries: { type: string; version_id?: string; targets?: string[] }[] = lines
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line));
-  const { version_id: version = '', targets = [] } = entries.find(({ type }) => type === 'deploy') ?? {};
-
-  const [domain] = targets.flatMap((target) => /^(\S+) \(custom domain/.exec(target)?.[1] ?? []);
-  return { version, url: domain ? `https://${domain}` : targets.find((target) => target.startsWith('https://')) };
-}
-
-function digestOf(settings: string, folders: readonly string[]): string {
-  const entries = folders.flatMap((folder) => readdirSync(folder, { recursive: true, withFileTypes: true }));
-  const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
-
-  const hash = createHash('sha256').update(settings);
-  for (const file of files.sort()) hash.update(`\0${file}\0`).update(readFileSync(file));
-  return hash.digest('hex');
 }

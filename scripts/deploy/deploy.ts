@@ -8,6 +8,7 @@ import { InputError } from '#engine/diagnostics';
 import { PROJECT_FOLDER, readProject } from './project.ts';
 import { CommandFailed, openShell } from './shell.ts';
 import { deploy } from './steps.ts';
+import { NotReady } from './waiting.ts';
 
 const FLAGS = {
   lambda: { help: 'deploy to AWS Lambda by serverless.yml, in place of Cloudflare by wrangler.toml' },
@@ -41,6 +42,10 @@ async function main(io: Io): Promise<ExitCode> {
     await deploy(request, openShell(io, args.given('dry-run')), io);
     return 0;
   } catch (error) {
+    if (error instanceof NotReady) {
+      io.err(`postern: ${error.message}. Wait, and deploy again: what is done stays\n`);
+      return 3;
+    }
     if (!(error instanceof CommandFailed)) throw error;
     io.err(`postern: \`${error.message}\` failed. Fix the cause, and deploy again: what is done stays\n`);
     return 1;

@@ -20,8 +20,8 @@ export interface Shell {
   readonly env: Io['env'];
   /** Sets variables for all later commands. They are printed, so they must hold no secret. */
   export(variables: Variables): void;
-  /** For a command that only reads, and may fail. It also runs in a dry run. */
-  ask(command: Command): Reply;
+  /** For a command that only reads, and may fail. It also runs in a dry run. `variables` are not printed. */
+  ask(command: Command, variables?: Variables): Reply;
   /** The same for one that must succeed: its output. Throws `InputError`. */
   read(command: Command): string;
   /** For a command that changes something. It gets the terminal, so that it can ask the user. Throws `CommandFailed`. */
@@ -59,8 +59,8 @@ export function openShell(io: Io, isDryRun: boolean): Shell {
     return file ? spawnSync(process.execPath, [file, ...args], options) : spawnSync(program, args, options);
   };
 
-  const ask = (command: Command): Reply => {
-    const { status, stdout, stderr, error } = start(command, ['ignore', 'pipe', 'pipe']);
+  const ask = (command: Command, variables?: Variables): Reply => {
+    const { status, stdout, stderr, error } = start(command, ['ignore', 'pipe', 'pipe'], variables);
     if (error) return { isOk: false, out: '', errors: `cannot start ${command[0]}: ${error.message}` };
 
     const plain = (text: string): string => stripVTControlCharacters(text).trim();

@@ -4,8 +4,9 @@ import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { declareFields, findSigner, loadProject, type Project } from '#fleet/project';
 import { clusterName } from '#fleet/scaffold/project-file.ts';
+import { announce, describeOutage } from './announce.ts';
 import { openAws } from './aws.ts';
-import type { Cloud } from './cloud.ts';
+import type { BucketAge, Cloud } from './cloud.ts';
 import { openCloudflare } from './cloudflare.ts';
 import {
   changeSettings,
@@ -15,7 +16,8 @@ import {
   requireOwnBucket,
   SETTINGS_FILE,
 } from './project.ts';
-import type { Shell } from './shell.ts';
+import { CommandFailed, type Shell } from './shell.ts';
+import { awaitAddress, describePendingAddress, isAddressPending, NotReady } from './waiting.ts';
 import { hasUnseenCluster, refuseFacts, UNSEEN_CLUSTER, writeWebhooks } from './webhooks-file.ts';
 
 /** The addresses that the clouds hand out. Any other `url` is the user's own, and stays. */
@@ -30,7 +32,7 @@ interface Request {
   readonly project: Project | undefined;
 }
 
-/** Throws `InputError`, `StoreError` or `CommandFailed`. */
+/** Throws `InputError`, `StoreError`, `CommandFailed` or `NotReady`. */
 export async function deploy(request: Request, shell: Shell, io: Io): Promise<void> {
   const { project, policies } = request;
   const hasContexts = project !== undefined && Object.keys(project.clusters).length > 0 && !hasUnseenCluster(project);
@@ -42,12 +44,17 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
   if (!reachesClusters) await refuseFacts(policies, io);
   cloud.requireOwnFunction(project?.publicKeys ?? []);
   const hasBucket = cloud.hasBucket();
-  if (hasBucket) await requireOwnBucket(cloud.store, project?.publicKeys ?? [], shell.env);
+  if (hasBucket) {
+    await cloud.awaitBucket?.();
+    await requireOwnBucket(cloud.store, project?.publicKeys ?? [], shell.env);
+  }
+  announce(cloud, io);
 
   // The keys come first: by them, the next run recognises what a killed one has made.
   const publicKeys = project?.publicKeys ?? (shell.isDryRun ? ['<new key>'] : await createProject(cloud.store, io));
   if (!shell.isDryRun) await changeSettings({ policies: policies.map(fromProject) }, io);
   if (!hasBucket) await cloud.createBucket();
+  cloud.expireRecords?.(findBucketAge(hasBucket, project));
 
   const deployedUrl = await cloud.deployFunction(publicKeys);
   const url = project?.url && !GENERATED_URL.test(project.url) ? project.url : deployedUrl;
@@ -56,15 +63,33 @@ export async function deploy(request: Request, shell: Shell, io: Io): Promise<vo
       throw new InputError(`the deployment has named no URL: set \`url\` in ${SETTINGS_FILE}, and deploy again`);
     await changeSettings({ url }, io);
     io.out(`the function is at ${url}\n`);
+
+    if (!hasBucket) await cloud.awaitBucket?.();
+    if (url !== project?.url) await awaitAddress(url, io);
   }
 
-  if (reachesClusters) await sync(request, shell);
-  else await writeWebhooks(shell, io);
+  try {
+    if (reachesClusters) await sync(request, shell);
+    else await writeWebhooks(shell, io);
+  } catch (error) {
+    if (error instanceof CommandFailed && url && url === deployedUrl && (await isAddressPending(url)))
+      throw new NotReady(describePendingAddress(url));
+    throw error;
+  }
+
+  io.out(`${describeOutage(project)}\n`);
+  if (cloud.lastWarning) io.err(`warning: ${cloud.lastWarning}\n`);
+}
+
+/** A project gets its `url` only after its function is deployed, so a killed first run has none. */
+function findBucketAge(hasBucket: boolean, project: Project | undefined): BucketAge {
+  if (!hasBucket) return 'just-created';
+  return project?.url ? 'existing' : 'first-deployment';
 }
 
 /** Throws one `InputError` with all that is missing. */
 async function openCloud({ isLambda, context, project }: Request, shell: Shell, io: Io): Promise<Cloud> {
-  const cloud = await (isLambda ? openAws : openCloudflare)(shell, project?.store);
+  const cloud = isLambda ? openAws(shell, project?.store) : await openCloudflare(shell, io, project?.store);
   const missing = 'missing' in cloud ? [...cloud.missing] : [];
 
   if (project && !(await findSigner(project, io, false)))

@@ -2,10 +2,12 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { findStoreFailure, httpGet } from '../../scripts/deploy/network.ts';
 import { readProject } from '../../scripts/deploy/project.ts';
-import { openShell } from '../../scripts/deploy/shell.ts';
+import { CommandFailed, openShell } from '../../scripts/deploy/shell.ts';
 import { deploy } from '../../scripts/deploy/steps.ts';
+import { NotReady } from '../../scripts/deploy/waiting.ts';
 import { testIo } from '../support/fake-io.ts';
 import { inEnv, policy } from '../support/fixtures/manifests.ts';
 
@@ -13,6 +15,10 @@ import { inEnv, policy } from '../support/fixtures/manifests.ts';
 vi.mock('../../scripts/deploy/project.ts', async (original) => ({
   ...(await original()),
   async requireOwnBucket() {},
+}));
+vi.mock('../../scripts/deploy/network.ts', () => ({
+  httpGet: vi.fn(async () => ({ text: 'ok' })),
+  findStoreFailure: vi.fn(async () => undefined),
 }));
 vi.mock('node:timers/promises', () => ({ async setTimeout() {} }));
 
@@ -39,7 +45,7 @@ const flag = (command, name) => command[command.indexOf(name) + 1];
 
 /** Each model has `state`, and its commands by a part of their text. `step` is a moment at which the run can be killed. */
 function cloudflare(step) {
-  const state = { hasBucket: false, workers: {} };
+  const state = { hasBucket: false, rules: [], workers: {} };
   const versions = {};
   const commands = {
     whoami: () => ({ accounts: [{ id: 'a1' }] }),
@@ -48,6 +54,8 @@ function cloudflare(step) {
       expect(state.hasBucket).toBe(false);
       state.hasBucket = true;
     },
+    'lifecycle list': () => state.rules.join('\n'),
+    'lifecycle add': (command) => state.rules.push(flag(command, 'postern-bundles')),
     'deployments status'(command) {
       const version_id = versions[flag(command, '--config')];
       return version_id ? { versions: [{ version_id }] } : new Error('code: 10007');
@@ -136,7 +144,12 @@ function exportFiles(
 
 /** The run can also be killed at each line that it prints, which follow its writes of files. */
 async function runOnce({ commands }, step, request) {
-  const io = { ...testIo('', ENV), out: step };
+  const said = [];
+  const out = (text) => {
+    said.push(text);
+    step();
+  };
+  const io = { ...testIo('', ENV), out, err: (text) => said.push(text) };
   const shell = openShell(io, false);
   const ask = (command, variables) => {
     const all = Object.entries({ ...commands, 'sync --out': () => exportFiles() });
@@ -152,6 +165,7 @@ async function runOnce({ commands }, step, request) {
     { ...shell, ask, change: ask, read: (command) => ask(command).out },
     io,
   );
+  return said.join('');
 }
 
 const textOf = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : undefined);
@@ -178,8 +192,13 @@ async function outcome(model, request, killedAt) {
 }
 
 it.each([
-  ['Workers', cloudflare, { context: 'prod' }, /KEYS:<key>.*url: https:..postern.a.workers.dev.*context: prod/],
-  ['Workers, without a context', cloudflare, {}, /mutateFirst: true.*trial.*url: .t0ken/],
+  [
+    'Workers',
+    cloudflare,
+    { context: 'prod' },
+    /"rules":\["old-violations"\].*KEYS:<key>.*url: https:..postern.a.workers.dev.*context: prod/,
+  ],
+  ['Workers, without a context', cloudflare, {}, /mutateFirst: true.*prefilter: true.*trial.*url: .t0ken/],
   ['Lambda', aws, { isLambda: true, context: 'prod' }, /"keys":"<key>".*url: https:..a.lambda-url/],
   ['Lambda, whose stack then fails', (step) => aws(step, true), { isLambda: true }, /url: .t0ken/],
 ])('on %s, the next run gives what an undisturbed one gives', async (_, model, request, pattern) => {
@@ -208,4 +227,106 @@ it('webhooks that wait for facts are not offered', async () => {
 
   await expect(runOnce(aws(step), step, { isLambda: true })).rejects.toThrow('need facts of the cluster');
   expect(textOf('examples/.postern/webhooks.yaml')).toBeUndefined();
+});
+
+/** A new clone and an empty account of Cloudflare. `run` resolves to all that a deployment has printed. */
+function newAccount() {
+  fs.rmSync('examples', { recursive: true, force: true });
+  onTestFinished(() => vi.resetAllMocks());
+  const step = () => undefined;
+  const cloud = cloudflare(step);
+  return { ...cloud, run: () => runOnce(cloud, step, { context: 'prod' }) };
+}
+
+function fail() {
+  throw new CommandFailed('a command');
+}
+
+const ALERT_40 = 'write EPROTO 00:error:0A000410:SSL routines:ssl3_read_bytes:sslv3 alert handshake failure';
+
+it('a first deployment ends with what an outage does, and with the plan that it needs', async () => {
+  expect(await newAccount().run()).toMatch(
+    /still refuse violators.*\nwarning: postern needs the Workers Paid plan.*\n$/,
+  );
+});
+
+it('an existing project keeps its settings and its records, and is told how to change both', async () => {
+  const { state, run } = newAccount();
+  await run();
+  const settings = textOf('examples/postern.yaml').replace('prefilter: true\n', '');
+  fs.writeFileSync('examples/postern.yaml', settings);
+  state.rules = [];
+
+  expect(await run()).toMatch(/no lifecycle rule.*lifecycle add.*admits violators.*set `prefilter: true`/s);
+  expect([textOf('examples/postern.yaml'), state.rules]).toEqual([settings, []]);
+});
+
+it("the user's own rule for records stays the only one", async () => {
+  const { state, run } = newAccount();
+  Object.assign(state, { hasBucket: true, rules: ['prefix: violations/'] });
+  await run();
+  expect(state.rules).toEqual(['prefix: violations/']);
+});
+
+it.each([
+  ['lifecycle list', () => new Error('code: 10000')],
+  ['lifecycle add', fail],
+])('a login that may not run `%s` gets a warning', async (command, refuse) => {
+  const { state, commands, run } = newAccount();
+  state.hasBucket = true;
+  commands[command] = refuse;
+
+  expect(await run()).toMatch(/warning: cannot .* for ever/);
+  expect(state.rules).toEqual([]);
+});
+
+it.each([
+  [10_089, 1],
+  [10_021, 0],
+])('after an upload that fails with %i, %i more is tried, without the dataset', async (code, retries) => {
+  const { commands, run } = newAccount();
+  const upload = commands['deploy --config'];
+  const configs = [];
+  commands['deploy --config'] = (command, env) => {
+    const config = textOf(flag(command, '--config'));
+    if (command.includes('--var')) configs.push(config);
+    if (!config.includes('analytics_engine_datasets')) return upload(command, env);
+
+    fs.writeFileSync(env.WRANGLER_OUTPUT_FILE_PATH, JSON.stringify({ type: 'command-failed', code }));
+    fail();
+  };
+
+  expect(await run().catch(String)).toContain(retries ? 'deployed without metrics' : 'a command');
+  expect(configs.slice(1)).toEqual(Array(retries).fill(expect.stringMatching(/\[vars\]\nPOSTERN_LOG_LEVEL/)));
+  expect(fs.existsSync('wrangler.without-metrics.toml')).toBe(false);
+});
+
+it.each([false, true])("it waits for R2's certificate, and then says to wait (bucket: %s)", async (hasBucket) => {
+  const { state, run } = newAccount();
+  state.hasBucket = hasBucket;
+  findStoreFailure.mockResolvedValue(ALERT_40);
+  await expect(run()).rejects.toEqual(expect.any(NotReady));
+  expect(findStoreFailure.mock.calls.length).toBeGreaterThan(60);
+
+  findStoreFailure.mockResolvedValue(undefined).mockResolvedValueOnce(ALERT_40).mockResolvedValueOnce(ALERT_40);
+  expect(await run()).toContain('waiting up to 5 minutes for the TLS certificate of R2');
+});
+
+it.each(['getaddrinfo ENOTFOUND postern.a.workers.dev', ALERT_40])('it waits for an address: %s', async (failure) => {
+  const { commands, run } = newAccount();
+  httpGet.mockResolvedValueOnce({ failure }).mockResolvedValueOnce({ failure });
+  commands['postern sync'] = () => void expect(httpGet).toHaveBeenCalledTimes(3);
+  expect(await run()).toContain('waiting up to 5 minutes for the DNS record');
+
+  commands['postern sync'] = fail;
+  await expect(run()).rejects.toEqual(expect.any(CommandFailed));
+  httpGet.mockResolvedValue({ failure });
+  await expect(run()).rejects.toEqual(expect.any(NotReady));
+});
+
+it('an address that only the clusters resolve is no failure', async () => {
+  const { run } = newAccount();
+  httpGet.mockResolvedValue({ failure: 'ENOTFOUND' });
+  expect(await run()).toContain('warning: this machine finds no DNS record');
+  expect(await run()).not.toContain('waiting');
 });

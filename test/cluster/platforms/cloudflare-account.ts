@@ -18,6 +18,8 @@ export async function startCloudflare(store, tls) {
     buckets: new Set(),
     /** `{id, bindings}` by name. */
     workers: new Map(),
+    /** The lifecycle rules of the bucket. R2 gives each bucket this one. */
+    rules: [{ id: 'Default Multipart Abort Rule', enabled: true, conditions: {} }],
     /** `bucket <name>` and `worker <name>`, for each creation and upload. */
     changes: [],
     /** Matches `<method> <path>` of the calls that are refused. */
@@ -63,6 +65,11 @@ function accountApi(account) {
     changes.push(`bucket ${name}`);
     return success({});
   });
+  own.get('/r2/buckets/:name/lifecycle', () => success({ rules: account.rules }));
+  own.put('/r2/buckets/:name/lifecycle', async ({ req }) => {
+    account.rules = (await req.json()).rules;
+    return success({});
+  });
 
   const ofWorker =
     (answer) =>
@@ -92,7 +99,11 @@ function accountApi(account) {
 
   const upload = async ({ req }) => {
     const [name, id] = [req.param('name'), randomUUID()];
-    workers.set(name, { id, bindings: JSON.parse((await req.formData()).get('metadata')).bindings });
+    const { bindings } = JSON.parse((await req.formData()).get('metadata'));
+    // A new account has not enabled Analytics Engine.
+    if (bindings.some(({ type }) => type === 'analytics_engine')) return failure(10_089, 403);
+
+    workers.set(name, { id, bindings });
     changes.push(`worker ${name}`);
     return success({ id, deployment_id: id, resources: { script: {} } });
   };

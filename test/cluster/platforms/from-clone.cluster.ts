@@ -175,6 +175,11 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   const second = await run('KUBECONFIG=none npm run deploy');
   expect([refusals, await fileStore(bucket).list('clusters/')]).toEqual([[], ['clusters/trial.json']]);
   expect(await run('cat examples/.postern/workers.json')).toContain('"url":"https://postern.acme.workers.dev"');
+  expect(second).toContain('deploying to the Cloudflare account 0123');
+  expect(account.rules).toMatchObject([
+    { id: 'Default Multipart Abort Rule' },
+    { conditions: { prefix: 'violations/' }, deleteObjectsTransition: { condition: { maxAge: 30 * 86_400 } } },
+  ]);
   expect(account.changes.splice(0)).toEqual([
     'bucket postern-bundles',
     'worker postern-store',
@@ -192,6 +197,10 @@ it('npm run deploy leads to a denial and a patch on Workers', async () => {
   await expect(run(violate)).rejects.toThrow(DENIAL);
   expect(await run(TEAM_OF_POD)).toBe('unknown');
   expect([await run(KEYS), await run(NEW_FILES)]).toEqual([keys, 'examples/postern.yaml\n']);
+
+  expect(await run('grep prefilter examples/postern.yaml; ls wrangler*')).toBe(
+    'prefilter: true\nwrangler.store.toml\nwrangler.toml\n',
+  );
 
   const [disconnect] = commandBlocks('docs/deploy/cloudflare.md')[1].lines;
   await run(disconnect.replace('prod', 'trial'));

@@ -11,6 +11,9 @@ export function awsCli(account, onStack = () => undefined) {
   /** What the call's query compares a field with. */
   const asked = ({ flag }, field) => new RegExp(`${field}=='([^']+)'`).exec(flag('--query'))?.[1];
   return byCommand({
+    // The digits of a profile or key are its account. The CLI prefers exported keys to AWS_PROFILE.
+    'sts get-caller-identity': ({ flag, env }) =>
+      /\d{12}/.exec(flag('--profile') ?? env.AWS_ACCESS_KEY_ID ?? env.AWS_PROFILE)?.[0] ?? '123456789012',
     'cloudformation deploy': (call) => {
       const parameters = Object.fromEntries(call.args.filter((one) => one.includes('=')).map((one) => one.split('=')));
       if (account.stacks[call.flag('--stack-name')]?.StackStatus) throw new Error('it can not be updated');
@@ -32,7 +35,10 @@ export function awsCli(account, onStack = () => undefined) {
       const variables = account.functions[asked(call, 'FunctionName')];
       return variables && `${variables.POSTERN_BUCKET}/${variables.POSTERN_PREFIX ?? ''}`;
     },
-    'lambda get-function-url-config': () => `${account.url}\n`,
+    'lambda get-function-url-config': () => {
+      if (account.lacksUrls) throw new Error('Unable to determine service/operation name to be authorized');
+      return `${account.url}\n`;
+    },
     'iam list-roles': (call) => account.roles.filter((one) => one === asked(call, 'RoleName')).map(roleArn)[0],
     'iam list-open-id-connect-providers': () => (account.hasProvider ? '/token.actions.githubusercontent.com' : ''),
     'iam create-open-id-connect-provider': () => {

@@ -109,6 +109,16 @@ it.each([
   ],
   ['the environment is open', set({ environments: { postern: null } }), 'open to other branches'],
   ['the environment has a further branch', set({ environments: { postern: ['trunk', 'fix/*'] } }), 'jobs of fix/*'],
+  ['the region has no function URLs', has({ lacksUrls: true }), 'eu-west-1 has no Lambda function URLs'],
+  ...[
+    { AWS_PROFILE: 'p222222222222' },
+    { AWS_DEV_PROFILE: 'p222222222222' },
+    { AWS_DEV_ACCESS_KEY_ID: 'k222222222222', AWS_DEV_SECRET_ACCESS_KEY: 's' },
+  ].map((variables) => [
+    `${Object.keys(variables)[0]} takes osls to another account`,
+    ({ env }) => Object.assign(env, { AWS_ACCESS_KEY_ID: 'k111111111111', ...variables }),
+    'account 111111111111, but osls to 222222222222',
+  ]),
   ['the region is none', ({ env }) => Object.assign(env, { AWS_REGION: 'None' }), 'region is not valid'],
   [
     'the signing key is of another project',
