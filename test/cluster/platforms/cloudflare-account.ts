@@ -20,6 +20,7 @@ export async function startCloudflare(store, tls) {
     workers: new Map(),
     /** The lifecycle rules of the bucket. R2 gives each bucket this one. */
     rules: [{ id: 'Default Multipart Abort Rule', enabled: true, conditions: {} }],
+    hasAnalyticsEngine: false,
     /** `bucket <name>` and `worker <name>`, for each creation and upload. */
     changes: [],
     /** Matches `<method> <path>` of the calls that are refused. */
@@ -92,6 +93,16 @@ function accountApi(account) {
     '/workers/scripts/:name/versions/:id',
     ofWorker(({ id, bindings }) => ({ id, resources: { bindings } })),
   );
+  // Only a project's newer wrangler calls these two.
+  own.get(
+    '/workers/scripts/:name/secrets',
+    ofWorker(() => []),
+  );
+  own.get('/workers/workers/:name', ({ req }) =>
+    workers.has(req.param('name'))
+      ? success({ subdomain: { url: `https://${req.param('name')}.acme.workers.dev` } })
+      : failure(10_007),
+  );
   own.all(
     '/workers/scripts/:name/:part{subdomain|deployments|script-settings}',
     ofWorker(() => ({})),
@@ -100,8 +111,8 @@ function accountApi(account) {
   const upload = async ({ req }) => {
     const [name, id] = [req.param('name'), randomUUID()];
     const { bindings } = JSON.parse((await req.formData()).get('metadata'));
-    // A new account has not enabled Analytics Engine.
-    if (bindings.some(({ type }) => type === 'analytics_engine')) return failure(10_089, 403);
+    if (!account.hasAnalyticsEngine && bindings.some(({ type }) => type === 'analytics_engine'))
+      return failure(10_089, 403);
 
     workers.set(name, { id, bindings });
     changes.push(`worker ${name}`);
