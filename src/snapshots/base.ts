@@ -1,4 +1,7 @@
-/** The base of a large snapshot, as its writer knows it: whether it still serves, and how to store the next one (`runtime/facts/changes.ts`). */
+/**
+ * A large snapshot is stored as a base and a document of changes (see `runtime/facts/changes.ts`). This file decides
+ * whether a writer can keep its base, and stores the next one.
+ */
 import { stringifyJson, timeSince } from '#engine/values';
 import { type BundleStore, digestOf, factsBaseKey } from '#runtime/bundle';
 import type { BaseReference } from '#runtime/facts';
@@ -8,10 +11,12 @@ import type { SealedDraft } from './secrets.ts';
 import { putOver } from './stored.ts';
 import type { ObjectTable } from './table.ts';
 
+/** What a writer remembers of the base that it has stored. */
 export interface Base {
   readonly reference: BaseReference;
   readonly etag: string;
   readonly tables: readonly ObjectTable[];
+  /** The result of `outlineOf` when the base was stored. */
   readonly outline: string;
   readonly sealed: SealedDraft['sealed'];
   /** Bytes of its JSON, and of its gzip. */
@@ -23,17 +28,23 @@ export interface Base {
   checkedAt: number;
 }
 
-/** An older sender, or a restore of the bucket, can replace a base. A sender that is idle has a turn each minute. */
+/**
+ * How long a writer trusts that the store still has its base. An older sender, or a restore of the bucket, can replace
+ * it. An idle sender has a turn each minute, so it checks in each turn.
+ */
 const CHECK_MS = 50_000;
 /** The function holds the changes beside the base, so they must stay a small part of its limit. */
 const MAX_CHANGES_SHARE = 1 / 4;
 
-/** All of a snapshot that a document of changes cannot change. */
+/** Serializes the parts of a snapshot that a document of changes cannot express. If they change, a new base is due. */
 function outlineOf({ scope, notes, otherAuthorizers, sections }: Layout): string {
   return stringifyJson([scope, notes, otherAuthorizers, [...sections.keys()]]);
 }
 
-/** Whether the changes of the layout's tables are all that differs from the base. Secrets are sealed as a whole. */
+/**
+ * Whether the layout can be stored as changes to `base`: only the objects in its tables may differ. The tables must be
+ * the same instances, because they track the changes. Secrets are sealed as a whole, so they must be unchanged.
+ */
 export function isBaseOf(base: Base, layout: Layout, { sealed }: SealedDraft): boolean {
   const tables = tablesIn(layout);
   const hasSameTables = tables.length === base.tables.length && tables.every((table, at) => table === base.tables[at]);
@@ -41,14 +52,19 @@ export function isBaseOf(base: Base, layout: Layout, { sealed }: SealedDraft): b
 }
 
 /**
- * Each document repeats all changes since the base. A new base pays once they have cost as much as it does: with a base of
- * 10 MB and changes of 2 kB, that is after 100 changes, and a change then costs 200 kB on average.
+ * Whether storing these changes is cheaper than storing a new base, and they are small enough for the function.
+ *
+ * Each document repeats all changes since the base. A new base pays once the documents together have cost as much as it
+ * does. With a base of 10 MB and changes of 2 kB, that is after 100 changes, and a change then costs 200 kB on average.
  */
 export function isWorthSending(changes: Packed, base: Base): boolean {
   return base.spent + changes.size <= base.size && changes.size <= base.size * MAX_CHANGES_SHARE;
 }
 
-/** Asks the store only if it has not done so for a while. Rejects with `StoreError`. */
+/**
+ * Whether the store still has `base`. Within `CHECK_MS` of the last check it says yes without asking. Updates
+ * `base.checkedAt`. Rejects with `StoreError`.
+ */
 export async function isStored(store: BundleStore, name: string, base: Base, now: number): Promise<boolean> {
   if (timeSince(base.checkedAt, now) < CHECK_MS) return true;
 
@@ -61,7 +77,9 @@ export async function isStored(store: BundleStore, name: string, base: Base, now
 /** The etag of each slot; `undefined` for an empty one. */
 export type SlotEtags = (string | undefined)[];
 
-/** A base whose etag is `known` is not downloaded. Rejects with `StoreError`. */
+/**
+ * Reads the etags of both slots. A base that still has its `known` etag is not downloaded. Rejects with `StoreError`.
+ */
 export async function readSlots(store: BundleStore, name: string, known: SlotEtags): Promise<SlotEtags> {
   const etags: SlotEtags = [];
   for (const slot of [0, 1] as const) {
@@ -74,14 +92,14 @@ export async function readSlots(store: BundleStore, name: string, known: SlotEta
 
 export interface NewBase {
   readonly slot: 0 | 1;
-  /** Of what the slot has; `undefined` if it is empty. */
+  /** The etag of the base to overwrite; `undefined` if the slot is empty. */
   readonly etag: string | undefined;
   readonly layout: Layout;
   readonly sealed: SealedDraft['sealed'];
   readonly packed: Packed;
 }
 
-/** `undefined` when somebody else was first. Rejects with `StoreError`. */
+/** Stores a base in its slot. Resolves to `undefined` if another writer changed the slot. Rejects with `StoreError`. */
 export async function storeBase(
   store: BundleStore,
   name: string,

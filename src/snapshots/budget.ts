@@ -1,9 +1,12 @@
-/** Keeps the tables of a snapshot within its limits. A limit hits whoever exceeds it, so the largest namespace goes first. */
+/**
+ * Keeps the tables of a snapshot within its size limits. The largest namespace is left out first, so that a limit hits
+ * whoever exceeds it.
+ */
 import { SNAPSHOT_LIMITS } from '#cluster-client';
 import type { Part } from './lists.ts';
 import type { ObjectTable } from './table.ts';
 
-/** The tables that are being filled, or kept. Of each part only the newest counts. */
+/** A limit in bytes of JSON, shared by all tables that are being filled or kept. */
 export class Budget {
   readonly maxBytes: number;
   readonly #tables = new Map<Part, ObjectTable>();
@@ -12,6 +15,7 @@ export class Budget {
     this.maxBytes = maxBytes;
   }
 
+  /** Counts these tables against the limit. Each takes the place of any earlier table of the same part. */
   count(tables: readonly ObjectTable[]): void {
     for (const table of tables) this.#tables.set(table.part, table);
   }
@@ -20,6 +24,7 @@ export class Budget {
     for (const part of parts) this.#tables.delete(part);
   }
 
+  /** Leaves out namespaces until the look-ups fit their own limit, and all tables together fit `maxBytes`. */
   enforce(): void {
     const tables = [...this.#tables.values()];
     shrinkTo(tables.filter(isOfLookup), SNAPSHOT_LIMITS.length);
@@ -35,12 +40,18 @@ export function bytesOf(tables: readonly ObjectTable[]): number {
   return tables.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** Leaves out the objects of one namespace in one table, again and again, until the rest has at most `maxBytes`. */
+/**
+ * Shrinks the tables in place until together they have at most `maxBytes` of JSON.
+ *
+ * It drops one group at a time, the largest first. A group is the objects of one namespace in one table. Groups that
+ * all requests can read go last, unless they take a quarter of the limit or more.
+ */
 export function shrinkTo(tables: readonly ObjectTable[], maxBytes: number): void {
   let excess = bytesOf(tables) - maxBytes;
   if (excess <= 0) return;
 
-  // In a cluster of thousands of small namespaces, the ClusterRoles are the largest group. They are not to blame, though.
+  // In a cluster of thousands of small namespaces, the ClusterRoles are the largest group, but are not to blame. A
+  // spared group gets a negative rank, which sorts it after all others.
   const groups = tables.flatMap((table) =>
     table.sizes().map(({ namespace, bytes }) => {
       const isSpared = isReadByAll(table, namespace) && bytes < maxBytes / 4;
@@ -55,7 +66,7 @@ export function shrinkTo(tables: readonly ObjectTable[], maxBytes: number): void
   }
 }
 
-/** Requests of all namespaces can read objects without a namespace, and those of a namespace that a policy names. */
+/** Whether requests of any namespace can read this group: it has no namespace, or one that a policy names. */
 function isReadByAll({ part: { subject } }: ObjectTable, namespace: string): boolean {
   if (subject.kind === 'params') return namespace === '' || subject.param.namespace !== undefined;
   if (subject.kind === 'lookup') return namespace === '' || subject.lookup.namespace !== undefined;

@@ -1,9 +1,17 @@
-/** Lets a snapshot wait a short time until the API server has confirmed a mirror. Times are milliseconds since the epoch. */
+/**
+ * Lets a snapshot wait a short time until the API server has confirmed that a mirror is up to date. Times are
+ * milliseconds since the epoch.
+ */
 
 export interface AwaitedConfirmation {
-  /** Calls `ask`, and waits for an answer of the time `since` or later. It does so once for each time, so a list that hangs delays one snapshot. */
+  /**
+   * Calls `ask`, and waits for an answer dated `since` or later, or for the timeout. While that answer is outstanding,
+   * another call with the same `since` returns at once. So a list that hangs delays only one snapshot.
+   */
   waitFor(since: number, ask: () => void): Promise<void>;
+  /** Reports an answer of the API server. One that is dated before the awaited time is ignored. */
   onAnswer(time: number): void;
+  /** Whether an answer is outstanding. That stays true after the timeout. */
   isAwaited(): boolean;
 }
 

@@ -1,14 +1,14 @@
 /**
- * The watches of one listing, with the confirmations that they have delivered everything (`delivery.ts`). Where no
- * confirmation comes, they end, and a new listing is the proof.
+ * Runs the watches that follow one listing, and confirms that they have delivered every change (see `delivery.ts`). If
+ * no confirmation comes, the watches end, and a new listing serves as the proof.
  *
  * | when | it asks for | and if the watch does not reach that version |
  * |---|---|---|
  * | once in each watch | the version of the watch cache | it ends, one watch later |
  * | after another writer's snapshot | the version of etcd | it ends at once, if the list is quick to read again |
  *
- * The version of etcd moves with each change of any resource, so the watch of a list that never changes may never
- * reach it. If such a list is slow to read, the version of the watch cache must do after a second without a change.
+ * The version of etcd moves with each change of any resource, so the watch of a list that never changes may never reach
+ * it. If such a list is slow to read, the version of the watch cache is accepted after a second without a change.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventsSince, type PodApi, presentVersion, readerOf } from '#cluster-client';
@@ -20,7 +20,7 @@ export class ListAgain extends Error {}
 
 export interface ConfirmedWatchOptions extends Pick<DeliveryOptions, 'listedVersion' | 'now' | 'onConfirmed'> {
   readonly signal: AbortSignal;
-  /** The API server ends each watch after this time. */
+  /** The timeout of each watch, after which the API server ends it. */
   readonly seconds: number;
   readonly isQuickToList: boolean;
   /** Called when the first watch is open. `confirmNow` asks for a confirmation outside the regular turn. */
@@ -30,12 +30,18 @@ export interface ConfirmedWatchOptions extends Pick<DeliveryOptions, 'listedVers
   readonly onEnd: () => void;
 }
 
-/** kube-apiserver sends a bookmark two or three seconds before a watch ends. The question must come before that. */
+/**
+ * How far into a watch the regular confirmation is asked for. That must be before the bookmark which kube-apiserver
+ * sends two or three seconds before a watch ends.
+ */
 const ASKING_SHARE = 0.6;
 /** A list without a change for so long counts as one that does not change. */
 const QUIET_MS = 1_000;
 
-/** `path` is from `pathOf`. Ends only by rejecting, with `ListAgain` or as `eventsSince` does. */
+/**
+ * Watches a list from `options.listedVersion` on, and reports its changes and confirmations to the callbacks. `path`
+ * comes from `pathOf`. It never resolves: it rejects with `ListAgain`, or as `eventsSince` does.
+ */
 export async function watchConfirmed(api: PodApi, path: string, options: ConfirmedWatchOptions): Promise<void> {
   const { listedVersion, now, seconds, isQuickToList } = options;
   const end = new AbortController();
@@ -53,16 +59,19 @@ export async function watchConfirmed(api: PodApi, path: string, options: Confirm
   let changes = 0;
   let regularTurn: NodeJS.Timeout | undefined;
 
+  /** Schedules this watch's confirmation (first row of the table above). It is skipped if one is still awaited. */
   const scheduleRegularTurn = (): void => {
     const ask = (): unknown => delivery.awaitedForMs() === undefined && delivery.ask('cached');
     clearTimeout(regularTurn);
     regularTurn = setTimeout(ask, seconds * 1000 * ASKING_SHARE).unref();
   };
 
+  /** Confirms the list against etcd (second row of the table above). */
   const confirmNow = async (hastenBookmark: () => void): Promise<void> => {
     if (await delivery.ask('stored')) return;
     if (isQuickToList) return end.abort(new ListAgain());
 
+    // Listing again would be slow. Wait for a bookmark, and settle for the watch cache if the list stays quiet.
     const changesBefore = changes;
     hastenBookmark();
     await sleep(QUIET_MS, undefined, { ref: false });

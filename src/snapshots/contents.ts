@@ -1,4 +1,4 @@
-/** What a snapshot can say of each entry of its scope, from what is known of the lists. */
+/** Turns the states of the lists into the contents of a snapshot, and decides which errors mean "no objects". */
 import { hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { parseApiVersion } from '#engine/kubernetes';
@@ -8,9 +8,10 @@ import type { Lister, ListState } from './listing.ts';
 import type { Part } from './lists.ts';
 import { ObjectTable } from './table.ts';
 
+/** What is known of one entry of the scope: its objects, how recent they are, and why they cannot be renewed. */
 export interface Content {
   readonly part: Part;
-  /** Absent if nothing is known of it. */
+  /** The objects. Absent if nothing is known of them, which differs from an empty table. */
   readonly table?: ObjectTable | undefined;
   /** The table has every change before this time, in milliseconds since the epoch. */
   readonly confirmedAt: number;
@@ -18,16 +19,29 @@ export interface Content {
   readonly error?: Error | undefined;
   /** The cluster does not serve this kind of params. */
   readonly isUnserved?: true;
-  /** The table is a last state that was cut for earlier policies. It keeps only this, which is less than the scope asks for. */
+  /**
+   * Set if the table is a last state that was stored for earlier policies, and keeps less of each object than the scope
+   * asks for. It says what the table does keep.
+   */
   readonly narrowing?: FactsScope['narrowing'];
-  /** The last state of Secrets, which a sender cannot open: the sealed text, and the scope of the snapshot that had it. */
+  /** Set for the last state of Secrets, which a sender cannot open: the sealed text, and its snapshot's scope. */
   readonly sealed?: { readonly text: string; readonly scope: FactsScope };
 }
 
-/** Its first listing has not ended. That is not a failure, so a state from before may still count as current. */
+/**
+ * The error of a list whose first listing has not ended. It is no failure, so an earlier state may still be current.
+ */
 export class StillListing extends InputError {}
 
-/** `named` says which namespaces of the scope the cluster has, as far as that is known. `now` is in milliseconds since the epoch. */
+/**
+ * Returns one `Content` for each part of the lists.
+ *
+ * Two errors become an empty table: `forbidden` in a namespace that does not exist, and `not-served` for a kind of
+ * params, or for a looked-up resource that the cluster has in no version.
+ *
+ * `named` says which namespaces of the scope the cluster has, as far as that is known. `now` is in milliseconds since
+ * the epoch.
+ */
 export async function contentsOf(
   states: readonly ListState[],
   lister: Lister,
@@ -39,7 +53,8 @@ export async function contentsOf(
       const empty = { part, table: emptyTableOf(part), confirmedAt: failedAt };
       const { subject } = part;
 
-      // A Role goes with its namespace. As a failure that would admit what `parameterNotFoundAction: Deny` denies.
+      // A missing namespace has no Role for the sender, so its list is forbidden. Treating that as a failure would
+      // admit what `parameterNotFoundAction: Deny` denies.
       if (hasCode(error, 'forbidden') && named.get(list.query.namespace ?? '') === false) return empty;
 
       // A looked-up resource that is served only in another version may have objects, so that stays a failure.
@@ -56,7 +71,7 @@ export async function contentsOf(
   return Promise.all(contents);
 }
 
-/** A writer takes another table for a change of everything in it, so a part keeps its empty one. */
+/** One empty table for each part, reused. To a writer, a new table instance means that everything in it has changed. */
 const emptyTables = new WeakMap<Part, ObjectTable>();
 
 function emptyTableOf(part: Part): ObjectTable {
@@ -65,12 +80,15 @@ function emptyTableOf(part: Part): ObjectTable {
   return table;
 }
 
-/** Whether the cluster serves the resource of a look-up in any version. */
+/**
+ * Whether the cluster serves the resource of a look-up in any version. Only the error `not-served` counts as no. For
+ * the core group it says yes without asking.
+ */
 export async function isServed(client: Lister, lookup: CompiledLookup): Promise<boolean> {
   const { apiVersion, resource, namespace } = lookup;
   const group = parseApiVersion(apiVersion)?.group;
   if (!group) return true;
-  // The name keeps the answer short.
+  // Filtering by a name keeps the answer short.
   const query = { resource: `${resource}.${group}`, name: 'postern-probe', ...(namespace && { namespace }) };
   return client.list(query).then(
     () => true,
@@ -78,7 +96,9 @@ export async function isServed(client: Lister, lookup: CompiledLookup): Promise<
   );
 }
 
-/** A right or a definition that is missing will still be missing at the next try, and a list still too large. */
+/**
+ * Whether a retry would fail in the same way: a right or a resource definition is missing, or the list is too large.
+ */
 export function isLasting(error: Error): boolean {
   return hasCode(error, 'forbidden', 'not-served') || isTooLarge(error);
 }

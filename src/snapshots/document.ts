@@ -1,4 +1,4 @@
-/** The text of a snapshot, and of its changes. Objects stay the texts that their tables hold. */
+/** Renders the JSON of a snapshot, and of its changes. It reuses the JSON texts that the tables hold. */
 import type { CompiledLookup } from '#engine/policy';
 import { groupBy, type JsonObject, order, stringAt } from '#engine/values';
 import {
@@ -33,16 +33,23 @@ export interface Draft {
 export interface Layout {
   /** The part of the draft's scope of which something is known. */
   readonly scope: FactsScope;
-  /** The tables of each section. A kind of params has one for each entry of the scope, and an object can be in several. */
+  /**
+   * The tables of each section. A kind of params has one table for each entry of the scope, and an object can be in
+   * several of them.
+   */
   readonly sections: ReadonlyMap<string, readonly ObjectTable[]>;
   /** postern's own entries among the `params`. */
   readonly notes: JsonObject;
   readonly otherAuthorizers: boolean;
 }
 
-/** It is in no document: a snapshot has its Secrets sealed, in a member of their own (secrets.ts). */
+/** This section is never rendered: a snapshot has its Secrets sealed, in a member of their own (see `secrets.ts`). */
 const SECRETS_SECTION = paramsSection('v1/Secret');
 
+/**
+ * Assigns the draft's tables to the sections of the document, and reduces the scope to the entries that have a table.
+ * RBAC is kept only if all of its lists have one.
+ */
 export function layoutOf({ scope, contents, otherAuthorizers, named }: Draft): Layout {
   const known = contents.flatMap(({ table }) => table ?? []);
   const subjects = known.map(({ part }) => part.subject);
@@ -53,6 +60,7 @@ export function layoutOf({ scope, contents, otherAuthorizers, named }: Draft): L
 
   const kept = known.filter(({ part }) => access || part.subject.kind !== 'rbac');
   const sections = new Map<string, readonly ObjectTable[]>(groupBy(kept, (table) => sectionOf(table, lookups)));
+
   // A kind of which nothing is known has an empty list, which the scope does not cover.
   for (const { apiVersion, kind } of scope.params) {
     const section = paramsSection(`${apiVersion}/${kind}`);
@@ -81,6 +89,10 @@ function sectionOf({ part: { subject } }: ObjectTable, lookups: readonly Compile
   }
 }
 
+/**
+ * Builds postern's own entries among the `params`: look-ups that are too large, kinds that the cluster does not serve,
+ * the named namespaces that exist, and the narrowing. An entry is left out where it does not apply.
+ */
 function notesOf(contents: Draft['contents'], named: Draft['named'], narrowing: FactsScope['narrowing']): JsonObject {
   const oversized = contents.flatMap(({ part: { subject }, error }) =>
     subject.kind === 'lookup' && isTooLarge(error) ? [oversizedEntry(subject.lookup)] : [],
@@ -97,18 +109,22 @@ function notesOf(contents: Draft['contents'], named: Draft['named'], narrowing: 
   };
 }
 
-/** The members of a JSON object. The pieces of a value are never joined, because a snapshot can have 64 MiB. */
+/** The members of a JSON object, in order. */
 type Members = readonly (readonly [name: string, value: Pieces])[];
+/** A JSON text in pieces. They are never joined into one string, because a snapshot can have 64 MiB. */
 export type Pieces = readonly ByteText[];
 
 export interface WholeOptions {
-  /** The first members of the document: `time` and `facts`, in this order, by which the store routes know a snapshot. */
+  /**
+   * The first members of the document. `time` and `facts` (the version) must lead, in this order, because the store
+   * routes recognize a snapshot by them.
+   */
   readonly head: JsonObject;
   /** Further entries of `params`. */
   readonly notes?: JsonObject;
 }
 
-/** A whole snapshot, as `readSnapshot` reads it. */
+/** Renders a whole snapshot, in the form that `readSnapshot` reads. `head.facts` selects the version. */
 export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): Pieces {
   const { scope, sections, otherAuthorizers } = layout;
   const { narrowing: _, ...storedScope } = scope;
@@ -138,7 +154,10 @@ export function versionOf({ scope }: Layout): 2 | 3 {
   return scope.lookups ? 3 : 2;
 }
 
-/** The changes of all tables since they were cleared, as `readChanges` reads them. */
+/**
+ * Renders the objects that were put or deleted since each table's `changed` was cleared, in the form that `readChanges`
+ * reads. A key counts as deleted only if no table of its section has it. Secrets are left out.
+ */
 export function changesText({ sections }: Layout, head: JsonObject): Pieces {
   const changed = [...sections].filter(
     ([section, tables]) => section !== SECRETS_SECTION && tables.some((table) => table.changed.size > 0),
@@ -155,13 +174,13 @@ export function changesText({ sections }: Layout, head: JsonObject): Pieces {
   return objectText([...membersOf(head), ['changes', objectText(changes)]]);
 }
 
-/** Objects as a JSON list, sorted. Of two with one key, the last counts. */
+/** Renders objects as a JSON list, sorted by key. Of two with the same key, the later one is kept. */
 export function sortedText(entries: readonly Entry[]): Pieces {
   const texts = new Map(entries);
   return listText([...texts].sort(([a], [b]) => order(a, b)).map(([, text]) => [text]));
 }
 
-/** A namespace that is left out for its size still exists. */
+/** Maps each namespace to its `creationTimestamp`. One that is left out for its size still exists, and gets `''`. */
 function createdOf({ sections }: Layout): JsonObject {
   const created: [string, string][] = [];
   for (const table of sections.get(NAMESPACES_SECTION) ?? []) {
@@ -188,6 +207,7 @@ function listText(items: readonly Pieces[]): Pieces {
   return ['[', ...items.flatMap((item, index) => (index ? [',', ...item] : item)), ']'];
 }
 
+/** Joins the pieces into UTF-8 bytes. `latin1` writes each character of a `ByteText` as the byte that it stands for. */
 export function toBuffer(pieces: Pieces): Buffer {
   const buffer = Buffer.allocUnsafe(pieces.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;

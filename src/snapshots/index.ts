@@ -1,8 +1,14 @@
 /**
  * Makes the snapshots of a cluster's facts, for the sender and for commands. `#runtime/facts` reads them.
  *
- * A scope names `lists`. A `listing` or a `mirror` fills a `table` for each part of a list, within the `budget`. `merge` adds
- * the last state of what is not confirmed, and the `writer` stores the `document`.
+ * `send.ts` runs these steps:
+ *
+ * 1. `lists.ts` turns a scope (what the policies need) into lists to ask the API server for. A list has one "part" for
+ * each entry of the scope that it serves.
+ * 2. `listing.ts` reads a list once, and `mirror.ts` keeps it up to date with a watch. Both fill one table (`table.ts`)
+ * for each part, within the size limits of `budget.ts`.
+ * 3. `merge.ts` takes the last stored state of each list that the API server has not confirmed.
+ * 4. `writer.ts` chooses a store format, and stores the JSON that `document.ts` renders.
  */
 export { isServed } from './contents.ts';
 export { directReader } from './listing.ts';

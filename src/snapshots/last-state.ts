@@ -22,7 +22,12 @@ import { isOfSecrets, ObjectTable } from './table.ts';
 
 export type LastState = Omit<Content, 'part' | 'error'>;
 
-/** `undefined` if the snapshot was not made for this entry of `scope`. */
+/**
+ * Rebuilds the table of one part from the stored snapshot, with the time at which it was last confirmed. Returns
+ * `undefined` if the snapshot was not made for this entry of `scope`.
+ *
+ * Sealed Secrets cannot be opened here. Their table is empty, and `sealed` carries the stored text instead.
+ */
 export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapshot): LastState | undefined {
   const { subject, source } = part;
   if (!stored.scope) return undefined;
@@ -33,7 +38,8 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   const objects = isHeld && (text === undefined ? objectsOf(subject, stored) : []);
   if (!objects) return undefined;
 
-  // A new policy can ask for more annotations than were kept. That must not take the last state from the other policies.
+  // A new policy can ask for more annotations than were kept. The other policies must not lose the last state for that,
+  // so it is used all the same, and marked with the `narrowing` that it was stored with.
   const { confirmedAt, leftOut = [], narrowing = stored.scope.narrowing } = stateOfSource(stored.sender, source) ?? {};
   const isNarrower = narrowing && !holdsScope({ ...needed, narrowing }, needed);
 
@@ -52,7 +58,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   };
 }
 
-/** The part of a scope that is about one of its entries. */
+/** Builds a scope with only this one entry, and the narrowing of the given scope. */
 export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: FactsScope): FactsScope {
   return {
     namespaces: subject.kind === 'namespaces' && namespaces,
@@ -63,6 +69,7 @@ export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: Fact
   };
 }
 
+/** Returns the stored objects of one entry, with the snapshot's changes applied; `undefined` if it has no such list. */
 function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | undefined {
   const inSection = (section: string, list: readonly JsonObject[] | undefined): readonly JsonObject[] | undefined =>
     list && selectWithChanges(list, stored.changes?.get(section), (objects) => objects);
@@ -72,7 +79,7 @@ function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | 
       return namespacesOf(stored);
     case 'params': {
       const type = typeOf(subject.param);
-      return inSection(paramsSection(type), stored.params.get(type))?.filter((one) => isIn(subject.param, one));
+      return inSection(paramsSection(type), stored.params.get(type))?.filter((object) => isIn(subject.param, object));
     }
     case 'lookup': {
       const index = stored.scope?.lookups?.findIndex((lookup) => holdsLookup(lookup, subject.lookup)) ?? -1;
@@ -83,7 +90,10 @@ function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | 
   }
 }
 
-/** Every cluster has namespaces, so a snapshot without any has not listed them. */
+/**
+ * Returns the stored namespaces. One that is only in `created` gets just its name and creation time. Every cluster has
+ * namespaces, so a snapshot without any has not listed them, and the result is `undefined`.
+ */
 function namespacesOf({ namespaces, created }: Snapshot): readonly JsonObject[] | undefined {
   const objects = [...(created?.keys() ?? [])].map((name) => {
     const time = created?.get(name);
@@ -96,7 +106,10 @@ function typeOf({ apiVersion, kind }: ParamScope): string {
   return `${apiVersion}/${kind}`;
 }
 
-/** The list of a kind has the params of all entries of the scope. One that works must not get old objects from one that fails. */
+/**
+ * Whether an object belongs to this entry of the scope. The stored list of a kind mixes the params of all entries, and
+ * an entry that works must not get old objects through one that fails.
+ */
 function isIn({ namespace, name, selector = '' }: ParamScope, object: JsonObject): boolean {
   const has = (field: string, value: string | undefined): boolean =>
     value === undefined || stringAt(object, 'metadata', field) === value;

@@ -17,7 +17,10 @@ export interface Limits {
 /** From this share of a limit on, the snapshot says so, and `doctor` and the plan warn. */
 const NOTICE_PERCENT = 70;
 
-/** `undefined` while all limits are far. `packedBytes` is the size of the tables in gzip. */
+/**
+ * Says which limit the snapshot is nearest to, how near in percent, and which source takes the most of it. Returns
+ * `undefined` below `NOTICE_PERCENT` of every limit. `packedBytes` is the size of the tables in gzip.
+ */
 export function usageOf(
   tables: readonly ObjectTable[],
   packedBytes: number,

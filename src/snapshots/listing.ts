@@ -1,4 +1,4 @@
-/** One listing of the API server, into tables. */
+/** Reads lists from the API server into tables, once and without a watch. */
 import type { ClusterClient } from '#cluster-client';
 import type { JsonObject } from '#engine/values';
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
@@ -25,11 +25,17 @@ export interface ListState {
 export interface ListReader {
   /** The most bytes that all tables together may have. */
   readonly maxBytes: number;
-  /** A list that fails has its `error`. It tries to get each list confirmed at the time `since`, or later. */
+  /**
+   * Returns the state of each list, in order. A list that fails has an `error`, and does not reject the call. It tries
+   * to get each list confirmed at the time `since` (milliseconds since the epoch) or later.
+   */
   read(lists: readonly FactList[], since?: number): Promise<readonly ListState[]>;
 }
 
-/** Stays within the budget after each page. Rejects as `pages` does. */
+/**
+ * Reads the pages of a list into one new table for each of its parts, with nothing marked as changed. It enforces the
+ * budget after each page, which can also shrink the tables of other lists. Rejects if `pages` does.
+ */
 export async function tablesOf(
   { parts }: FactList,
   pages: AsyncIterable<readonly JsonObject[]>,
@@ -47,7 +53,7 @@ export async function tablesOf(
   return tables;
 }
 
-/** Lists everything anew for each snapshot. `now` gives milliseconds since the epoch. */
+/** Creates a reader that lists everything anew for each snapshot. `now` gives milliseconds since the epoch. */
 export function directReader(lister: Lister, now: () => number, maxBytes = MAX_BUNDLE_BYTES): ListReader {
   async function* pagesOf({ query }: FactList): AsyncGenerator<readonly JsonObject[]> {
     if (lister.pages) yield* lister.pages(query);
@@ -67,7 +73,7 @@ export function directReader(lister: Lister, now: () => number, maxBytes = MAX_B
           },
         );
 
-      // Namespaces first: a param is absent only if it was looked for after its namespace was there.
+      // List the namespaces first. A param counts as absent only if it was looked for after its namespace existed.
       const [first, ...others] = lists;
       if (first?.parts[0]?.subject.kind !== 'namespaces') return Promise.all(lists.map(read));
       return [await read(first), ...(await Promise.all(others.map(read)))];

@@ -29,19 +29,19 @@ export interface Part {
   readonly subject: Subject;
   /** The name of its source (`runtime/facts/sources.ts`). */
   readonly source: string;
-  /** The fields that are kept; `undefined` for an object that is not kept. */
+  /** Reduces an object to the fields that are kept. Returns `undefined` for an object that is not kept at all. */
   cut(object: JsonObject): JsonObject | undefined;
 }
 
 export interface FactList {
-  /** Equal for two lists that keep the same. */
+  /** Equal for two lists that keep the same fields of the same objects. Mirrors are reused by it. */
   readonly id: string;
   readonly query: Query;
   /** More than one for look-ups that differ only in their fields. */
   readonly parts: readonly Part[];
 }
 
-/** The list of namespaces is first. */
+/** Returns the lists that a scope needs. That of the namespaces, if any, is first, which `directReader` relies on. */
 export function listsOf(scope: FactsScope): readonly FactList[] {
   return [
     ...(listsNamespaces(scope) ? [namespaceList(scope)] : []),
@@ -51,7 +51,10 @@ export function listsOf(scope: FactsScope): readonly FactList[] {
   ];
 }
 
-/** Params of each namespace need only to know which namespaces exist. */
+/**
+ * Builds the list of namespaces. If no policy reads them, it keeps only names and creation times: params in each
+ * request's namespace need only to know which namespaces exist.
+ */
 function namespaceList({ namespaces, narrowing }: FactsScope): FactList {
   const [annotations, fields] = [narrowing?.['namespaces'], narrowing?.['namespaceFields']];
   const cut: Part['cut'] = namespaces
@@ -81,6 +84,7 @@ function paramList(param: ParamScope, { narrowing }: FactsScope): FactList {
   };
 }
 
+/** Builds the lists of the look-ups. Those that ask for the same objects share a list, with one part for each. */
 function lookupLists(scope: FactsScope): readonly FactList[] {
   const groups = groupsOf(scope.lookups ?? [], ({ apiVersion, resource, namespace, name }) =>
     JSON.stringify([apiVersion, resource, namespace, name]),

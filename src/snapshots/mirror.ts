@@ -1,9 +1,10 @@
 /**
- * A copy of one list, like the reflector of client-go: one listing in pages, and then watches from its `resourceVersion`. While
- * the list fails, the copy keeps its last whole state, and says since when and why.
+ * A mirror is an in-memory copy of one list, like the reflector of client-go: one listing in pages, and then watches
+ * from its `resourceVersion`. While the list fails, the copy keeps its last whole state, and says since when and why.
  *
- * It is stricter than the reflector in one way. That resumes its watch after an API server was down. If etcd was restored meanwhile, the
- * watch starts from a version that the server has not reached, and stays silent. So this lists again after any watch that ends early.
+ * Unlike the reflector, it lists again after any watch that ends early. The reflector resumes its watch after an API
+ * server was down. If etcd was restored meanwhile, that watch starts from a version that the server has not reached,
+ * and stays silent.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,7 +20,7 @@ import type { FactList } from './lists.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface MirrorTimes {
-  /** The length of a watch, in which the copy is confirmed once. A watch that stalls is noticed half as long after that. */
+  /** The length of each watch, in which the copy is confirmed once. A stall is noticed after 1.5 times this. */
   readonly watchSeconds: number;
   /** The pause before the next listing, after a listing or a watch has failed. */
   readonly retryMs: number;
@@ -29,9 +30,12 @@ export interface MirrorTimes {
   readonly tooLargeRetryMs: number;
   /** How long the first listing may hold up the other lists of the snapshot. */
   readonly firstListingMs: number;
-  /** The same for a confirmation that was asked for. */
+  /** How long a confirmation that was asked for may hold up the snapshot. */
   readonly confirmMs: number;
-  /** A list that was read within this time is read again for such a confirmation, unless its watch is at the newest version. */
+  /**
+   * A list that took less than this to read is cheap to read again. So if a confirmation is asked for and its watch is
+   * not at the newest version, it is listed again at once.
+   */
   readonly quickListingMs: number;
 }
 
@@ -45,9 +49,12 @@ export const MIRROR_TIMES: MirrorTimes = {
   quickListingMs: 1_000,
 };
 
-/** While listings or watches fail, the pause doubles up to so many times `retryMs`. That is 30 seconds, as in client-go. */
+/** While listings or watches fail, the pause doubles up to this multiple of `retryMs`: 30 seconds, as in client-go. */
 const MAX_BACKOFF = 15;
-/** The same while the API server is away or a right is missing. That costs it nothing, and reviews wait for the copy. */
+/**
+ * The lower multiple for listings that fail because the API server is unreachable, or for a lasting reason such as a
+ * missing right. Such a retry costs the server nothing, and reviews wait for the copy.
+ */
 const MAX_CHEAP_BACKOFF = 4;
 
 export interface Mirror {
@@ -55,8 +62,8 @@ export interface Mirror {
   readonly started: Promise<void>;
   state(): ListState;
   /**
-   * Asks the API server about the list, unless it has answered at the time `since` or later. Resolves with its answer, or
-   * after `confirmMs`. An answer after that counts as a change.
+   * Asks the API server to confirm the copy, unless it has answered at the time `since` (milliseconds since the epoch)
+   * or later. Resolves with its answer, or after `confirmMs`. An answer that comes later calls `onChange`.
    */
   confirm(since: number): Promise<void>;
   /** Whether changes arrive now. */
@@ -81,12 +88,14 @@ interface Listing {
   readonly isNews: boolean;
 }
 
-/** Runs until the signal. */
+/** Starts a mirror of `list`. It lists, watches and retries in the background until `options.signal` aborts. */
 export function startMirror(api: PodApi, list: FactList, options: MirrorOptions): Mirror {
   const { onChange, budget, signal, now, times = MIRROR_TIMES } = options;
   let tables: readonly ObjectTable[] | undefined;
+  /** The tables have every change before this moment, by the wall clock and by `performance.now()`. */
   let confirmed = { time: now(), monotonicTime: performance.now() };
   let isWatching = false;
+  /** The latest error. `since` is when failing began, by `performance.now()`. `at` is the last failure, by `now()`. */
   let failure: { readonly error: Error; readonly since: number; readonly at: number } | undefined;
   /** Counts listings for the backoff. A watch that runs until its timeout resets it to 1. */
   let listings = 0;
@@ -106,13 +115,21 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     setTimeout(resolve, times.firstListingMs).unref();
   });
 
-  /** After the clock was set back, the noted time would lie in the future, and pass for a confirmation of the present. */
+  /**
+   * Returns when the copy was last confirmed, in milliseconds since the epoch. After the clock was set back, the noted
+   * time can lie in the future, and would pass for a fresh confirmation. It is then recomputed from the monotonic
+   * clock.
+   */
   const confirmedAt = (): number => {
     const { time, monotonicTime } = confirmed;
     if (time > now()) confirmed = { monotonicTime, time: now() - Math.ceil(performance.now() - monotonicTime) };
     return confirmed.time;
   };
 
+  /**
+   * Records a failure, and releases whoever waits for the mirror. The first failure of a series is announced at once if
+   * it is lasting or there is no copy yet, and otherwise only if the mirror still fails after `graceMs`.
+   */
   const fail = (error: Error): void => {
     const isNew = failure === undefined;
     failure = { error, since: failure?.since ?? performance.now(), at: now() };
@@ -124,15 +141,21 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     else setTimeout(() => failure && onChange(), times.graceMs + 1).unref();
   };
 
-  /** A source that is listing again is not failing. But an error that the server has sent can come again with a later page. */
+  /**
+   * Clears the failure of a broken connection when a page arrives: a source that is listing again is not failing. An
+   * error that the server has sent stays, because it can come again with a later page.
+   */
   const onPage = (): void => {
     if (!failure || !isBrokenConnection(failure.error)) return;
     failure = undefined;
     onChange();
   };
 
+  /** Reads the whole list into the tables, and then watches it. It ends only by rejecting. */
   const listAndWatch = async (): Promise<void> => {
     const [listedAt, startedAt] = [now(), performance.now()];
+
+    // The listing counts as failed until its last page is read.
     failedListings += 1;
     const path = await pathOf(api, list.query);
 
@@ -148,7 +171,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     failedListings = 0;
     if (!isRelisting) listings += 1;
 
-    // Readers keep the identity of a table, so that only the differences count as changes.
+    // Update the existing tables in place. Their users know them by identity, so only the differences count as changes.
     const changed = listed.filter((table, index) => tables?.[index]?.replaceBy(table));
     tables ??= listed;
     confirmed = { time: listedAt, monotonicTime: startedAt };
@@ -158,7 +181,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     await watch(tables, path, { version, listedAt, isQuickToList, isNews: !isRelisting || changed.length > 0 });
   };
 
-  /** It ends only by rejecting. */
+  /** Applies the changes that follow `listing` to the tables. It ends only by rejecting. */
   const watch = (into: readonly ObjectTable[], path: string, listing: Listing): Promise<void> =>
     watchConfirmed(api, path, {
       listedVersion: listing.version,
@@ -167,7 +190,8 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
       signal,
       now,
 
-      // Not before: an account that may list and not watch would have a copy that counts for a moment, again and again.
+      // The failure is cleared when the watch opens, not when the listing ends. Otherwise an account that may list but
+      // not watch would have a copy that counts as working for a moment, again and again.
       onOpen(confirmNow) {
         [isWatching, failure, askNow] = [true, undefined, confirmNow];
         confirmation.onAnswer(confirmedAt());
@@ -190,24 +214,29 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
 
       onEnd() {
         listings = 1;
+
+        // Only a new listing shows whether the namespaces that were left out fit again.
         const isIncomplete = into.some(({ leftOut }) => leftOut.size > 0);
         if (isIncomplete && timeSince(listing.listedAt, now()) >= times.tooLargeRetryMs) throw new ListAgain();
       },
     });
 
+  /** Handles the error that ended a listing or a watch. Resolves when the next listing should begin. */
   const recover = async (error: Error): Promise<void> => {
     const wasWatching = isWatching;
     isWatching = false;
     budget.release(list.parts);
     budget.count(tables ?? []);
 
-    // An API server restarts, a connection is cut, or a version expires. It counts as a failure only if it happens again.
+    // It is normal that an API server restarts, a connection is cut, or a version expires. If that ends a watch, list
+    // again at once. It counts as a failure only if it happens again before a watch has run its full time.
     const isExpired = error instanceof StatusError && error.status === 410;
     const isOrdinary = error instanceof WatchEnded || isExpired || isBrokenConnection(error);
     isRelisting = error instanceof ListAgain;
     if (isRelisting || (isOrdinary && wasWatching && listings === 1)) return;
     fail(error);
 
+    // Back off. After a lasting error, a request for a confirmation ends the pause early.
     const isCheap = failedListings > 0 && (isBrokenConnection(error) || isLasting(error));
     const backoff = { firstMs: times.retryMs, longestMs: times.retryMs * (isCheap ? MAX_CHEAP_BACKOFF : MAX_BACKOFF) };
     const pause = backoffMs(backoff, failedListings || listings, retryAfterOf(error));

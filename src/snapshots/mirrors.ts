@@ -9,11 +9,14 @@ import { type Mirror, type MirrorOptions, startMirror } from './mirror.ts';
 import { fromByteText } from './table.ts';
 
 export interface Mirrors extends ListReader {
-  /** For small lists beside the facts. The first `list` of a query starts its mirror. `watch` reports the changes of all mirrors. */
+  /**
+   * A client for small lists beside the facts. The first `list` of a query starts its mirror, which keeps only each
+   * object's `name` and `deletionTimestamp`. `watch` ignores its query, and reports the changes of all mirrors.
+   */
   readonly client: ClusterClient;
   /** Stops each mirror that was not used since the last call. */
   dropUnused(): void;
-  /** Whether a change of any list that works would be noticed now. */
+  /** Whether each mirror is either watching or reports an error, so that any change of a working list is noticed. */
   isWatching(): boolean;
 }
 
@@ -21,7 +24,10 @@ export interface MirrorsOptions extends Omit<MirrorOptions, 'onChange' | 'budget
   readonly maxBytes: number;
 }
 
-/** `direct` does all that needs no mirror. All mirrors end with the signal. */
+/**
+ * Creates the set of mirrors. Each starts when its list is first read. All share a budget of `maxBytes` of JSON, and
+ * end with the signal. `direct` serves the calls that need no mirror.
+ */
 export function startMirrors(api: PodApi, direct: ClusterClient, options: MirrorsOptions): Mirrors {
   const { signal, maxBytes } = options;
   const budget = new Budget(maxBytes);
@@ -46,6 +52,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
     dropUnused();
   });
 
+  /** Returns the mirror of a list, starts it if there is none, and marks it as used. Throws after the signal. */
   const mirrorOf = (list: FactList): Mirror => {
     signal.throwIfAborted();
     const stop = new AbortController();
@@ -59,7 +66,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
   };
 
   const list: ClusterClient['list'] = async (query) => {
-    // The account may not watch it, and its uid never changes.
+    // Read the namespace kube-system directly: the account may not watch it, and its uid never changes.
     if (query === KUBE_SYSTEM) return direct.list(query);
 
     const mirror = mirrorOf(plainList(query));
@@ -94,7 +101,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
   };
 }
 
-/** It keeps the names of the objects, and whether they are being deleted. */
+/** Builds a list that keeps only the names of the objects, and whether they are being deleted. */
 function plainList(query: Query): FactList {
   const cut: FactList['parts'][number]['cut'] = (object) => {
     const { name = '', deletionTimestamp = '' } = objectAt(object, 'metadata') ?? {};

@@ -15,8 +15,10 @@ export function namedNamespaces({ params, lookups = [] }: FactsScope): readonly 
 }
 
 /**
- * Whether the cluster has each namespace. `undefined` if this account may not list it, and with `isLenient` after any
- * failure. Rejects with `ClusterError`.
+ * Finds out which of the namespaces the cluster has. One that is being deleted counts as absent.
+ *
+ * A name maps to `undefined` if this account may not list it, and with `isLenient` after any failure. Otherwise a
+ * failure rejects with `ClusterError`.
  */
 export async function findNamespaces(
   client: Pick<ClusterClient, 'list'>,

@@ -16,14 +16,17 @@ export function pack(text: Pieces): Packed {
   return { bytes: new Uint8Array(gzipSync(json)), size: json.byteLength };
 }
 
-/** By how many bytes a document exceeds a limit. */
+/** By how many bytes a document exceeds the limit for JSON or for gzip, whichever is more. 0 if it fits. */
 export function excessOf({ bytes, size }: Packed, limits: Limits): number {
   return Math.max(0, size - limits.read, bytes.byteLength - limits.packed);
 }
 
 /**
- * Packs what `render` makes of the tables, and leaves out their largest namespaces until that fits. A byte of gzip stands
- * for an unknown number of bytes of JSON, so each further round leaves out twice as much for it.
+ * Gzips what `render` makes of the tables, and leaves out their largest namespaces until the result fits. It changes
+ * the tables. If they become empty, it returns the result even if that is still too large.
+ *
+ * An excess byte of gzip stands for an unknown number of bytes of JSON. So the first round drops at least one byte of
+ * JSON for each excess byte, the next two, then four, and so on.
  */
 export function packWithin(tables: readonly ObjectTable[], limits: Limits, render: () => Pieces): Packed {
   for (let factor = 1; ; factor *= 2) {

@@ -6,6 +6,7 @@ import { type FactsScope, type ParamScope, partOfLookup, projection, RBAC_RESOUR
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 
+/** Builds the query of a look-up, with the label selectors to which the scope narrows it. */
 export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): Query {
   const { verb: _, fields: __, ...objects } = lookup;
   const anySelector = narrowing?.[partOfLookup(lookup)];
@@ -14,7 +15,10 @@ export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): 
   return { ...paramQuery(objects), lookup, ...(anySelector && { anySelector }), ...(selector && { selector }) };
 }
 
-/** Drops from an object of a query what no snapshot holds. Throws `FactError` for a looked-up object that is too large. */
+/**
+ * Returns a function that drops from an object of this query what no snapshot holds. That function throws `FactError`
+ * for a looked-up object that is too large.
+ */
 export function cutterFor({ resource, lookup, name, selector }: Query): (object: JsonObject) => JsonObject {
   if (lookup) return projection(lookup, { ...SNAPSHOT_LIMITS, length: Number.POSITIVE_INFINITY });
   // Params stay whole.
@@ -32,11 +36,12 @@ export function queriesOf(scope: FactsScope): readonly Query[] {
   ];
 }
 
-/** Params in the namespace of each request need the names of all namespaces. */
+/** Whether the namespaces must be listed: a policy reads them, or takes params from each request's namespace. */
 export function listsNamespaces({ namespaces, params }: FactsScope): boolean {
   return namespaces || params.some(({ namespaced, namespace }) => namespaced && namespace === undefined);
 }
 
+/** Builds the query for params. Outside the core group the resource is fully qualified, as in `deployments.v1.apps`. */
 export function paramQuery({ apiVersion, resource, kind: _, namespaced: __, ...which }: ParamScope): Query {
   const [group, version] = apiVersion.split('/');
   return { resource: version === undefined ? resource : `${resource}.${version}.${group}`, ...which };
@@ -53,6 +58,7 @@ export function rbacQuery(resource: string): Query {
 /** The fields of roles and bindings that decide. */
 const DECISIVE = ['rules', 'roleRef', 'subjects'];
 
+/** Reduces a role or a binding to its name, its namespace and the fields that decide about access. */
 export function decisive(object: JsonObject): JsonObject {
   const metadata = own(object, 'metadata');
   const { name = '', namespace } = isObject(metadata) ? metadata : {};

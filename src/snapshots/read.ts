@@ -16,7 +16,10 @@ export interface ReadFacts {
   readonly failures: readonly Error[];
 }
 
-/** `maxBytes` limits the JSON of all objects. */
+/**
+ * Lists the facts of a scope once, and returns them as a snapshot document. Its Secrets are in plain text, so it must
+ * not be stored. `maxBytes` limits the JSON of all objects.
+ */
 export async function readFacts(
   lister: Lister,
   scope: FactsScope,

@@ -1,6 +1,6 @@
 /**
- * The one place that reads the values of Secrets. A writer takes a `SealedDraft`, and tables hand it no Secret, so one
- * that changes during an upload can only go into the next draft.
+ * Seals the Secrets of a draft. This is the one place that reads their values. A writer takes a `SealedDraft`, and
+ * tables hand it no Secret, so a Secret that changes during an upload can only go into the next draft.
  */
 import { createHash } from 'node:crypto';
 import { seal } from '#runtime/bundle';
@@ -15,7 +15,12 @@ export interface SealedDraft extends Draft {
 
 export type SealDraft = (draft: Draft, sealingKey: string | undefined) => Promise<SealedDraft>;
 
-/** Sealing is random. The result repeats its last text while the Secrets stay the same, so that a base stays valid. */
+/**
+ * Returns a function that adds the sealed Secrets to a draft. A sealed text that was copied from the store is kept.
+ *
+ * Sealing gives a different text each time, which would force a new base. So the function repeats its last text while
+ * the Secrets and the key stay the same.
+ */
 export function draftSealer(): SealDraft {
   let last: { readonly digest: string; readonly sealed: SealedDraft['sealed'] } | undefined;
 
@@ -32,7 +37,7 @@ export function draftSealer(): SealDraft {
   };
 }
 
-/** A JSON list, which must not leave this process. `undefined` if no policy reads Secrets. */
+/** Returns the Secrets as a plain JSON list, which must not leave this process. `undefined` if no policy reads any. */
 export function plainSecrets(contents: readonly Content[]): string | undefined {
   const ofSecrets = contents.filter(({ part }) => isOfSecrets(part));
   if (ofSecrets.length === 0) return undefined;

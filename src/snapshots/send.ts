@@ -1,4 +1,4 @@
-/** From the lists of a cluster to its stored snapshot. */
+/** Sends one snapshot: reads the cluster's lists, merges them with the stored snapshot, and stores the result. */
 import { InputError } from '#engine/diagnostics';
 import type { FactsScope } from '#runtime/facts';
 import { type Content, contentsOf, isLasting } from './contents.ts';
@@ -18,7 +18,10 @@ export interface SnapshotRequest extends MergeInput {
   readonly named: ReadonlyMap<string, boolean | undefined>;
   readonly reader: ListReader;
   readonly lister: Lister;
-  /** A failure that may pass has lasted, so its source is stored as old. Without this, it stops the send with `ListFailure`. */
+  /**
+   * Whether a failure that may pass has lasted long enough to store its source as old. If false, such a failure stores
+   * nothing, and the send rejects with `ListFailure`.
+   */
   readonly isPastGrace: boolean;
 }
 
@@ -34,18 +37,20 @@ export class ListFailure extends InputError {
 }
 
 export interface SentSnapshot {
-  /** False when somebody else was first. */
+  /** False if another writer replaced the snapshot first. */
   readonly isStored: boolean;
   /** What the snapshot holds. */
   readonly scope: FactsScope;
-  /** Why lists cannot be read. Empty if the newest routing needs none of them. */
+  /**
+   * Why lists cannot be read. Empty if all failures are lasting ones, of lists that the newest routing does not need.
+   */
   readonly failures: readonly string[];
 }
 
 /** Rejects with `InputError` or `StoreError`. */
 export type SendSnapshot = (request: SnapshotRequest, target: Target) => Promise<SentSnapshot>;
 
-/** The result remembers what it has stored, so one process keeps one for a cluster. */
+/** Creates the function that sends snapshots. It remembers what it has stored, so keep one for each cluster. */
 export function createSendSnapshot(): SendSnapshot {
   const write = snapshotWriter();
   const merger = createMerger();
@@ -57,7 +62,8 @@ export function createSendSnapshot(): SendSnapshot {
     const listed = await contentsOf(await reader.read(listsOf(scope), foundAt), lister, named, target.now);
     if (!isPastGrace && listed.some(({ error }) => error && !isLasting(error))) throw new ListFailure(listed);
 
-    // It could only repeat the facts of its healthy replacement, and would mark them as old.
+    // A sender that is cut off from the API server yields to another writer. It could only repeat the facts of its
+    // healthy replacement, and would mark them as old.
     if (isRival && target.now - foundAt < RIVAL_MS && isCutOff(listed, foundAt)) {
       const causes = messagesOf(listed).join('; ') || 'the API server confirms no list';
       throw new InputError(`${causes}; the newer snapshot of another writer stays`);

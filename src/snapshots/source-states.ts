@@ -1,4 +1,4 @@
-/** What a snapshot says of its sources that are old or incomplete, in store format 8 and in the formats before it. */
+/** Describes the sources that are old or incomplete, for store format 8 and for the formats before it. */
 import { InputError } from '#engine/diagnostics';
 import { groupBy, MAX_NESTING, order } from '#engine/values';
 import { FactError, type SourceState, tooLarge } from '#runtime/facts';
@@ -11,7 +11,10 @@ const BEHIND_MS = 30_000;
 /** Facts count as old after this time. */
 export const FACTS_MAX_AGE_SECONDS = 300;
 
-/** The time of the sources that have none of their own, in milliseconds since the epoch. */
+/**
+ * Returns the time for the snapshot as a whole, in milliseconds since the epoch: the oldest confirmation among the
+ * tables that are current, and at most `now`. A source that is behind gets its own time in `sourceStates`.
+ */
 export function commonTime(contents: readonly Content[], now: number): number {
   const current = contents.filter((content) => content.table && !isBehind(content, now));
   return Math.min(now, ...current.map(({ confirmedAt }) => confirmedAt));
@@ -21,14 +24,14 @@ function isBehind({ table, error, confirmedAt }: Content, now: number): boolean 
   return table !== undefined && (error !== undefined || now - confirmedAt > BEHIND_MS);
 }
 
-/** Empty if all sources are current and whole. */
+/** Describes each source that is old, failing or incomplete, for the sender's note. Empty if there is none. */
 export function sourceStates(contents: readonly Content[], now: number): readonly SourceState[] {
   const states = [...groupBy(contents, ({ part }) => part.source)].map(([name, all]): SourceState => {
     const tables = all.flatMap(({ table }) => table ?? []);
     const behind = all.filter((content) => isBehind(content, now));
     const confirmedAt = Math.min(...behind.map((content) => content.confirmedAt));
 
-    // A new right that was not applied yet is no fault of its source.
+    // A lasting error counts only with an old table: a new right that was not applied yet is no fault of its source.
     const failing = behind.length > 0 ? behind : all.filter(({ error }) => error && !isLasting(error));
     const failure = failing.find(({ error }) => error && !(error instanceof StillListing))?.error;
 
@@ -48,10 +51,15 @@ export function sourceStates(contents: readonly Content[], now: number): readonl
       ...(narrowing && { narrowing }),
     };
   });
+
+  // A state that has only its `name` has nothing to report.
   return states.filter((state) => Object.keys(state).length > 1);
 }
 
-/** Why a table lacks objects, or has one that cannot be judged by. */
+/**
+ * Returns a `too-large` error if namespaces were left out of the table, or if a looked-up object nests too deeply to be
+ * judged by. Otherwise `undefined`.
+ */
 export function gapIn({ part: { subject, source }, table }: Content): FactError | undefined {
   const [largest] = table?.leftOut.values() ?? [];
   const [deep] = subject.kind === 'lookup' ? (table?.tooDeep ?? []) : [];
@@ -65,16 +73,20 @@ export function gapIn({ part: { subject, source }, table }: Content): FactError 
   return new FactError('too-large', `the source "${source}" is too large: ${why}`);
 }
 
-/** Readers before format 8 know no source that is old or incomplete. */
+/** The contents for readers before format 8, which cannot be told that a single source is old or incomplete. */
 export interface OlderForm {
-  /** Without what will stay unreadable, each look-up that is incomplete, and each last state that keeps too little. */
+  /**
+   * Three kinds of contents have lost their tables here: lists with a lasting error, incomplete look-ups, and last
+   * states that keep too little of each object.
+   */
   readonly contents: readonly Content[];
-  /** Another source is incomplete, so no snapshot can be stored. */
+  /** A source other than a look-up is incomplete, so no snapshot can be stored. */
   readonly isTooLarge: boolean;
   /** A list fails for now, or its last state is old, so all sources must count as old. */
   readonly failure: Error | undefined;
 }
 
+/** Reduces the contents to what readers before format 8 understand. `now` is in milliseconds since the epoch. */
 export function inOlderForm(all: readonly Content[], now: number): OlderForm {
   const contents = all.map((content): Content => {
     const { part, error, confirmedAt } = content;

@@ -1,4 +1,4 @@
-/** The snapshot that the store has for a cluster. */
+/** Reads and replaces the snapshot that the store has for a cluster. */
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { type Json, type JsonObject, parseJson, stringifyJson } from '#engine/values';
 import {
@@ -17,14 +17,17 @@ import { decodeSnapshot } from '#runtime/serve';
 
 /** What a writer must know of the document that it replaces. */
 export interface StoredHead extends SnapshotBeginning {
-  /** Absent if there is none. */
+  /** Absent if the store has no snapshot. */
   readonly etag?: string | undefined;
 }
 
 /** Bytes of gzip that surely hold a `SnapshotBeginning`: its tables of codes take fewer than 300. */
 const PACKED_BEGINNING = 1_024;
 
-/** A snapshot is replaced whoever signed it, and also if it is damaged. Rejects with `StoreError`. */
+/**
+ * Reads the etag, time, version and slot of the stored snapshot; `time` is `NaN` if there is none to read. It checks no
+ * signature and tolerates damage, because such a snapshot must be replaced too. Rejects with `StoreError`.
+ */
 export async function readHead(store: BundleStore, name: string): Promise<StoredHead> {
   const got = await store.get(factsKey(name), { isUnverified: true });
   if (got.kind !== 'object') return { time: Number.NaN };
@@ -32,7 +35,9 @@ export async function readHead(store: BundleStore, name: string): Promise<Stored
   return { etag: got.etag, ...readBeginning(beginningOf(got.bytes)) };
 }
 
-/** Replaces the snapshot `head`. Resolves to the new one, or to `undefined` when somebody else was first. */
+/**
+ * Replaces the snapshot `head` with `bytes`. Resolves to the new head, or to `undefined` if another writer was first.
+ */
 export async function putHead(
   { store, name, head }: { readonly store: BundleStore; readonly name: string; readonly head: StoredHead },
   bytes: Uint8Array<ArrayBuffer>,
@@ -41,6 +46,7 @@ export async function putHead(
   return etag === undefined ? undefined : { etag, ...readBeginning(beginningOf(bytes)) };
 }
 
+/** Unpacks only the start of a stored document, after its signature line if it has one. `''` if that is not gzip. */
 function beginningOf(stored: Uint8Array): string {
   const start = isSigned(stored) ? stored.indexOf(0x0a) + 1 : 0;
   try {
@@ -51,7 +57,10 @@ function beginningOf(stored: Uint8Array): string {
   }
 }
 
-/** Stores a document in place of the one with this etag, or as the first one. Resolves to its etag, or to `undefined` when somebody else was first. */
+/**
+ * Stores a document in place of the one with this etag, or without an etag as the first one. Resolves to its new etag,
+ * or to `undefined` if another writer was first.
+ */
 export async function putOver(
   store: BundleStore,
   key: string,
@@ -73,7 +82,10 @@ export async function putFacts(
   return (await putOver(store, factsKey(name), bytes, etag)) !== undefined;
 }
 
-/** With its changes, and with its Secrets still sealed. `undefined` if there is none. Rejects with `StoreError`, `BundleError` or `FactError`. */
+/**
+ * Reads and verifies the stored snapshot. A document of changes is combined with its base, and Secrets stay sealed.
+ * Resolves to `undefined` if there is none. Rejects with `StoreError`, `BundleError` or `FactError`.
+ */
 export async function readStored(store: BundleStore, name: string, cluster: Cluster): Promise<Snapshot | undefined> {
   const options = { trusted: snapshotSigners(cluster) };
   const got = await store.get(factsKey(name), options);
@@ -90,8 +102,8 @@ export async function readStored(store: BundleStore, name: string, cluster: Clus
 }
 
 /**
- * Setting up the streams of `gunzipText` costs more than unpacking a usual snapshot. So only a bad one goes there, for
- * its error.
+ * Unpacks and parses a snapshot with Node's zlib. Setting up the streams of `gunzipText` costs more than unpacking a
+ * usual snapshot, so only one that zlib refuses goes there, to get the usual error.
  */
 async function parseWithZlib(bytes: Uint8Array<ArrayBuffer>, maxBytes: number): Promise<Json> {
   let text: string;

@@ -1,12 +1,17 @@
-/** The objects of one part of a snapshot, as JSON. It knows its size in each namespace, and what has changed since the last base. */
+/**
+ * A table holds the objects of one part of a snapshot, as JSON texts. It knows its size in each namespace, and which
+ * objects have changed since the last base.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { isNestedWithin, type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
 import { isSecret, objectKey } from '#runtime/facts';
 import type { Part } from './lists.ts';
 
 /**
- * The UTF-8 of a JSON text, with one character for each byte. Its length is its size, both in a document and in memory: V8
- * takes two bytes for each character of a string that has a single `€`. It is also a copy, and keeps no page alive.
+ * A JSON text in UTF-8, held as a string with one character for each byte. So `€` takes three characters.
+ *
+ * Its length is its size, both in a document and in memory. In an ordinary string, a single `€` makes V8 take two bytes
+ * for every character. It is also a copy, so it does not keep the API server's whole response page in memory.
  */
 export type ByteText = string;
 
@@ -33,10 +38,13 @@ interface Group {
 
 export class ObjectTable {
   readonly part: Part;
-  /** Then `get` and `entries`, from which all documents are made, give no object. Only `revealSecrets` does. */
+  /** If true, `get` and `entries`, from which all documents are made, return no object. Only `revealSecrets` does. */
   readonly holdsSecrets: boolean;
   bytes = 0;
-  /** The namespaces whose objects are not kept, each with the key of its largest one. Only a new listing brings them back. */
+  /**
+   * The namespaces that were left out for their size, each with the key of its largest object. Only a new listing
+   * brings them back.
+   */
   leftOut = new Map<string, string>();
   /** The keys of the objects that nest too deeply to be judged by. */
   tooDeep = new Set<string>();
@@ -49,12 +57,12 @@ export class ObjectTable {
     this.holdsSecrets = isOfSecrets(part);
   }
 
-  /** Takes an object as the API server has sent it. Returns whether the table has changed. */
+  /** Adds, updates or deletes an object as the API server has sent it. Returns whether the table has changed. */
   put(object: JsonObject, isDeleted = false): boolean {
     return this.putKept(objectKey(object), isDeleted ? undefined : this.part.cut(object));
   }
 
-  /** The same for an object that is cut already, or `undefined` to delete it. */
+  /** Like `put`, for an object that is already reduced to its kept fields. `undefined` deletes the key. */
   putKept(key: string, kept: JsonObject | undefined): boolean {
     const namespace = this.#namespaceOf(key);
     if (this.leftOut.has(namespace)) return false;
@@ -63,7 +71,7 @@ export class ObjectTable {
     const [before, text] = [group.texts.get(key), kept && toByteText(kept)];
     if (text === before) return false;
 
-    // A key is a slice of its page until it is copied.
+    // Copy the key. V8 may hold it as a slice of the response page, which would keep that whole page in memory.
     const ownKey = structuredClone(key);
     if (text === undefined) group.texts.delete(key);
     else group.texts.set(ownKey, text);
@@ -96,6 +104,7 @@ export class ObjectTable {
     return [...this.#groups].map(([namespace, { bytes }]) => ({ namespace, bytes }));
   }
 
+  /** Drops the objects of a namespace to save room. Later changes in it are ignored until `replaceBy`. */
   leaveOut(namespace: string): void {
     const { bytes = 0, texts = [] } = this.#groups.get(namespace) ?? {};
     let largest = { key: '', length: 0 };
@@ -133,6 +142,7 @@ export class ObjectTable {
     for (const { texts } of this.#groups.values()) yield* texts;
   }
 
+  /** Returns the group of a key: `shop` for `shop/web`, and `''` for `web`. A Namespace is in the group of its name. */
   #namespaceOf(key: string): string {
     return this.part.subject.kind === 'namespaces' ? key : key.slice(0, Math.max(key.indexOf('/'), 0));
   }

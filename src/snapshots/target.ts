@@ -18,12 +18,12 @@ export interface Readers {
 export interface Target {
   readonly store: BundleStore;
   readonly name: string;
-  /** It is replaced only if it is still there. */
+  /** The stored snapshot to replace. The write succeeds only if the store still has it. */
   readonly head: StoredHead;
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly limits: Omit<Limits, 'read'>;
-  /** Asked only for a snapshot that is large, old or incomplete. */
+  /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
   readers(): Promise<Readers>;
   /** The tables outlive this snapshot, and the writer has the right to store a base. */
   readonly mayHaveBase: boolean;
@@ -35,21 +35,23 @@ export interface Target {
 }
 
 export interface Written {
-  /** Of the new snapshot. `undefined` when somebody else was first. */
+  /** The head of the new snapshot; `undefined` if another writer was first. */
   readonly head: StoredHead | undefined;
-  /** As the document has them. */
+  /** The contents that went into the document. In an older format, some may have lost their tables. */
   readonly contents: readonly Content[];
 }
 
 /**
- * Each snapshot is dated after the one before, also if that writer's clock was ahead: the store routes and running instances
- * refuse an earlier time. A time that no tolerated clock can have is not carried on.
+ * Returns the `time` of a new snapshot in RFC 3339: `confirmedAt`, but at least 1 ms after the stored snapshot.
+ *
+ * The store routes and running instances refuse an earlier time, also if the last writer's clock was ahead. A stored
+ * time that is `MAX_SKEW_MS` or more in the future is ignored, because no tolerated clock can have it.
  */
 export function timeText(confirmedAt: number, { head, now }: Target): string {
   return new Date(Math.max(confirmedAt, head.time < now + MAX_SKEW_MS ? head.time + 1 : 0)).toISOString();
 }
 
-/** What format 8 says of the tables as they are now. */
+/** Builds the sender's note of format 8, from the tables as they are now. */
 export function noteOf({ contents }: Draft, { delayMs, now }: Target): SenderNote {
   const sources = sourceStates(contents, now);
   return { ...(delayMs !== undefined && { delayMs }), ...(sources.length > 0 && { sources: [...sources] }) };

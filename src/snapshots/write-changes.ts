@@ -1,9 +1,11 @@
 /**
  * Stores a snapshot as the changes since its base, and a new base when that is due.
  *
- * The stored changes must always have their base, also with two writers. The slot that they do not name is not surely free:
- * the other writer may have filled it, and be about to name it. So a writer overwrites only a base that it saw **before**
- * it last replaced the snapshot. That write has made the other's next one fail. For the same reason, it names no base that
+ * A base is in one of two slots, and the stored changes name theirs. They must never lose it, even with two writers.
+ * The slot that they do not name may not be free: the other writer may have filled it, and be about to name it.
+ *
+ * So a writer overwrites only a base that it saw **before** it last replaced the snapshot. That write has changed the
+ * snapshot's etag, so the other writer's pending write will fail. For the same reason, a writer never names a base that
  * it stored before another writer's snapshot.
  */
 import { type Base, isBaseOf, isStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
@@ -19,16 +21,17 @@ import { writeWhole } from './write-whole.ts';
 export interface ChangesWriter {
   /** Rejects with `StoreError`. */
   write(draft: SealedDraft, target: Target, limits: Limits): Promise<Written>;
-  /** Call it before the changes of the tables are cleared. */
+  /** Makes the next write start from a new base. Call it before clearing `changed` of the tables elsewhere. */
   forgetBase(): void;
 }
 
 export function changesWriter(): ChangesWriter {
   let base: Base | undefined;
-  /** Of the snapshot that this writer has stored last. While the store has that, `slotEtags` may be overwritten. */
+  /** The etag of this writer's last snapshot. While the store has it, the bases in `slotEtags` may be overwritten. */
   let headEtag: string | undefined;
   let slotEtags: SlotEtags = [];
 
+  /** Stores the tables as a new base, in the slot not in use. Resolves to `undefined` if another writer was first. */
   const renewBase = async (
     { sealed }: SealedDraft,
     layout: Layout,
@@ -38,7 +41,7 @@ export function changesWriter(): ChangesWriter {
   ): Promise<Base | undefined> => {
     const { store, name, now } = target;
 
-    // What changes from here on can be in the base too. Sending it again does no harm.
+    // Track changes afresh. One that is also in the new base is sent twice, which does no harm.
     base = undefined;
     for (const { changed } of tablesIn(layout)) changed.clear();
 
@@ -51,6 +54,7 @@ export function changesWriter(): ChangesWriter {
     return base;
   };
 
+  /** Stores a document of changes, after a new base if the last one cannot be kept. */
   const writeChanges: ChangesWriter['write'] = async (draft, target, limits) => {
     const { contents } = draft;
     const layout = layoutOf(draft);
@@ -62,7 +66,7 @@ export function changesWriter(): ChangesWriter {
       return pack(changesText(layout, { time, facts: 8, base: reference, sender }));
     };
 
-    // Keep the base if that is right and cheaper.
+    // Keep the base if the changes can express all that differs, are cheaper than a new base, and fit the limits.
     const last = base;
     const sinceLast = last && isBaseOf(last, layout, draft) ? changesSince(last) : undefined;
     const isKept = last && sinceLast && isWorthSending(sinceLast, last) && excessOf(sinceLast, limits) === 0;
@@ -89,7 +93,8 @@ export function changesWriter(): ChangesWriter {
         slotEtags = await readSlots(store, name, slotEtags);
       }
 
-      // One document needs no slot, and frees both for the next turn.
+      // Without a slot that is safe to write, store one whole document. That needs none, and frees both for the next
+      // turn.
       const hasFreeSlot = isSoleWriter || slotEtags[otherSlot(target)] === undefined;
       const written = await (hasFreeSlot ? writeChanges : writeWhole)(draft, target, limits);
       headEtag = written.head?.etag;
@@ -98,7 +103,9 @@ export function changesWriter(): ChangesWriter {
   };
 }
 
-/** Readers need the base of the stored changes until these are replaced. */
+/**
+ * Returns the slot that the stored snapshot does not name. Readers need the named one until the snapshot is replaced.
+ */
 function otherSlot({ head }: Target): 0 | 1 {
   return head.slot === 0 ? 1 : 0;
 }

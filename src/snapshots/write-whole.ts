@@ -10,7 +10,10 @@ import { commonTime, inOlderForm, MAX_CAUSE } from './source-states.ts';
 import { putFacts, putHead } from './stored.ts';
 import { noteOf, type Target, timeText, type Written } from './target.ts';
 
-/** For readers that know format 8. */
+/**
+ * Stores the draft as one document, for readers that know format 8. It leaves out namespaces until the document fits,
+ * and uses version 8 only if a source is old or incomplete. Rejects with `StoreError`.
+ */
 export async function writeWhole(draft: SealedDraft, target: Target, limits: Limits): Promise<Written> {
   const layout = layoutOf(draft);
   const time = timeText(commonTime(draft.contents, target.now), target);
@@ -25,7 +28,10 @@ export async function writeWhole(draft: SealedDraft, target: Target, limits: Lim
   return { head: await putHead(target, bytes), contents: draft.contents };
 }
 
-/** For any reader. Rejects with `InputError` if it has stored that the snapshot is too large. */
+/**
+ * Stores the draft as one document that readers before format 8 understand too. If it does not fit, this stores a
+ * marker that says so in its place, and rejects with `InputError`. Also rejects with `StoreError`.
+ */
 export async function writeOlder(draft: SealedDraft, target: Target, limits: Limits): Promise<Written> {
   const { store, name, head, now, delayMs, isFirstFormat } = target;
 
@@ -39,7 +45,8 @@ export async function writeOlder(draft: SealedDraft, target: Target, limits: Lim
   const packWith = (more: SenderNote): Packed => pack(textWithNote(layout, start, { ...note, ...more }));
   const packed = isTooLarge ? undefined : withUsage(packWith({}), layout, limits, packWith);
 
-  // Users of the cluster can make a snapshot large on purpose. If none were stored, that would count as an outage, and fail open.
+  // Store a marker, because users of the cluster can make a snapshot large on purpose. If nothing were stored, that
+  // would count as an outage, and fail open.
   if (!packed || excessOf(packed, limits) > 0) {
     await putFacts(store, name, { time, ...TOO_LARGE_SNAPSHOT }, head.etag);
     throw new InputError(TOO_LARGE_MESSAGE);
@@ -52,7 +59,10 @@ function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Piece
   return wholeText(layout, { head, notes });
 }
 
-/** How near the limit of gzip is, is known only after packing. So a snapshot near a limit is packed twice. */
+/**
+ * Returns `packed`, or packs it again with a `usage` note if it is near a limit. The size in gzip is known only after
+ * packing, so it takes a second pass.
+ */
 function withUsage(packed: Packed, layout: Layout, limits: Limits, packWith: (more: SenderNote) => Packed): Packed {
   const usage = usageOf(tablesIn(layout), packed.bytes.byteLength, limits);
   return usage ? packWith({ usage }) : packed;

@@ -16,7 +16,7 @@ import type { Target, Written } from './target.ts';
 import { changesWriter } from './write-changes.ts';
 import { writeOlder, writeWhole } from './write-whole.ts';
 
-/** Bytes of JSON. Below this, the calls for a base would cost more than sending everything does. */
+/** From this many bytes of JSON on, a snapshot is large. Below, the calls for a base cost more than sending it all. */
 const LARGE_BYTES = 512 * 1024;
 
 /** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
@@ -35,7 +35,8 @@ export function snapshotWriter(): WriteSnapshot {
     const limits = { ...target.limits, read: readers?.maxBytes ?? MAX_BUNDLE_BYTES };
     if (readers?.knowFormat8) shrinkTo(tables, limits.read);
 
-    // A last state that the older form drops must not supply the sealed text: the other Secrets in it would pass for current.
+    // Reduce to the older form before sealing. A last state which that form drops must not supply the sealed text: the
+    // other Secrets in it would pass for current.
     const { contents } = readers?.knowFormat8 ? draft : inOlderForm(draft.contents, target.now);
     const sealed = await sealDraft({ ...draft, contents }, target.sealingKey);
 
