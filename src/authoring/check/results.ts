@@ -15,8 +15,11 @@ export interface FileLine {
 }
 
 /**
- * For a document that an install does not deploy. `upgrade`: a chart renders it so only on an upgrade. `unused`: it lies in the folder of
- * a chart or a kustomization that does not use it. `unused-part`: the same, for less than a whole object in a file that is named like a patch or like values.
+ * Why an install does not deploy a document.
+ *
+ * - `upgrade`: a chart renders it in this form only on an upgrade.
+ * - `unused`: it is in the folder of a chart or a kustomization that does not use it.
+ * - `unused-part`: the same, but it is less than a whole object, in a file that is named like a patch or like values.
  */
 export type Role = 'upgrade' | 'unused' | 'unused-part';
 
@@ -40,12 +43,12 @@ export interface ObjectToJudge {
   readonly place?: FileLine;
   /** For objects of a cluster: the resource that listed it. */
   readonly resource?: string;
-  /** The namespace of `--namespace`, Flux or Argo CD. With `isRequired`, an object that names another one is refused. */
+  /** The namespace from `--namespace`, Flux or Argo CD. With `isRequired`, an object that names another is refused. */
   readonly target?: { readonly namespace: string; readonly isRequired: boolean };
 }
 
 export interface Judged {
-  /** `Deployment shop/web`. */
+  /** The object's kind and name, such as `Deployment shop/web`. */
   readonly name: string;
   /** Its `object` has only the type, name, namespace and uid, so that results take little memory. */
   readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
@@ -59,7 +62,10 @@ export interface Judged {
   readonly assumedNamespace?: string;
   /** Its namespace, if no file has that Namespace and the verdict can depend on its labels. */
   readonly assumedUnlabelled?: string;
-  /** One line for each param or looked-up object that was assumed not to exist, and for each warning that will not arrive. */
+  /**
+   * A line for each param or looked-up object that was assumed not to exist, and for each warning that the API server
+   * would drop.
+   */
   readonly hints?: readonly string[];
   /** What mutations change in the object. */
   readonly patch?: readonly DiffOperation[];
@@ -95,14 +101,16 @@ export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'i
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
   /**
-   * Two actions are not violations. `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user.
-   * `NotChecked`: with `--missing-facts skip`, the verdict depends on what only the cluster has.
+   * Two of the actions are not violations.
+   *
+   * - `DependsOnWriter`: the check fails for a placeholder user, but could pass for the real user.
+   * - `NotChecked`: with `--missing-facts skip`, the verdict depends on what only the cluster has.
    */
   readonly action: Decision['action'] | 'Undecided' | 'DependsOnWriter' | 'NotChecked';
   readonly message: string;
   /** Whether it is about the Pods that the object would create. */
   readonly isAboutPods: boolean;
-  /** The kind of the objects that it is about, if a controller would create them: `Pod`, `Job`, `PersistentVolumeClaim`. */
+  /** Set if it is about objects that a controller would create. It is their kind, such as `Pod` or `Job`. */
   readonly dependent?: string;
 }
 
@@ -113,8 +121,12 @@ export interface Skipped {
   readonly place?: FileLine | undefined;
   readonly reason: string;
   /**
-   * `harmless`: no policy could match it; `unchecked`: one could; `invalid`: kubectl would refuse it. A `warning` is like `unchecked`,
-   * but fails the check only with `--missing-facts fail`.
+   * How much the skip matters.
+   *
+   * - `harmless`: no policy could match it.
+   * - `unchecked`: a policy could match it.
+   * - `warning`: like `unchecked`, but it fails the check only with `--missing-facts fail`.
+   * - `invalid`: kubectl would refuse it.
    */
   readonly severity: 'harmless' | 'warning' | 'unchecked' | 'invalid';
   readonly role?: Role;
@@ -142,8 +154,9 @@ export function isSkipped(one: Result | ObjectToJudge): one is Skipped {
 }
 
 /**
- * A copy that a report can keep, or a thread can send: its strings do not keep the text of a file alive, and its numbers
- * are plain. A patch can copy a value of a Secret, so for `withoutDetails` its values are `null`.
+ * Copies a result so that a report can keep it or a thread can send it. The copy's strings do not keep the text of a
+ * file in memory, and its numbers are plain. A patch can copy a value of a Secret, so with `withoutDetails` the values
+ * of patches become `null`.
  */
 export function reportCopy(result: Result, { withoutDetails }: { readonly withoutDetails?: boolean } = {}): Result {
   if (isSkipped(result)) return structuredClone(result);
@@ -158,6 +171,7 @@ export function reportCopy(result: Result, { withoutDetails }: { readonly withou
   return structuredClone({ ...result, patch: plain(result.patch), ...(dependentPatches && { dependentPatches }) });
 }
 
+/** Returns an object's verdict, which is that of its most severe finding. Ignored findings do not count. */
 export function resultOf(findings: readonly Finding[]): Judged['result'] {
   const has = (action: Finding['action']): boolean =>
     findings.some((finding) => finding.action === action && !finding.ignored);
@@ -173,11 +187,12 @@ export function isFailure({ action, ignored }: Finding): boolean {
   return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
 }
 
-/** `latest-tag: images without a fixed version`; of its Pods where the finding is about them. */
+/** Formats a finding: `latest-tag: images without a fixed version`. One about Pods begins with `its Pods: `. */
 export function textOf({ policy, message, dependent }: Finding): string {
   return `${dependent ? `its ${dependent}s: ` : ''}${policy === '' ? '' : `${policy}: `}${message}`;
 }
 
+/** Formats an object's kind and name: `Deployment shop/web`. Without a name, it shows `generateName` and a `*`. */
 export function nameOf(object: JsonObject): string {
   const [kind, namespace] = [stringAt(object, 'kind'), stringAt(object, 'metadata', 'namespace')];
   const name = stringAt(object, 'metadata', 'name') || `${stringAt(object, 'metadata', 'generateName')}*`;
@@ -190,7 +205,10 @@ export function statusOf(result: Result): Status {
   return isSkipped(result) ? result.severity : result.result;
 }
 
-/** The exit code of a run with these results. It is 0 only if something was judged, and nothing that matters was left out. */
+/**
+ * Returns the exit code of a run with these statuses. It is 0 only if something was judged, nothing was denied, and
+ * nothing that matters was left out.
+ */
 export function exitCodeFor(statuses: ReadonlySet<Status>): ExitCode {
   if (statuses.has('invalid')) return 2;
   if (statuses.has('denied')) return 1;
@@ -203,6 +221,7 @@ export function foundNothing(statuses: ReadonlySet<Status>): boolean {
   return [...statuses].every((status) => status === 'harmless' || status === 'warning');
 }
 
+/** The actions from the strongest to the weakest. */
 const ACTIONS: readonly Finding['action'][] = [
   'Undecided',
   'Deny',
@@ -213,7 +232,10 @@ const ACTIONS: readonly Finding['action'][] = [
   'NotChecked',
 ];
 
-/** A policy can deny, warn and audit with one message, for a workload and again for its Pods. Only the strongest of them is kept. */
+/**
+ * Keeps only the strongest of the findings that have the same policy and message. Such duplicates are common: a policy
+ * can deny, warn and audit with one message, for a workload and again for its Pods.
+ */
 export function strongest(findings: readonly Finding[]): readonly Finding[] {
   const rank = ({ action, ignored }: Finding): number => (ignored ? ACTIONS.length : ACTIONS.indexOf(action));
   const kept: Finding[] = [];

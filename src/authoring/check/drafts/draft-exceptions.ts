@@ -1,4 +1,4 @@
-/** Exceptions for the objects that break a policy today, so that it can deny all others at once. */
+/** Drafts exceptions for the objects that break a policy today, so that the policy can deny all others at once. */
 
 import { type ExitCode, type Io, oneLine } from '#authoring/output';
 import type { ViewRequest } from '#authoring/simulate';
@@ -22,10 +22,10 @@ import { ofAdmittedObjects, withoutRefused } from './refused-violators.ts';
 import { draftScopes } from './scopes.ts';
 
 export interface DraftOptions {
-  /** The last day: `2027-03-31`. */
+  /** The last day on which the exceptions hold, such as `2027-03-31`. */
   readonly expires: string;
   readonly owner: string | undefined;
-  /** Without `owner`, this label of a namespace names it, as in the report. */
+  /** The label of a namespace that names its owner, as in the report. Used if `owner` is not given. */
   readonly ownerLabel?: string;
   readonly view: ViewRequest;
   /** The names of the exceptions that exist, also expired ones. */
@@ -34,7 +34,10 @@ export interface DraftOptions {
   readonly recorded?: (() => Promise<readonly Violation[]>) | undefined;
 }
 
-/** Prints exceptions for the checks and containers that fail. The exit code is that of the objects which could not be judged. */
+/**
+ * Prints or writes exceptions for the checks and containers that fail. A denial does not affect the exit code, but an
+ * object that could not be judged does. Rejects with `InputError`, for example if there is no object to check.
+ */
 export async function draftExceptions(
   targets: Targets,
   policies: PolicySet,
@@ -55,7 +58,12 @@ export function requireExpiry(expires: string, now: number): void {
     throw new InputError(`--draft-exceptions needs a day that is not over, as YYYY-MM-DD, not \`${expires}\``);
 }
 
-/** The drafts, and the statuses of the objects once these hold. It writes its notes to standard error. Rejects with `InputError`. */
+/**
+ * Judges the targets, and drafts exceptions for today's violators and for recorded ones that no longer exist.
+ * `statuses` counts a denied object as allowed, as it will be once its exception holds.
+ *
+ * Writes its notes to standard error. Rejects with `InputError`.
+ */
 export async function draftsFor(
   targets: Targets,
   policies: PolicySet,
@@ -64,13 +72,18 @@ export async function draftsFor(
 ): Promise<{ readonly drafts: readonly Draft[]; readonly statuses: ReadonlySet<Status> }> {
   const notes = new Set<string>();
   const note = (line: string): void => void notes.add(oneLine(line));
+
   const { violators: found, existing, statuses } = await survey(targets, policies, note, io);
   const records = (await options.recorded?.()) ?? [];
   const recorded = goneViolators(ofAdmittedObjects(records), existing, policies.compiled, note);
   const violators = await forNextRuns(withoutRefused(found, records, existing, note), targets, note);
   const gone = withoutRefused(recorded, records, existing, note);
-  for (const one of [...violators, ...gone].filter(({ name, nameCondition }) => isPattern(name) && !nameCondition))
-    note(`its name is generated, so its exception has a pattern, which covers other names too: ${workloadText(one)}`);
+
+  for (const violator of [...violators, ...gone].filter(({ name, nameCondition }) => isPattern(name) && !nameCondition))
+    note(
+      `its name is generated, so its exception has a pattern, which covers other names too: ${workloadText(violator)}`,
+    );
+
   const today = todayOf(options);
   const reasons = [
     [violators, `These objects broke the policy on ${today}.`],
@@ -80,19 +93,23 @@ export async function draftsFor(
     ],
   ] as const;
   const owners = violators.length + gone.length > 0 ? await ownersIn(targets, options, note) : undefined;
-  const drafts = reasons.flatMap(([some, reason]) =>
-    draftScopes(some).map((scope) => ({
+  const drafts = reasons.flatMap(([group, reason]) =>
+    draftScopes(group).map((scope) => ({
       ...scope,
       reason,
       view: options.view,
       owner: options.owner ?? owners?.get(scope.namespace),
     })),
   );
+
   for (const line of notes) io.err(`${line}\n`);
   return { drafts, statuses: gone.length > 0 ? new Set([...statuses, 'allowed']) : statuses };
 }
 
-/** By namespace. Somebody who may read only one namespace cannot list them, so a failure is a note. */
+/**
+ * Maps each namespace to the owner that its `ownerLabel` names. A user who may read only one namespace cannot list
+ * them, so a failure gives a note and an empty map.
+ */
 async function ownersIn(
   targets: Targets,
   { owner, ownerLabel }: DraftOptions,
@@ -106,19 +123,21 @@ async function ownersIn(
     );
     return [];
   });
+
   const owners = namespaces.map(
-    (one) => [stringAt(one, 'metadata', 'name'), stringAt(one, 'metadata', 'labels', ownerLabel)] as const,
+    (namespace) =>
+      [stringAt(namespace, 'metadata', 'name'), stringAt(namespace, 'metadata', 'labels', ownerLabel)] as const,
   );
   return new Map(owners.filter(([, team]) => team !== ''));
 }
 
-/** The exceptions for violators that are known already. */
+/** Builds the exceptions for violators that are already known. Leaves out those that no exception could name. */
 export function draftsOfViolators(violators: readonly Violator[], options: DraftOptions): readonly object[] {
   const { view, owner } = options;
   const reason = `These objects broke the policy on ${todayOf(options)}.`;
-  const possible = violators.filter((one) => canExist(one) && whyNotWritable(one) === undefined);
+  const possible = violators.filter((violator) => canExist(violator) && whyNotWritable(violator) === undefined);
   return exceptionsOf(
-    draftScopes(possible.map((one) => ({ ...one, ...exactName(one) }))).map((scope) => ({
+    draftScopes(possible.map((violator) => ({ ...violator, ...exactName(violator) }))).map((scope) => ({
       ...scope,
       reason,
       view,
@@ -138,24 +157,27 @@ interface Survey {
   readonly statuses: ReadonlySet<Status>;
 }
 
-/** Judges the targets. */
+/** Judges the targets, and collects their violators, their statuses, and the objects that exist in each namespace. */
 async function survey(targets: Targets, policies: PolicySet, note: (line: string) => void, io: Io): Promise<Survey> {
   const assumed = assumptionNote(io);
   const violators: Violator[] = [];
   const existing = new Map<string, NamedObject[]>();
   const statuses = new Set<Status>();
+
   for await (const results of judgeAll(targets, { ...policies, isDraft: true }, io)) {
     for (const result of results) {
       const status = statusOf(result);
       statuses.add(status === 'denied' ? 'allowed' : status);
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;
+
       assumed.add(result);
       for (const { policy } of result.findings.filter(({ action }) => action === 'DependsOnWriter'))
         note(
           `${policy} depends on the writer, and an exception would admit every user, so it gets none: ${result.name}`,
         );
       violators.push(...exceptable(result, policies, note));
+
       const { object } = result.subject;
       const namespace = stringAt(object, 'metadata', 'namespace');
       const others = existing.get(namespace) ?? [];
@@ -163,18 +185,22 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
       existing.set(namespace, others);
     }
   }
+
   assumed.end();
   return { violators, existing, statuses };
 }
 
-/** The violators of a result for which an exception would be right. */
+/**
+ * Returns the violators of a result that should get an exception. If a violator of a validating policy gets none,
+ * `note` is told why.
+ */
 function exceptable(
   { name, violators = [], isBootstrapped }: Judged,
   { compiled }: PolicySet,
   note: (line: string) => void,
 ): readonly Violator[] {
   return violators.filter((violator) => {
-    const policy = compiled.validating.find((one) => one.name === violator.policy);
+    const policy = compiled.validating.find((candidate) => candidate.name === violator.policy);
     if (!policy) return false;
     const fault = whyNotWritable(violator);
     // An exception would let anybody who may edit such a role give it any right.

@@ -3,7 +3,10 @@ import { MAX_GENERATE_NAME, type NamedObject, workloadsOf } from '#engine/policy
 import { type JsonObject, stringAt } from '#engine/values';
 import { canExist, type DraftName, exactName, generatedNames } from './names.ts';
 
-/** `creator` is the object for which a simulated controller makes this one. */
+/**
+ * Returns what an exception has to name to cover an object. That is its workload if it has one, such as the Deployment
+ * of a Pod, and otherwise the object itself. `creator` is the owner for which a simulated controller makes the object.
+ */
 export function namesToExcept(object: JsonObject, creator?: JsonObject): readonly DraftName[] {
   const own = named(object);
   if (!creator || own.kind !== 'PersistentVolumeClaim') {
@@ -11,14 +14,19 @@ export function namesToExcept(object: JsonObject, creator?: JsonObject): readonl
     // Nothing validates an owner reference, so it can name what cannot exist, such as the Job `*`.
     return [exactName(workloads.findLast(canExist) ?? own)];
   }
+
   const owner = named(creator);
   if (owner.kind === 'Pod') return namesToExcept(creator);
-  // `claimPattern` of the engine says why a template with a dash needs its claim.
+  // A StatefulSet's claim is named `<template>-<set>-<ordinal>`. With a dash in the template that is ambiguous, so the
+  // exception must name the claim too. See `claimPattern` in the engine.
   const template = own.name.slice(0, own.name.lastIndexOf(`-${owner.name}-`));
   return (template.includes('-') ? [owner, own] : [owner]).map(exactName);
 }
 
-/** For the violator that is the object itself: the next one gets another generated name. Without any name, it has none. */
+/**
+ * If the violator is the object itself and its name is generated, replaces the name with a pattern such as `migrate-*`,
+ * because the next object gets another name. If the object has neither a name nor a `generateName`, the name is empty.
+ */
 export function withGeneratedName<One extends DraftName>(violator: One, object: JsonObject): One {
   const { kind, name } = named(object);
   const prefix = generateNameOf(object);
@@ -28,17 +36,23 @@ export function withGeneratedName<One extends DraftName>(violator: One, object: 
   return { ...rest, ...(prefix === '' ? { name: '' } : generatedNames(kind, prefix)) } as One;
 }
 
-/** k8s: the API server cuts the prefix, and adds this many characters. */
+/** k8s: the number of random characters that the API server adds to `generateName`, after cutting it to length. */
 const RANDOM_LENGTH = 5;
 
-/** Empty unless the name was, or will be, generated from it. An object can have both fields, and then its name counts. */
+/**
+ * Returns the prefix from which the object's name was or will be generated, cut as the API server cuts it. Empty if the
+ * name is not generated: an object can have both `name` and `generateName`, and then `name` wins.
+ */
 export function generateNameOf(object: JsonObject): string {
   const [name, prefix] = [stringAt(object, 'metadata', 'name'), stringAt(object, 'metadata', 'generateName')];
   const kept = prefix.slice(0, MAX_GENERATE_NAME);
   return name === '' || name.slice(0, -RANDOM_LENGTH) === kept ? kept : '';
 }
 
-/** k8s: the API server gives this label to the roles and bindings that it writes at each start (rbac/bootstrappolicy). */
+/**
+ * Whether an object is labelled as a built-in role or binding.
+ * k8s: the API server gives this label to those that it writes at each start (rbac/bootstrappolicy).
+ */
 export function isBootstrapped(object: JsonObject): boolean {
   return (
     stringAt(object, 'apiVersion').startsWith('rbac.authorization.k8s.io/') &&

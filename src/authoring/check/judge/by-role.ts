@@ -1,4 +1,4 @@
-/** What a result counts for if an install does not deploy its document. */
+/** Adjusts the result of a document that an install does not deploy. See `Role`. */
 import { failsCheck, isSkipped, type Result, type Role, skipped, textOf } from '../results.ts';
 
 const UNUSED = 'the chart or kustomization in its folder does not use it';
@@ -8,7 +8,9 @@ export function resultByRole(result: Result, role: Role | undefined): Result {
   return role === 'upgrade' ? onUpgrade(result) : asUnused(result, role);
 }
 
-/** Only a denial fails the check. */
+/**
+ * Marks a result as one of an upgrade. A skip that would fail the check becomes a warning, but findings still count.
+ */
 function onUpgrade(result: Result): Result {
   if (isSkipped(result))
     return failsCheck(result) ? { ...result, severity: 'warning', reason: `on an upgrade: ${result.reason}` } : result;
@@ -17,7 +19,10 @@ function onUpgrade(result: Result): Result {
   return { ...result, findings };
 }
 
-/** Somebody may apply such a file by hand, so a denial is still named. */
+/**
+ * Turns the result of an unused file into a skip. Somebody may apply the file by hand, so for the role `unused` a
+ * denial is still reported, as a warning.
+ */
 function asUnused(result: Result, role: Role): Result {
   if (isSkipped(result)) return failsCheck(result) ? skipped('harmless', UNUSED, result.place, result.name) : result;
 

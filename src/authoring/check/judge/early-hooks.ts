@@ -7,13 +7,13 @@ import { type JsonObject, stringAt } from '#engine/values';
 import type { Snapshot } from '#runtime/facts';
 import { type Finding, isSkipped, type ObjectToJudge, type Result, resultOf } from '../results.ts';
 
-/** The annotation that lists the phases of a hook, the early phase, and the annotation that orders the hooks of a phase. */
+/** Each row has the annotation that lists a hook's phases, the early phase, and the annotation that orders hooks. */
 const EARLY_HOOKS = [
   ['helm.sh/hook', 'pre-install', 'helm.sh/hook-weight'],
   ['argocd.argoproj.io/hook', 'PreSync', 'argocd.argoproj.io/sync-wave'],
 ] as const;
 
-/** The lowest is created first. Objects that are not early hooks come last. */
+/** Returns an object's place in the order of creation, lowest first. It is infinite for all but early hooks. */
 function weightOf(object: JsonObject): number {
   const annotation = (key: string): string => stringAt(object, 'metadata', 'annotations', key);
 
@@ -26,7 +26,10 @@ function weightOf(object: JsonObject): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** The cluster that a new early hook finds. `undefined` for any other object, and if that lacks nothing. */
+/**
+ * Returns the cluster as a new early hook finds it. In the hook's namespace, only hooks of a lower weight exist yet.
+ * Returns `undefined` if the object is not a new early hook, or if nothing would be missing.
+ */
 export function clusterBeforeHook(
   { object, oldObject, previous }: ObjectToJudge,
   snapshot: Snapshot,
@@ -45,7 +48,10 @@ export function clusterBeforeHook(
   };
 }
 
-/** Adds what the policies say only in the cluster of `clusterBeforeHook`. */
+/**
+ * Adds the findings that only `early` has, which is the result in the cluster of `clusterBeforeHook`. They become
+ * warnings, except that an `Audit` finding keeps its action.
+ */
 export function withHookWarnings(result: Result, early: Result): Result {
   if (isSkipped(result) || isSkipped(early)) return result;
 

@@ -1,4 +1,6 @@
-/** Judges each object by two sets of policies: for `diff`, `upgrade-check`, the impact of a plan, and the audit of a shadow. */
+/**
+ * Judges each object by two sets of policies. Used by `diff`, `upgrade-check`, a plan's impact and a shadow's audit.
+ */
 import { combined } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
 import { isSkipped, type ObjectToJudge, type Result, type Skipped } from '../results.ts';
@@ -8,11 +10,14 @@ import { judgeFor, type Setup } from './judge.ts';
 export interface BothResults {
   readonly was: Result;
   readonly now: Result;
-  /** Where the patches of the object, and of what controllers create from it, differ: `<kind> <path>`. */
+  /** Where the two sets patch the object or its dependents differently, each as `<kind> <path>`. */
   readonly patched: readonly string[];
 }
 
-/** The function that it returns takes one subject at a time. `note` gets the lines of `after` for standard error. */
+/**
+ * Creates a function that judges a subject with both setups. Await each call before the next one, because the calls
+ * share state. `note` gets the lines for standard error, only from `after`.
+ */
 export function judgeBoth(
   before: Setup,
   after: Setup,
@@ -26,7 +31,8 @@ export function judgeBoth(
     const paths = new Set([...was.patch.keys(), ...now.patch.keys()]);
     const patched = [...paths].filter((path) => was.patch.get(path) !== now.patch.get(path));
 
-    // Real Pods have the patches of `before`. So they cannot refute what a new Pod fails only with other patches.
+    // The cluster's real Pods have the patches of `before`. So they cannot refute a finding that a simulated Pod gets
+    // only with other patches.
     const believed = believeAfter(subject, now.result);
     const isCausedByPatches = patched.length > 0 && hasNewFinding(was.result, now.result);
     return { was: believeBefore(subject, was.result), now: isCausedByPatches ? now.result : believed, patched };
@@ -40,7 +46,7 @@ function hasNewFinding(was: Result, now: Result): boolean {
   );
 }
 
-/** `patch` has the operations by `<kind> <path>`. */
+/** Creates a judge that also collects the patches. `patch` maps `<kind> <path>` to the JSON of the operations there. */
 function withPatches(
   setup: Setup,
   note: (text: string) => void,

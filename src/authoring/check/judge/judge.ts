@@ -1,4 +1,9 @@
-/** What the policies would say to an object, and to the objects that controllers create for it, if somebody applied it now. */
+/**
+ * Predicts what the policies would say if somebody applied an object now. The prediction also covers its dependents:
+ * the objects that controllers would create for it, such as the ReplicaSet and the Pods of a Deployment.
+ *
+ * `judgeFor` is the entry point. `judge` decides which requests an object causes, and `ask` evaluates one of them.
+ */
 
 import { oneLine } from '#authoring/output';
 import {
@@ -67,7 +72,7 @@ export interface PolicySet {
   readonly compiled: CompiledPolicies;
   /** The objects that came with the policies, such as CustomResourceDefinitions. A bundle has none. */
   readonly objects?: readonly JsonObject[];
-  /** Whether results get `violators`, which takes more evaluations. */
+  /** Whether the results are used to draft exceptions. They then get `violators`, which takes more evaluations. */
   readonly isDraft?: boolean;
   /** Leaves out the texts of errors that can quote an object: for messages that are stored or published. */
   readonly withoutDetails?: boolean;
@@ -75,7 +80,10 @@ export interface PolicySet {
 
 export interface JudgeOptions {
   readonly engine?: Engine;
-  /** Gets each answer of the engine, and that to a restart if it says more. `dependent` is as in `Finding`. */
+  /**
+   * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
+   * or a patch. `dependent` is the kind of the dependent that the answer is about, as in `Finding`.
+   */
   readonly watch?:
     | ((answer: Admission | Undecided, dependent: string | undefined, isRestart?: true) => void)
     | undefined;
@@ -87,8 +95,9 @@ interface Context extends JudgeOptions {
   readonly engine: Engine;
   readonly kinds: Kinds;
   readonly facts: FactSource;
+  /** The resource rules of the policies that have a binding. */
   readonly rules: readonly NamedRule[];
-  /** The same without those that say nothing new about a ReplicaSet. */
+  /** The rules for the ReplicaSet of a Deployment: `rules` without those that would say nothing new about it. */
   readonly replicaSetRules: readonly NamedRule[];
   readonly namespaceSensitiveRules: readonly NamedRule[];
   readonly labelSensitiveRules: readonly NamedRule[];
@@ -99,17 +108,17 @@ interface Context extends JudgeOptions {
   readonly compiled: CompiledPolicies;
   readonly isDraft: boolean;
   readonly withoutDetails: boolean;
-  /** Both are set with `--missing-facts`. */
+  /** This field and `admitPartly` are set with `--missing-facts`. */
   readonly missingFacts: MissingFacts | undefined;
   readonly admitPartly: AdmitPartly | undefined;
 }
 
-/** All that decides about an object. */
+/** Everything besides the object itself that its result depends on: the policies, the cluster and the user. */
 export interface Setup extends Required<PolicySet>, Surroundings {
   readonly user: Targets['user'];
 }
 
-/** Rejects with `InputError`. */
+/** Loads the surroundings of the targets, and combines them with the policies. Rejects with `InputError`. */
 export async function setupFor(
   targets: Targets,
   { compiled, objects = [], isDraft = false, withoutDetails = false }: PolicySet,
@@ -118,7 +127,12 @@ export async function setupFor(
   return { ...around, compiled, isDraft, withoutDetails, objects: [...objects, ...around.objects], user: targets.user };
 }
 
-/** `note` gets lines for standard error. */
+/**
+ * Creates the function that judges one object. Policies read the `facts` of a running cluster if the setup has them,
+ * and otherwise those of a cluster that is simulated from `objects`.
+ *
+ * `note` gets warnings about unknown fields, as lines for standard error.
+ */
 export function judgeFor(
   {
     compiled,
@@ -136,16 +150,19 @@ export function judgeFor(
   { engine = (isInventory ? leftOutEngine : loadEngine)(compiled), watch }: JudgeOptions = {},
 ): Judge {
   const simulation = simulate(compiled, objects);
+
   const fate = simulation.kinds.keepsUnknownFields
     ? `Kubernetes 1.${simulation.kinds.minor} is newer than postern knows, so the policies see it`
     : 'the API server drops it';
   const onUnknownField = (manifest: JsonObject, warning: string): void =>
     note(`${oneLine(`${nameOf(manifest)}: ${warning}`)}: ${fate}\n`);
+
   const withImages = (source: FactSource): FactSource => (images ? { ...source, images } : source);
   const ofFiles = (snapshot: Snapshot): FactSource => {
     const assumed = withImages(assumedCluster(snapshot));
     return missingFacts ? knownFacts(assumed, snapshot, clusterObjects) : assumed;
   };
+
   const context: Context = {
     engine,
     watch,
@@ -165,11 +182,14 @@ export function judgeFor(
     compiled,
     isDraft,
   };
+
   const judgeAsDeployed: Judge = async (given) => {
     const subject = isSkipped(given) ? given : placed(given, context);
     if (isSkipped(subject)) return subject;
 
     const result = await (facts || missingFacts ? judge : judgeWithHints)(subject, context);
+
+    // An early hook of Helm or Argo CD is judged a second time, without the objects that are created after it.
     const before = facts ? undefined : clusterBeforeHook(subject, simulation.snapshot);
     if (!before) return result;
     return withHookWarnings(result, await judge(subject, { ...quiet(context), facts: ofFiles(before) }));
@@ -182,7 +202,7 @@ export function judgeFor(
   };
 }
 
-/** For a request that only serves to judge another one, and is not reported. */
+/** Returns a context that reports nothing, for a request that only serves to judge another one. */
 function quiet(context: Context): Context {
   return { ...context, kinds: { ...context.kinds, onUnknownField: () => undefined }, watch: undefined };
 }
@@ -196,18 +216,25 @@ export async function judgeEach(
   return results;
 }
 
-/** The object in the namespace that it is applied to, or why it cannot be judged. */
+/**
+ * Returns the object with the namespace that it is applied to. An object of a cluster is returned unchanged.
+ *
+ * Returns `Skipped` if the object cannot be judged: for example, its kind is unknown, SOPS has encrypted it, or its
+ * namespace conflicts with `--namespace`.
+ */
 function placed(subject: ObjectToJudge, { kinds, rules, compiled }: Context): ObjectToJudge | Skipped {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
   const skip = (severity: Skipped['severity'], reason: string): Skipped =>
     skipped(severity, reason, place, nameOf(object));
+
   try {
     const { resource, namespaced } = resourceOfObject(object, kinds);
     if (stringAt(object, 'sops', 'mac') !== '') {
       const matters = couldMatch(rules, resource.group, resource.resource) || dependentsOf(object).length > 0;
       return skip(matters ? 'unchecked' : 'harmless', 'encrypted with SOPS; check the output of `sops decrypt`');
     }
+
     if (!namespaced || !target) return subject;
     const namespace = stringAt(object, 'metadata', 'namespace') || target.namespace;
     if (namespace !== target.namespace && target.isRequired && !isReadByPolicies(compiled, object))
@@ -222,6 +249,7 @@ function placed(subject: ObjectToJudge, { kinds, rules, compiled }: Context): Ob
   }
 }
 
+/** Calls `judge`, and adds hints about the params and looked-up objects that were assumed not to exist. */
 async function judgeWithHints(given: ObjectToJudge, context: Context): Promise<Result> {
   const absences = recordAbsences(context.facts, context.compiled);
   const result = await judge(given, { ...context, facts: absences.facts });
@@ -231,30 +259,46 @@ async function judgeWithHints(given: ObjectToJudge, context: Context): Promise<R
   return hints.length > 0 ? { ...result, hints: [...(result.hints ?? []), ...hints] } : result;
 }
 
+/**
+ * Judges one object. It evaluates up to three kinds of request, and merges their findings:
+ *
+ * - The creation, update or deletion of the object itself.
+ * - The creation of each dependent, unless the request is a deletion, or an update that makes controllers create
+ *   nothing.
+ * - For a stored workload, the update that `kubectl rollout restart` would send.
+ */
 async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   const { isDeleted, place, resource } = given;
+
+  // If the manifest is applied to an existing object, work out the update that the API server would get.
   const previous = given.oldObject ? undefined : given.previous;
   const creation = previous && (await ofEarlierCreation(given, context));
   const { object, oldObject } = previous ? appliedUpdate(given.object, previous, creation?.mutated) : given;
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
+
   const isStored = resource !== undefined;
   const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
   const user = known ?? context.user;
-  // An exception holds for every writer, so a draft must not rely on that of --as either.
+  // An exception holds for every writer, so a draft must not rely on the user of `--as` either.
   const isWriterUnknown = !known && (context.isDraft || ((isStored || !!context.missingFacts) && user === undefined));
+
   const test = { ...(user && { user }), ...change, ...(resource && { resource }) };
   const own = await ask(test, { isStored, isWriterUnknown }, context);
+  // A placeholder such as `${REPLICAS}` may be why the object cannot be decoded, so that is not counted as a denial.
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
     return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, nameOf(object));
+
   // A merged object has defaults only in part, so it is compared as the API server would store it.
   const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
   const owner = before && after && !createsAnew(before, after) ? undefined : own.stored;
   const answers = [own, ...(await ofDependents(owner, isStored, context))];
+
   const restart = restartOf(given);
   if (restart && matchesRestart(context.rules, resource ?? '') && own.refusal === undefined) {
     const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
     answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
   }
+
   const findings = findingsIn(answers, creation, context);
   const { name = '', namespace = '', uid = '' } = objectAt(given.object, 'metadata') ?? {};
   const reference = {
@@ -272,6 +316,7 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
     dependent && patch?.length ? [{ dependent, patch }] : [],
   );
   const hints = answers.flatMap((answer) => answer.hints ?? []);
+
   return {
     name: nameOf(given.object),
     subject,
@@ -287,7 +332,10 @@ async function judge(given: ObjectToJudge, context: Context): Promise<Result> {
   };
 }
 
-/** What the policies made of the previous manifest. An object that came from a cluster has its mutations already. */
+/**
+ * Simulates the creation of the previous manifest, to learn how mutations changed it. Returns `undefined` if there is
+ * no such manifest or no mutating policy, or if the stored object is known, which has its mutations already.
+ */
 async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: Context): Promise<Answer | undefined> {
   const { compiled, user } = context;
   if (!previous?.manifest || previous.stored || compiled.mutating.length === 0) return undefined;
@@ -301,8 +349,11 @@ async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: C
 }
 
 /**
- * The findings of an object and its dependents. An owner's answer comes first. A mutation of the owner reaches its dependents too, and
- * one of the earlier `creation` reaches all.
+ * Merges the findings of an object and its dependents, and drops duplicates.
+ *
+ * With `--missing-facts`, a denial becomes `NotChecked` if a skipped mutation could have prevented it. A mutation of an
+ * owner affects its dependents too, so `answers` must list each owner before its dependents. A mutation that was
+ * skipped in the earlier `creation` affects all answers.
  */
 function findingsIn(
   answers: readonly Answer[],
@@ -318,6 +369,7 @@ function findingsIn(
     for (const finding of strongest(findings)) certain.push(withoutGuess(finding, partial, skippedMutations, compiled));
   }
 
+  // "Not checked" for a dependent adds nothing if the same check is already known to deny.
   const isDenied = ({ policy, check }: Finding): boolean =>
     certain.some((other) => other.action === 'Deny' && other.policy === policy && other.check === check);
   const needed = certain.filter(
@@ -329,10 +381,15 @@ function findingsIn(
   );
 }
 
-/** What the restart of a stored workload adds to `created`, the answer for a new one. Its Pods are the same. */
+/**
+ * Evaluates the restart of a stored workload, and keeps only the findings that `created`, the answer to its creation,
+ * lacks. The Pods are not evaluated again, because they are the same.
+ */
 async function ofRestart(test: JsonObject, origin: Origin, created: Answer, context: Context): Promise<Answer> {
+  // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
   const seen: (Admission | Undecided)[] = [];
   const answer = await ask(test, origin, { ...context, watch: (one) => seen.push(one) });
+
   const isKnown = (one: Finding): boolean =>
     created.findings.some(
       ({ policy, check, action }) => policy === one.policy && check === one.check && action === one.action,
@@ -340,16 +397,22 @@ async function ofRestart(test: JsonObject, origin: Origin, created: Answer, cont
   const findings = answer.findings
     .filter((one) => !isKnown(one))
     .map((one) => ({ ...one, message: `on a restart: ${one.message}` }));
+
   if (findings.length > 0 || answer.patch?.length) for (const one of seen) context.watch?.(one, undefined, true);
   return { ...answer, findings };
 }
 
+/**
+ * Evaluates the creation of each dependent of `owner`, recursively: for a Deployment, its ReplicaSet and then a Pod. A
+ * dependent that no rule could match is not evaluated, but its own dependents are still visited.
+ */
 async function ofDependents(
   owner: JsonObject | null | undefined,
   isStored: boolean,
   context: Context,
 ): Promise<readonly Answer[]> {
   if (!owner) return [];
+
   const answers: Answer[] = [];
   for (const { object, user } of dependentsOf(owner)) {
     const { group, resource } = resourceOfObject(object, context.kinds).resource;
@@ -372,10 +435,13 @@ interface Answer {
   /** The object after the mutating phase, if that has changed it. */
   readonly mutated?: JsonObject | undefined;
   readonly oldObject?: JsonObject | null | undefined;
+  /** The verdict can depend on which namespace the object is in. */
   readonly dependsOnNamespace?: boolean;
   /** The verdict can depend on the labels of the namespace. */
   readonly dependsOnLabels?: boolean;
-  /** What controllers would see. A denied object is there too, so that one run shows all that has to change. */
+  /**
+   * The object as controllers would see it. Set for a denied object too, so that one run shows all that must change.
+   */
   readonly stored?: JsonObject | null | undefined;
   /** Why the API server cannot decode the object. */
   readonly refusal?: string;
@@ -386,14 +452,24 @@ interface Answer {
 
 /** Where a request comes from. */
 interface Origin {
-  /** The object for which a controller sends it. */
+  /** Set for a dependent: the owner for which a controller sends the request. */
   readonly creator?: JsonObject;
-  /** It is made from an object of a cluster. Each binding that matches one is judged or named, whatever its action. */
+  /**
+   * The request is made from an object of a cluster. Each binding that matches it is then either evaluated or reported
+   * as undecided, whatever its action.
+   */
   readonly isStored: boolean;
   /** The request has a placeholder user. A verdict that depends on the user then does not count as a violation. */
   readonly isWriterUnknown: boolean;
 }
 
+/**
+ * Evaluates one request, and turns the engine's decisions into findings. `test` describes the request in the form that
+ * `submit` takes: `object`, `oldObject`, `user` and so on.
+ *
+ * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
+ * the action `Error`.
+ */
 async function ask(
   test: JsonObject,
   { creator, isStored, isWriterUnknown }: Origin,
@@ -402,6 +478,7 @@ async function ask(
   const { engine, kinds, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
   const dependent = creator && stringAt(test, 'object', 'kind');
   const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
+
   let sent: AdmissionRequest | undefined;
   const isOfWriter = (one: Decision): boolean =>
     isWriterUnknown &&
@@ -414,6 +491,7 @@ async function ask(
       ? { ...finding, action: 'DependsOnWriter', message: `depends on the writer: ${message}` }
       : { ...finding, message };
   };
+
   try {
     const submission = submit(test, kinds);
     const { request } = submission;
@@ -421,10 +499,12 @@ async function ask(
     const partial = await context.admitPartly?.(submission, facts);
     const result = partial?.result ?? (await admission(engine, request, facts, submission));
     watch?.(result, dependent);
+
     const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly RequestFinding[] => {
       const gaps = isStored || partial ? undecided : [];
       return [...decidedOnly(decisions, gaps).map(worded), ...(partial?.gaps ?? gaps.map(skippedFinding))];
     };
+
     if (result.kind === 'undecided') {
       const ofRequest =
         partial && result.skipped
@@ -433,13 +513,17 @@ async function ask(
       const findings = ofRequest.map((finding) => ({ ...finding, ...about }));
       return { findings, partial, stored: request.object };
     }
+
     const { patch, verdict, decisions } = combined(result);
     const findings = findingsOf(decisions, result.outcome).map((one): Finding => Object.assign(one, about));
+    // It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false.
     for (const broken of patch.length > 0 ? await brokenPromises(request, facts) : [])
       findings.push({ ...broken, action: 'Error', ...about });
+
     const namespace = request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
     const violators: Violator[] = [];
     if (isDraft) {
+      // For each violation, validate changed copies of the object to find what an exception has to name.
       const object = result.validated ?? request.object ?? null;
       const causesOf = failureCauses(object, compiled, async (change) => {
         const changed = { ...request, object: change(object), oldObject: change(request.oldObject ?? null) };
@@ -453,6 +537,7 @@ async function ask(
           violators.push({ ...failure, namespace, ...causes, ...named });
       }
     }
+
     const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
       namespace !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
     return {
@@ -480,7 +565,7 @@ function imageFindings({ rawWarnings }: Verdict): readonly RequestFinding[] {
   return rawWarnings.filter(isImageWarning).map((message) => ({ policy: '', action: 'Warn', message }));
 }
 
-/** `check` prints these warnings, but nobody who applies the object will see them. */
+/** Returns a hint for each warning that the API server would drop. `check` prints it, but kubectl would not. */
 function droppedWarningHints(decisions: readonly Decision[]): readonly string[] {
   const cause = 'its text has a line break or another control character. An error quotes its whole expression';
   return decisions

@@ -1,6 +1,8 @@
 /**
- * Files do not have all that a policy can read of a cluster: params, the labels of a namespace, looked-up objects and rights.
- * By default `check` assumes that the cluster has only what the files have, and prints a hint. With `--missing-facts` it assumes nothing.
+ * Handles the facts that a policy reads but the files lack: params, a namespace's labels, looked-up objects and rights.
+ *
+ * By default `check` assumes that the cluster has only what the files have, and prints a hint (`recordAbsences`). With
+ * `--missing-facts` it assumes nothing, and such a fact is unknown (`knownFacts`).
  */
 import { oneLine, shellCommand } from '#authoring/output';
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
@@ -22,9 +24,9 @@ import type { Finding } from '../results.ts';
 export const MISSING_FACTS = ['skip', 'fail'] as const;
 export type MissingFacts = (typeof MISSING_FACTS)[number];
 
-/** What only the cluster has. */
+/** A fact that the files lack, and how the user can get it from the cluster. */
 interface Gap {
-  /** `the ConfigMap platform/owners`. */
+  /** Its description in a message, such as `the ConfigMap platform/owners`. */
   readonly what: string;
   /** The arguments of `kubectl get` that print it. */
   readonly query: readonly string[];
@@ -64,8 +66,9 @@ function commandOf({ query }: Gap): string {
   return `\`${shellCommand(['kubectl', 'get', ...query, '-o', 'yaml'])}\``;
 }
 
+/** Builds an unknown fact whose message tells the user how to supply it. */
 function unknown(gap: Gap): Fact<never> {
-  // An empty List does not say of which kind it is.
+  // An empty List does not say which kind was listed, so passing it to `--cluster-objects` would not help.
   const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
   return {
     kind: 'unknown',
@@ -80,7 +83,12 @@ export interface PartlyKnownNamespace {
   readonly cause: string;
 }
 
-/** By name. An apply keeps the labels that others have set, so the application's own Namespace does not show all of them. */
+/**
+ * Finds the namespaces whose labels in the cluster may differ from those in the files, and returns them by name.
+ *
+ * An apply keeps the labels that others have set, so an application's own Namespace does not show all of them. They
+ * count as fully known only if `ofCluster` has the Namespace too, and the files drop none of its labels.
+ */
 export function partlyKnownNamespaces(
   snapshot: Snapshot,
   ofCluster: readonly JsonObject[],
@@ -111,13 +119,15 @@ function isEmpty(fact: Fact<readonly JsonObject[]> | undefined): boolean {
 }
 
 /**
- * Answers as `assumed` does where the files have the answer, and otherwise with `unknown`. `snapshot` has the objects of all files, and
- * `ofCluster` are those of `--cluster-objects`. Only the latter make a list or the roles complete: a chart's own Ingress does not show
- * that the cluster has no other.
+ * Wraps `assumed` so that a fact which the files lack is `unknown`, instead of being assumed absent.
+ *
+ * `snapshot` has the objects of all files, and `ofCluster` those of `--cluster-objects`. Only the latter make a list or
+ * the roles complete: a chart's own Ingress does not show that the cluster has no other.
  */
 export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: readonly JsonObject[]): FactSource {
   const hasNamespace = (name: string): boolean => snapshot.namespaces?.has(name) === true;
   const hasRoles = ofCluster.some((one) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(one)));
+  // The lists that count as complete: `<kind> <namespace>`, with an empty namespace for a list across all of them.
   const listed = new Set(
     ofCluster.flatMap((one) => ['', stringAt(one, 'metadata', 'namespace')].map((place) => `${one['kind']} ${place}`)),
   );
@@ -145,16 +155,16 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
 }
 
 export interface AbsenceRecorder {
-  /** Answers as the source that it was given. */
+  /** Gives the same answers as the wrapped source, and records them. */
   readonly facts: FactSource;
   /**
-   * One line for each param that was assumed not to exist. A look-up often finds nothing in a cluster too, so it gets a line only if its
-   * policy has one of the `findings`.
+   * Returns a line for each param that was assumed not to exist, and each policy that reads it. A look-up often finds
+   * nothing in a real cluster too, so it gets a line only if its policy has one of the `findings`.
    */
   hints(findings: readonly Finding[]): readonly string[];
 }
 
-/** For the requests of one object. */
+/** Wraps a source of facts to record which params and look-ups it found nothing for. Use one for each judged object. */
 export function recordAbsences(assumed: FactSource, { validating, mutating }: CompiledPolicies): AbsenceRecorder {
   const answered: (readonly [Needs, Facts])[] = [];
   const readersOf = (need: ParamNeed): readonly string[] =>

@@ -1,4 +1,7 @@
-/** `check --missing-facts`: an admission goes on without the bindings that lack a fact, and each of those gets a finding. */
+/**
+ * Implements `check --missing-facts`. An admission goes on without the bindings that lack a fact, and those bindings
+ * are reported as not checked.
+ */
 import type { Admission, Submission } from '#authoring/simulate';
 import { type MatchResources, NAMESPACE_NAME } from '#engine/kubernetes';
 import type { CompiledPolicies, Decision, Phase, Skipped, Undecided } from '#engine/policy';
@@ -14,7 +17,7 @@ import type { RequestFinding } from './undecided-findings.ts';
 
 export interface PartialAdmission extends ValidatedRequest {
   readonly result: Admission | Undecided;
-  /** With the action `NotChecked`. */
+  /** The findings for what could not be checked. Each has the action `NotChecked`. */
   readonly gaps: readonly RequestFinding[];
   /** The names of the mutating policies that did not run. */
   readonly skippedMutations: readonly string[];
@@ -25,6 +28,13 @@ export type AdmitPartly = (submission: Submission, facts: FactSource) => Promise
 /** Each set of known labels needs an engine of its own. */
 const CACHED_ENGINES = 16;
 
+/**
+ * Creates a function that runs an admission without the bindings that lack a fact, and reports those as `gaps`.
+ *
+ * A binding may lack only the namespace's labels, to know whether it applies. So the object is validated a second time,
+ * with namespace selectors reduced to the labels that are known. If it passes then, the missing labels do not matter,
+ * and the binding gets no finding. `namespaces` has those whose labels are known only in part, by name.
+ */
 export function partialAdmitter(
   compiled: CompiledPolicies,
   engine: Engine,
@@ -52,17 +62,20 @@ export function partialAdmitter(
     const partlyKnown = readsLabels && object ? namespaces.get(request.namespace ?? '') : undefined;
     if (result.kind === 'undecided' || (skipped.validate.length === 0 && !partlyKnown)) return partial;
 
-    // Most bindings read a namespace's labels only to select it. An object that passes where they apply needs no finding.
+    // Most bindings read a namespace's labels only to select it. So test the object as if they did select it.
     const trial = skippingUndecided(engineSelectingBy(partlyKnown?.labels ?? [NAMESPACE_NAME]));
     const trialAnswer = await admission(trial.lenient, { ...request, object }, facts, { phases: ['validate'] });
     const ifSelected = trialAnswer.kind === 'undecided' ? undefined : trialAnswer.outcome;
     const objections = ifSelected?.decisions.filter(({ ignored }) => !ignored) ?? [];
 
+    // A skipped binding is reported if the trial could not decide it either, or if it objects in the trial.
     const ofSkipped = skipped.validate.flatMap((binding) => {
       const { policy, cause } = binding;
       if (!ifSelected || trial.skipped.validate.some(isSameBinding(binding))) return [gapOf(policy, cause.message)];
       return objections.filter(isSameBinding(binding)).map((objection) => gapOf(policy, cause.message, objection));
     });
+
+    // A binding that objects only in the trial did not select the namespace, but might with the cluster's labels.
     const reported = [...skipped.validate, ...result.outcome.decisions];
     const unreported = objections.filter((objection) => !reported.some(isSameBinding(objection)));
     const ofUnselected = partlyKnown
@@ -73,17 +86,21 @@ export function partialAdmitter(
   };
 }
 
-/** An entry without a binding stands for all bindings of its policy. */
+/** Returns a test for entries about the same binding. An entry without a binding stands for all of its policy. */
 function isSameBinding({ policy, binding }: Skipped | Decision): (other: Skipped | Decision) => boolean {
   return (other) => other.policy === policy && (!binding || !other.binding || other.binding === binding);
 }
 
+/** Builds a `NotChecked` finding. `objection` is what the policy would say if it applied. */
 function gapOf(policy: string, cause: string, objection?: Decision): RequestFinding {
   const condition = objection ? `. If the policy applies: ${objection.detail ?? objection.message}` : '';
   return { policy, action: 'NotChecked', message: `not checked: ${cause}${condition}` };
 }
 
-/** An engine that answers with what the other bindings decide, and the bindings that its last answer of each phase has left out. */
+/**
+ * Wraps an engine so that it leaves out the bindings that it cannot decide, and answers with the outcome of the others
+ * where there is one. `skipped` is updated in place: for each phase, it has the bindings that the last answer left out.
+ */
 function skippingUndecided(engine: Engine): { lenient: Engine; skipped: Record<Phase, readonly Skipped[]> } {
   const skipped: Record<Phase, readonly Skipped[]> = { mutate: [], validate: [] };
   const admit: Engine['admit'] = (phase, ...rest) => {
@@ -96,7 +113,7 @@ function skippingUndecided(engine: Engine): { lenient: Engine; skipped: Record<P
   return { lenient: { admit }, skipped };
 }
 
-/** The validating policies as if each condition of a namespace selector held, except those on these labels. */
+/** Widens the namespace selectors of the validating policies and their bindings: only conditions on `labels` remain. */
 function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies): CompiledPolicies {
   const widened = (match: MatchResources): MatchResources => {
     const { matchLabels = {}, matchExpressions = [] } = match.namespaceSelector ?? {};
@@ -116,7 +133,10 @@ function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies):
   return { ...compiled, validating };
 }
 
-/** Turns an objection that a missing fact could remove into `NotChecked`. */
+/**
+ * Turns a finding into `NotChecked` if a missing fact could remove it. That is so if it depends on the unknown user, or
+ * if it is a denial that one of `skippedMutations` could have prevented. Any other finding is returned unchanged.
+ */
 export function withoutGuess(
   finding: Finding,
   request: ValidatedRequest | undefined,

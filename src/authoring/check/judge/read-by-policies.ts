@@ -1,4 +1,7 @@
-/** Objects that are among the files because a policy reads them. They can live in another namespace than that of `--namespace`. */
+/**
+ * Recognises objects that are among the files because a policy reads them. Such an object may be in another namespace
+ * than that of `--namespace`.
+ */
 import { CONTEXT_KINDS, typeOf } from '#authoring/simulate';
 import { labelsOf, type ParamRef, parseSelector, selectorMatches } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';

@@ -8,16 +8,24 @@ import type { PolicyClasses } from './policy-classes.ts';
 const MAX_REPORT_BYTES = 200 * 1024;
 const MAX_MESSAGE_BYTES = 16 * 1024;
 
-/** The values of `severity` that the CustomResourceDefinition takes. With another one, the API server refuses the whole report. */
+/** The values of `severity` that the CustomResourceDefinition accepts. With any other, the whole report is refused. */
 const SEVERITIES = ['critical', 'high', 'medium', 'low', 'info'];
 
+/** One report of a namespace while it is being filled. */
 interface Part {
   readonly results: JsonObject[];
+  /** The size of `results` as JSON. */
   bytes: number;
+  /** The number of objects without findings. They are counted, but get no entry. */
   pass: number;
 }
 
-/** A List with the reports `postern`, `postern-2`, … of each namespace. Skips, and objects without a namespace, are in cluster reports. */
+/**
+ * Builds a List with the reports of each namespace. A report that would grow too large is continued in another:
+ * `postern`, `postern-2` and so on. Skips, and objects without a namespace, go into cluster-scoped reports.
+ *
+ * `kind` is the kind of a namespaced report. A cluster-scoped one has `Cluster` before it.
+ */
 export function openReports(
   all: readonly Result[],
   time: string,
@@ -35,15 +43,17 @@ export function openReports(
     part.bytes += bytes;
     return part;
   };
-  for (const one of all) {
-    const namespace = isSkipped(one) ? '' : stringAt(one.subject.object, 'metadata', 'namespace');
-    const entries = entriesOf(one, classes).map((entry) => ({ source: 'postern', ...entry, timestamp }));
+
+  for (const result of all) {
+    const namespace = isSkipped(result) ? '' : stringAt(result.subject.object, 'metadata', 'namespace');
+    const entries = entriesOf(result, classes).map((entry) => ({ source: 'postern', ...entry, timestamp }));
     if (entries.length === 0) partFor(namespace, 0).pass++;
     for (const entry of entries) partFor(namespace, utf8Length(goJson(entry)) + 1).results.push(entry);
   }
+
   const items = [...byNamespace].flatMap(([namespace, parts]) =>
     parts.map(({ results, pass }, index) => {
-      const count = (result: string): number => results.filter((one) => stringAt(one, 'result') === result).length;
+      const count = (result: string): number => results.filter((entry) => stringAt(entry, 'result') === result).length;
       const name = index === 0 ? 'postern' : `postern-${index + 1}`;
       return {
         apiVersion,
@@ -62,13 +72,18 @@ export function openReports(
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-function entriesOf(one: Result, classes: PolicyClasses): readonly JsonObject[] {
-  if (isSkipped(one))
-    return [{ policy: 'skipped', result: 'skip', message: cutUtf8(`${one.name}: ${one.reason}`, MAX_MESSAGE_BYTES) }];
-  return one.findings.map((finding) => reportEntry(one.subject.object, finding, classes));
+function entriesOf(result: Result, classes: PolicyClasses): readonly JsonObject[] {
+  if (isSkipped(result))
+    return [
+      { policy: 'skipped', result: 'skip', message: cutUtf8(`${result.name}: ${result.reason}`, MAX_MESSAGE_BYTES) },
+    ];
+  return result.findings.map((finding) => reportEntry(result.subject.object, finding, classes));
 }
 
-/** A finding as an item of a report's `results`, without `source` and `timestamp`. Of `object` it takes the type and the names. */
+/**
+ * Converts a finding into an item of a report's `results`, without `source` and `timestamp`. Of `object` it uses only
+ * the type, name, namespace and uid.
+ */
 export function reportEntry(object: JsonObject, finding: Finding, classes: PolicyClasses): JsonObject {
   const { severity = '', category, helpUrl } = classes.get(finding.policy) ?? {};
   const identity = {
@@ -78,7 +93,7 @@ export function reportEntry(object: JsonObject, finding: Finding, classes: Polic
     message: cutUtf8(textOf(finding), MAX_MESSAGE_BYTES),
     resources: [referenceTo(object)],
   };
-  // Policy Reporter's own id leaves out the kind, so it would take a Service and a Deployment of one name for one result.
+  // Policy Reporter's own id leaves out the kind, so it would mix up a Service and a Deployment of the same name.
   const resultID = createHash('sha256').update(goJson(identity)).digest('hex').slice(0, 16);
   return {
     ...identity,

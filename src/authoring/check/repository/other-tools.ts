@@ -1,11 +1,14 @@
-/** The files of tools other than kubectl, kustomize and Helm: their settings, which no cluster gets, and their templates. */
+/**
+ * Recognises the files of tools other than kubectl, kustomize and Helm: their settings, which are never applied to a
+ * cluster, and their templates, which postern cannot render.
+ */
 import { basename, extname } from 'node:path';
 import { readText } from '#authoring/files';
 import { type Io, someOf } from '#authoring/output';
 import { groupBy, type Json, type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type Skipped, skipped } from '../results.ts';
 
-/** The groups of settings that look like objects. */
+/** The API groups of tools whose settings look like Kubernetes objects. */
 const SETTINGS_GROUPS: readonly string[] = [
   'backstage.io',
   'scaffolder.backstage.io',
@@ -28,11 +31,14 @@ const SETTINGS_GROUPS: readonly string[] = [
 export const TEMPLATE_NAMES =
   /\.(?:jsonnet|libsonnet|cue|tf|j2|jinja2?|erb|tpl|tmpl|gotmpl|tftpl|template|envsubst)$|\.ya?ml\.in$/;
 
-/** An `apiVersion` of Kubernetes in any of those languages, a Jsonnet library's constructor, a Terraform resource, or a helmfile. */
+/**
+ * Signs that a template produces Kubernetes objects: an `apiVersion` in any of those languages, a constructor of a
+ * Jsonnet library, a Terraform resource, or the releases of a helmfile.
+ */
 const MAKES_OBJECTS =
   /apiVersion["']?\s*[:=]\s*["']?(?:[\w.-]+\/)?v\d|\b(?:apps|batch|core)\.v1\.|^resource "(?:kubernetes_|helm_release)|^releases:/m;
 
-/** Templates of documentation and of a chart's own description, and the schemas of CUE. */
+/** Files that produce no manifests: templates of documentation and of Chart.yaml, and the schemas of CUE. */
 const NO_MANIFESTS = /\.md\.\w+$|Chart\.yaml\.\w+$|cue\.mod/;
 
 /** A template of ytt is valid YAML, with its expressions in comments. */
@@ -47,7 +53,10 @@ export function isToolSettings(document: JsonObject): boolean {
   return SETTINGS_GROUPS.includes(group) || isOfBundle;
 }
 
-/** Whether a tool makes or changes other objects by this document: OpenShift, k3s, helmfile, or Argo CD by its overrides. */
+/**
+ * Whether a tool makes or changes other objects from this document: an OpenShift Template, a HelmChart of k3s, a
+ * helmfile, or a file of Argo CD's overrides.
+ */
 export function isToolTemplate(document: Json, file: string): boolean {
   const type = `${stringAt(document, 'apiVersion')}/${stringAt(document, 'kind')}`;
   return (
@@ -58,7 +67,10 @@ export function isToolTemplate(document: Json, file: string): boolean {
   );
 }
 
-/** One warning for each extension, since a library can have hundreds of such files. */
+/**
+ * Returns warnings for those of the template `files` that seem to produce Kubernetes objects. There is only one for
+ * each file extension, since a library can have hundreds of such files.
+ */
 export async function unrenderedTemplates(files: readonly string[], io: Io): Promise<readonly Skipped[]> {
   const templates: string[] = [];
   for (const file of files.filter((path) => !NO_MANIFESTS.test(path)))

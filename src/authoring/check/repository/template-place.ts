@@ -1,13 +1,19 @@
-/** Where an object of a rendered chart is written. */
+/** Traces an object of a rendered Helm chart back to a line of its template. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { groupBy, memo, stringAt } from '#engine/values';
 import type { PlaceFinder } from './documents.ts';
 
-/** Helm puts this before each document. The path begins with the chart's name, which need not be that of its folder. */
+/**
+ * The comment that Helm puts before each document. Its path begins with the chart's name, which need not be that of its
+ * folder, so the group captures only the rest.
+ */
 const SOURCE = /^# Source: [^/\n]+\/(.+?)\r?$/m;
 
-/** A line that more parts of a template share says little. The limit keeps the time linear in the number of objects. */
+/**
+ * A line that occurs more often than this does not help to tell the parts of a template apart, and is not used to find
+ * candidates. The limit keeps the time linear in the number of objects.
+ */
 const MOST_CANDIDATES = 8;
 const CACHED_TEMPLATES = 256;
 
@@ -22,12 +28,15 @@ interface TemplatePart {
 
 type LineFinder = (document: string, kind: string) => number;
 
-/** The path of a document's template, from the folder of the chart. */
+/** Returns the path of a rendered document's template, relative to the chart's folder. */
 export function templateOf(document: string): string | undefined {
   return SOURCE.exec(document)?.[1];
 }
 
-/** Finds the template, at the line that names the object's kind. A dependency that is an archive has none. `chart` is the path of Chart.yaml. */
+/**
+ * Creates a function that finds an object's template file, and the line there that names its kind. It finds nothing if
+ * the file cannot be read, as for a dependency that is an archive. `chart` is the path of Chart.yaml.
+ */
 export function templatePlaces(chart: string): PlaceFinder {
   const cached = memo<LineFinder | undefined>(CACHED_TEMPLATES);
   return (document, object) => {
@@ -46,7 +55,10 @@ export function templatePlaces(chart: string): PlaceFinder {
   };
 }
 
-/** A template can have several objects of one kind. The right one has the fewest plain lines that the document lacks. */
+/**
+ * Creates a function that finds the line of a rendered document in one template, or 1 if no part has its kind. If
+ * several parts have that kind, it picks the candidate with the fewest plain lines that the document lacks.
+ */
 function lineFinder(parts: readonly TemplatePart[]): LineFinder {
   const byKind = groupBy(parts, ({ kind }) => kind);
   const occurrences = parts.flatMap((part) => part.plainLines.map((text) => ({ part, text })));
@@ -70,6 +82,7 @@ function lineFinder(parts: readonly TemplatePart[]): LineFinder {
   };
 }
 
+/** Splits a template at `---`, and returns a part for each top-level `kind:` line. */
 function partsOf(template: string): readonly TemplatePart[] {
   const parts: TemplatePart[] = [];
   let plainLines: string[] = [];

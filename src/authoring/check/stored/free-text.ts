@@ -1,4 +1,7 @@
-/** Which strings of an object are free text. Users can write a password into any of those, so an inventory leaves them out by default. */
+/**
+ * Tells free text from identifiers among the strings of an object. Users can write a password into any free text, so an
+ * inventory leaves it out by default.
+ */
 import { EXACT_VERSIONS, linkNative, type NativeType } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { matchesName } from '#engine/policy';
@@ -8,7 +11,10 @@ import { isLeftOut, LEFT_OUT, withoutPrivateValues } from './left-out.ts';
 /** The keys from the object to a value. Lists add none: `['spec', 'containers', 'image']`. */
 type Path = readonly string[];
 
-/** The fields of built-in types that hold a name, an address, or one of a fixed set of words. A field that is missing here only costs a verdict. */
+/**
+ * The fields of built-in types that hold a name, an address, or one of a fixed set of words. Forgetting a field here
+ * leaks nothing: its value is left out, and a policy that reads it is undecided.
+ */
 const IDENTIFIER = new RegExp(
   `^(?:${[
     '\\w*(?:[nN]ames?|[pP]olicy|[tT]ypes?|[mM]odes?|[kK]eys?|IPs?|[pP]rotocol)',
@@ -30,7 +36,10 @@ const LABEL_HOLDERS: readonly string[] = [
   'tolerations',
   'seLinuxOptions',
 ];
-/** The annotations that the API server itself interprets. The values of any other map are free text, whatever their keys. */
+/**
+ * The annotations that the API server itself interprets. All other values of maps are free text, whatever their keys,
+ * unless the map is one of `LABEL_HOLDERS`.
+ */
 const KNOWN_ANNOTATION =
   /^(?:container\.apparmor\.security\.beta\.kubernetes\.io\/.*|[\w.]+\.kubernetes\.io\/is-default-class|deprecated\.daemonset\.template\.generation)$/;
 
@@ -39,23 +48,33 @@ const builtin = once(() => linkNative(builtinNative(EXACT_VERSIONS.at(-1))).kind
 export interface Redaction {
   /** As kubectl names it: `pods`, `deployments.apps`. */
   readonly resource: string;
-  /** The setting `inventoryFields`. These stay as they are. */
+  /** The setting `inventoryFields`: the ends of the paths whose values are kept, such as `env.value`. */
   readonly fields: readonly string[];
-  /** What stands in place of any other free text. It never gets what `withoutPrivateValues` leaves out. */
+  /** Returns the replacement for any other free text. It is never called for what `withoutPrivateValues` leaves out. */
   replace(text: string, path: Path): string;
 }
 
+/**
+ * Returns a copy of an object with its private values left out, and its free text passed through `replace`. Identifiers
+ * and empty strings are kept. So are the listed `fields`, even if they are private.
+ */
 export function withoutFreeText(object: JsonObject, { resource, fields, replace }: Redaction): JsonObject {
   const isListed = (path: Path): boolean => fields.some((field) => matchesName(`*.${field}`, `.${path.join('.')}`));
-  /** `value` is `original` without its private values. `holder` is the type of the map or struct that has it. */
+
+  /**
+   * Redacts one value. `value` is `original` without its private values. `type` is its built-in type, if it has one,
+   * and `holder` is the type of the map or struct that contains it.
+   */
   const visit = (value: Json, original: Json, path: Path, type?: NativeType, holder?: NativeType): Json => {
     if (isLeftOut(value)) return isListed(path) ? original : isObject(value) ? { [LEFT_OUT]: '' } : LEFT_OUT;
     if (typeof value === 'string')
       return value === '' || isIdentifier(path, type, holder) || isListed(path) ? value : replace(value, path);
+
     if (isList(value) && isList(original)) {
       const item = type?.kind === 'list' ? type.item : undefined;
-      return value.map((one, index) => visit(one, original[index] ?? one, path, item, holder));
+      return value.map((element, index) => visit(element, original[index] ?? element, path, item, holder));
     }
+
     if (!isObject(value) || !isObject(original)) return value;
     const known = type ?? embeddedType(value, path);
     return Object.fromEntries(
@@ -65,10 +84,12 @@ export function withoutFreeText(object: JsonObject, { resource, fields, replace 
       ]),
     );
   };
+
   const root = builtin().get(stringAt(object, 'apiVersion'))?.get(stringAt(object, 'kind'));
   return visit(withoutPrivateValues(object, resource), object, [], root) as JsonObject;
 }
 
+/** Whether the string at `path` is safe to keep. `type` is `undefined` where no built-in type describes the field. */
 function isIdentifier(path: Path, type: NativeType | undefined, holder: NativeType | undefined): boolean {
   const [parent = '', key = ''] = [path.at(-2), path.at(-1)];
   // In a custom resource, `name` is the usual key of a list, which a mutation needs in order to merge.
@@ -86,7 +107,7 @@ function memberOf(type: NativeType | undefined, key: string): NativeType | undef
   return type?.kind === 'struct' ? type.fields.get(key)?.type : undefined;
 }
 
-/** The built-in types inside of a custom resource: its metadata, and the two parts of a Pod template. */
+/** Recognises a built-in type inside a custom resource: its own metadata, or the metadata or spec of a Pod template. */
 function embeddedType(value: JsonObject, path: Path): NativeType | undefined {
   const pod = builtin().get('v1')?.get('Pod');
   if (path.at(-1) === 'metadata' && (path.length === 1 || path.at(-2) === 'template')) return memberOf(pod, 'metadata');

@@ -1,8 +1,10 @@
 /**
- * The engine for the objects of an inventory. A binding is undecided exactly if one of its expressions reads a placeholder (left-out.ts).
+ * The engine for the objects of an inventory. A binding is undecided exactly if one of its expressions reads a
+ * placeholder (see left-out.ts).
  *
- * The text of a policy cannot tell that: Pod Security goes through all annotations, but reads only the values of AppArmor's. So each
- * placeholder becomes a getter, which throws while an expression runs. At other times the engine can copy and compare it like any value.
+ * The text of a policy does not show that: Pod Security goes through all annotations, but reads only the values of
+ * AppArmor's. So each placeholder becomes a getter, which throws while an expression runs. At other times the engine
+ * can copy and compare it like any value.
  */
 import { InputError } from '#engine/diagnostics';
 import { admit, CannotDecide, type CompiledPolicies, loadPolicies } from '#engine/policy';
@@ -12,7 +14,10 @@ import { isLeftOut } from './left-out.ts';
 
 export class LeftOutValue extends CannotDecide {}
 
-/** Gives the value for a placeholder that an expression reads, or throws. `field` is the end of its path: `env.value`. */
+/**
+ * Called when an expression reads a placeholder. Returns the value to use instead, or throws. `field` has the last two
+ * keys of the placeholder's path, such as `env.value`.
+ */
 type OnRead = (placeholder: unknown, field: string) => unknown;
 
 /** Set while an expression runs. */
@@ -25,7 +30,10 @@ export function refuseRead(_placeholder: unknown, field: string): never {
   );
 }
 
-/** Throws `InputError`. */
+/**
+ * Loads an engine that calls `onRead` whenever an expression reads a placeholder. By default that makes the binding
+ * undecided. Throws `InputError` if the policies cannot be loaded.
+ */
 export function leftOutEngine(compiled: CompiledPolicies, onRead: OnRead = refuseRead): Engine {
   const set = loadPolicies(compiled, {
     around(slots, evaluate) {
@@ -44,7 +52,10 @@ export function leftOutEngine(compiled: CompiledPolicies, onRead: OnRead = refus
   return { admit: (phase, request, facts, work) => admit(set, phase, request, facts, work) };
 }
 
-/** It changes the objects in place, because the engine recognises lists and maps of the request by their identity. */
+/**
+ * Replaces each placeholder in `data` with a getter. It changes the objects in place, because the engine recognises the
+ * request's lists and maps by their identity. `lastKeys` has the last two keys of the path to `data`.
+ */
 function guard(data: unknown, lastKeys: readonly string[]): void {
   if (!(isList(data) || isObject(data)) || guarded.has(data)) return;
   guarded.add(data);

@@ -1,11 +1,14 @@
-/** What an inventory leaves out of an object. A placeholder stands there, and a policy that reads one is undecided (left-out-engine.ts). */
+/**
+ * Removes private values from the objects of an inventory. A placeholder takes the place of each, and a policy that
+ * reads a placeholder is undecided (see left-out-engine.ts).
+ */
 import { InputError } from '#engine/diagnostics';
 import { isList, isObject, type Json, type JsonObject, stringAt, stringifyJson } from '#engine/values';
 
-/** It is also a valid key of a ConfigMap, so that the object can still be read as its kind. */
+/** The placeholder. It is also a valid key of a ConfigMap, so that the object can still be decoded as its kind. */
 export const LEFT_OUT = 'postern-left-out';
 
-/** Whether a value is a placeholder: a string that begins so, or a map with it as a key. */
+/** Whether a value is a placeholder: a string that begins with `LEFT_OUT`, or a map with that key. */
 export function isLeftOut(value: unknown): boolean {
   return typeof value === 'string' ? value.startsWith(LEFT_OUT) : isObject(value) && Object.hasOwn(value, LEFT_OUT);
 }
@@ -14,7 +17,10 @@ function hasLeftOut(value: Json | undefined): boolean {
   return isLeftOut(value) || ((isList(value) || isObject(value)) && Object.values(value).some(hasLeftOut));
 }
 
-/** By the name of a field, at any depth: custom resources have Pod templates in places of their own. `command` is also that of a probe. */
+/**
+ * How to redact a field, by its name. This applies at any depth, because custom resources have Pod templates in places
+ * of their own. `command` also covers the command of a probe.
+ */
 const PRIVATE_FIELDS: ReadonlyMap<string, (value: Json) => Json> = new Map([
   ['env', withoutValues],
   ['httpHeaders', withoutValues],
@@ -23,7 +29,13 @@ const PRIVATE_FIELDS: ReadonlyMap<string, (value: Json) => Json> = new Map([
   ['annotations', withoutCopies],
 ]);
 
-/** Without the usual places of passwords. A policy that searches them for one must not make them leave the cluster. `resource` is as kubectl names it: `pods`, `deployments.apps`. */
+/**
+ * Returns a copy of an object with placeholders where passwords are usually found: in the fields of `PRIVATE_FIELDS`,
+ * and in a ConfigMap's data. These are removed even if a policy reads them: a policy that searches them for passwords
+ * must not make them leave the cluster.
+ *
+ * `resource` is as kubectl names it: `pods`, `deployments.apps`.
+ */
 export function withoutPrivateValues(object: JsonObject, resource: string): JsonObject {
   const kept = withoutFields(object) as JsonObject;
   // The status of a Pod can quote the last lines of a container's log. A new Pod has no status.
@@ -33,14 +45,18 @@ export function withoutPrivateValues(object: JsonObject, resource: string): Json
 }
 
 /**
- * The engine notices a placeholder in a param or a namespace, but not in the result of a look-up. `object` has only the fields that the
- * look-up reads, and that cut can drop a placeholder: reading `data.a` of a ConfigMap leaves `data: {}`. Throws `InputError`.
+ * Throws `InputError` if a looked-up object has a value that the inventory leaves out. The engine notices a placeholder
+ * in a param or a namespace, but not in the result of a look-up.
+ *
+ * `object` has only the fields that the look-up reads, and that cut can drop a placeholder: reading `data.a` of a
+ * ConfigMap leaves `data: {}`. So this also tests whether redacting the object would change it.
  */
 export function refuseLeftOut(object: JsonObject, resource: string): void {
   if (hasLeftOut(object) || stringifyJson(withoutPrivateValues(object, resource)) !== stringifyJson(object))
     throw new InputError(`a look-up of ${resource} reads a value that the inventory leaves out`);
 }
 
+/** Redacts the fields of `PRIVATE_FIELDS` at any depth. */
 function withoutFields(value: Json): Json {
   if (isList(value)) return value.map(withoutFields);
   if (!isObject(value)) return value;
@@ -52,7 +68,10 @@ function withoutFields(value: Json): Json {
 
 const LABEL_FIELDS: readonly string[] = ['labels', 'matchLabels', 'nodeSelector', 'selector'];
 
-/** A list of `{name, value}` keeps its names and references. Any other form, such as a map or `A=b`, loses all its strings. */
+/**
+ * Redacts environment variables or HTTP headers. A list of `{name, value}` keeps each `name` and `valueFrom`. In any
+ * other form, such as a map or `A=b`, all values are replaced.
+ */
 function withoutValues(variables: Json): Json {
   if (!isList(variables)) return blanked(variables);
   return variables.map((one) =>
@@ -62,6 +81,7 @@ function withoutValues(variables: Json): Json {
   );
 }
 
+/** Replaces each string, number and boolean with the placeholder. Lists, keys and `null` stay. */
 function blanked(value: Json): Json {
   if (isList(value)) return value.map(blanked);
   if (isObject(value)) return mapValues(value, blanked);
@@ -72,6 +92,7 @@ function blanked(value: Json): Json {
 const COPY_KEY = /applied|original/i;
 const COPY_VALUE = /^\s*[[{].*"(?:kind|spec|data|env|args|command)"\s*:/s;
 
+/** Replaces the annotations that look like a copy of a manifest, since that would repeat the private values. */
 function withoutCopies(annotations: Json): Json {
   if (!isObject(annotations)) return annotations;
   return mapValues(annotations, (value, key) =>

@@ -1,15 +1,22 @@
-/** Finds typos in `inventoryFields`. A custom resource can have any path, so only a near miss of a built-in one counts. */
+/**
+ * Finds typos in the setting `inventoryFields`. A custom resource can have any path, so a path counts as misspelt only
+ * if it is close to one of a built-in kind.
+ */
 import { EXACT_VERSIONS, linkNative, type NativeType, nearest } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
 import { once } from '#engine/values';
 
-/** `httpGet.path` for `httpGet.pth`. `undefined` if a path of a built-in kind ends so, or if no such path is similar. */
+/**
+ * Suggests a correction for a path, such as `httpGet.path` for `httpGet.pth`. Each segment may be one edit away.
+ * Returns `undefined` if the path is already the end of a built-in kind's path, or if no such path is similar.
+ */
 export function meantPath(path: string): string | undefined {
   const names = path.split('.');
   let types = builtinStructs();
   for (const [index, name] of names.entries()) {
-    // Any key can follow a map, also one with dots.
+    // Stop correcting at a wildcard or a map: any key can follow a map, even one with dots.
     if (name.includes('*') || types.some(({ kind }) => kind === 'map' || kind === 'raw')) break;
+
     const fields = types.flatMap(fieldsOf);
     const known = fields.map(([field]) => field);
     const meant = known.includes(name) ? name : nearest(name, known, 1);
@@ -17,10 +24,12 @@ export function meantPath(path: string): string | undefined {
     names[index] = meant;
     types = fields.flatMap(([field, type]) => (field === meant ? [type] : []));
   }
+
   const corrected = names.join('.');
   return corrected === path ? undefined : corrected;
 }
 
+/** All struct types of the built-in kinds, at any depth, since a path can begin in any of them. */
 const builtinStructs = once((): readonly NativeType[] => {
   const { kinds } = linkNative(builtinNative(EXACT_VERSIONS.at(-1)));
   const found = new Set<NativeType>([...kinds.values()].flatMap((byKind) => [...byKind.values()]));
@@ -29,7 +38,9 @@ const builtinStructs = once((): readonly NativeType[] => {
   return [...found];
 });
 
-/** A path has no step for a list, so a list counts as its item. */
+/**
+ * Lists the fields of a struct with their types. A path has no segment for a list, so a list has the type of its items.
+ */
 function fieldsOf(holder: NativeType): readonly (readonly [name: string, type: NativeType])[] {
   if (holder.kind !== 'struct') return [];
   return [...holder.fields].map(([name, { type }]) => [name, type.kind === 'list' ? type.item : type]);

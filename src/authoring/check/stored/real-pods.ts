@@ -1,6 +1,9 @@
 /**
+ * Checks the findings about simulated Pods against a cluster's real Pods.
+ *
  * A stored workload is also judged by a Pod that postern makes from its template. That Pod lacks what other webhooks
- * add, such as the image for Istio's `image: auto`. So where a workload has Pods of its present template, these count.
+ * add, such as the image for Istio's `image: auto`. So if the workload has real Pods of its present template, their
+ * results take precedence.
  */
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import {
@@ -17,8 +20,8 @@ import { controllerOf, workloadOf, workloadText } from './workloads.ts';
 type Check = Pick<Finding, 'policy' | 'check'>;
 
 /**
- * A filter for the results of one cluster, of which those of Pods must come first. It drops each finding about a
- * made-up Pod that no real Pod of the workload has. It keeps only names, and no Pod.
+ * Creates a filter for the results of one cluster. It drops each finding about a simulated Pod that no real Pod of the
+ * workload has. Pass it the results of Pods first: it remembers their owners and failed checks, but not the Pods.
  */
 export function believingRealPods(): (subject: ObjectToJudge | Skipped | undefined, result: Result) => Result {
   const failedByOwner = new Map<string, Set<string>>();
@@ -38,7 +41,7 @@ export function believingRealPods(): (subject: ObjectToJudge | Skipped | undefin
   };
 }
 
-/** The controller and the workload of a Pod that has not ended. */
+/** Returns the keys of a Pod's workload and of its controller. Empty if the Pod has no controller or has ended. */
 function ownersOf(pod: JsonObject): readonly string[] {
   const controller = controllerOf(pod);
   if (!controller || ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'))) return [];
@@ -47,7 +50,9 @@ function ownersOf(pod: JsonObject): readonly string[] {
   return [ownerKey(pod, kind, name), ownerKey(pod, stringAt(controller, 'kind'), stringAt(controller, 'name'))];
 }
 
-/** A copy, so that it does not keep the text of a whole page alive. */
+/**
+ * Returns a key such as `Deployment shop/web`. It is cloned, so that it does not keep a whole page of a list in memory.
+ */
 function ownerKey(object: JsonObject, kind: string, name: string): string {
   return structuredClone(workloadText({ kind, name, namespace: stringAt(object, 'metadata', 'namespace') }));
 }
@@ -64,13 +69,16 @@ const UPDATED_PODS: ReadonlyMap<string, string> = new Map([
   ['StatefulSet', 'updatedReplicas'],
 ]);
 
-/** For a workload with Pods. If a policy blocks its rollout, only old Pods run, and those prove nothing. */
+/**
+ * Whether a workload that has Pods runs some of its present template. If a policy blocks its rollout, only old Pods
+ * run, and those prove nothing about the template.
+ */
 function runsPresentTemplate(workload: JsonObject): boolean {
   // A real Pod is judged without its node, so it cannot stand for a template that names one.
   const spec = objectAt(workload, 'spec', 'jobTemplate', 'spec') ?? objectAt(workload, 'spec');
   if (stringAt(spec, 'template', 'spec', 'nodeName') !== '') return false;
 
-  // Their templates never change.
+  // The template of a Job, or of a ReplicaSet that has a controller, never changes.
   const kind = stringAt(workload, 'kind');
   if (kind === 'Job' || (kind === 'ReplicaSet' && controllerOf(workload))) return true;
 
@@ -81,6 +89,7 @@ function runsPresentTemplate(workload: JsonObject): boolean {
   return observed === generation && Number(valueAt(workload, 'status', counter)) > 0;
 }
 
+/** Drops the findings about simulated Pods, and their violators, unless a real Pod `failed` the same check. */
 function withoutRefuted(result: Judged, failed: ReadonlySet<string>): Judged {
   // A finding without a check can be about a whole policy, and one without a policy about the whole Pod.
   const isConfirmed = (finding: Finding): boolean =>

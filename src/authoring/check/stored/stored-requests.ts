@@ -1,21 +1,24 @@
-/** The requests by which a stored object is judged: its creation, and for a workload a restart. Other requests cannot be predicted. */
+/**
+ * The requests by which a stored object is judged: its creation, and for a workload also a restart. Other requests
+ * cannot be predicted.
+ */
 import { boundRules, couldMatch, withMetadata } from '#authoring/simulate';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { editAt, valueAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
 
-/** What `kubectl rollout restart` takes. All are in the group `apps`. */
+/** The resources that `kubectl rollout restart` accepts. All are in the group `apps`. */
 const RESTARTABLE: readonly string[] = ['daemonsets', 'deployments', 'statefulsets'];
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-/** In place of the time of the restart. */
+/** The annotation that a restart adds. A fixed time stands in for the real one. */
 const RESTARTED = { [RESTARTED_AT]: '2026-01-01T00:00:00Z' };
 
 function isFor({ operations = [] }: NamedRule, operation: string): boolean {
   return operations.includes(operation) || operations.includes('*');
 }
 
-/** The rules that these requests can match. */
+/** Returns the rules that a creation or a restart can match. A rule for updates only is narrowed to `RESTARTABLE`. */
 export function storedRules(compiled: Partial<CompiledPolicies>): readonly NamedRule[] {
   return boundRules(compiled).flatMap((rule) => {
     if (isFor(rule, 'CREATE')) return rule;
@@ -28,10 +31,13 @@ export function storedRules(compiled: Partial<CompiledPolicies>): readonly Named
 export function restartOf(subject: ObjectToJudge): ObjectToJudge | undefined {
   const { object, oldObject, isDeleted, resource = '' } = subject;
   if (oldObject || isDeleted || object['apiVersion'] !== 'apps/v1' || !RESTARTABLE.includes(resource)) return undefined;
+
   const restarted = editAt(object, ['spec', 'template'], (template) =>
     withMetadata(template, 'annotations', RESTARTED),
   );
-  // As for a first restart. The two templates then differ in a key, which a policy can see without the values that an inventory leaves out.
+
+  // Simulate a first restart. The two templates then differ in a key, which a policy can see even if an inventory has
+  // left out the values.
   const path = ['spec', 'template', 'metadata', 'annotations'];
   const wasRestarted = valueAt(object, ...path, RESTARTED_AT) !== undefined;
   const before = wasRestarted ? editAt(object, path, ({ [RESTARTED_AT]: _, ...others }) => others) : object;
@@ -44,8 +50,9 @@ export function matchesRestart(rules: readonly NamedRule[], resource: string): b
 }
 
 /**
- * The requests that the rules of one policy match, and for which no stored object stands: `DELETE namespaces`, `pods/exec`. A creation
- * stands for the updates of its resource, and that of a Pod for its debug containers.
+ * Lists the requests that a policy's rules match but that judging stored objects does not cover, such as
+ * `DELETE namespaces` or `pods/exec`. A creation counts as covering the updates of its resource, and that of a Pod as
+ * covering its debug containers.
  */
 export function unjudgedRequests(rules: readonly NamedRule[]): readonly string[] {
   const created = rules.filter((rule) => isFor(rule, 'CREATE')).flatMap(({ resources = [] }) => resources);
@@ -55,7 +62,7 @@ export function unjudgedRequests(rules: readonly NamedRule[]): readonly string[]
       if (resource.includes('/')) return resource;
       const isRestarted = RESTARTABLE.includes(resource) && couldMatch([rule], 'apps', resource);
       const operations = isRestarted || created.includes(resource) ? ['DELETE'] : ['UPDATE', 'DELETE'];
-      return operations.filter((one) => isFor(rule, one)).map((one) => `${one} ${resource}`);
+      return operations.filter((operation) => isFor(rule, operation)).map((operation) => `${operation} ${resource}`);
     }),
   );
   return [...new Set(texts)];

@@ -18,8 +18,11 @@ const PER_POD_KEY =
 const TOKEN_VOLUME = /"kube-api-access-\w{5}"/g;
 
 /**
- * A filter for the objects of one cluster. It returns `undefined` for a Pod whose template it has seen, and for what a controller keeps
- * only as history. It returns a controller's Pod without its node, because the controller creates it so.
+ * Creates a filter that picks the objects of one cluster that are worth judging. It returns `undefined` for a Pod whose
+ * template it has already seen, and for what a controller keeps only as history.
+ *
+ * It returns a controller's Pod without `nodeName`, because that is how the controller creates it. A static Pod, whose
+ * controller is its Node, is returned unchanged.
  */
 export function representatives(): (object: JsonObject) => JsonObject | undefined {
   const templates = new Set<string>();
@@ -28,6 +31,7 @@ export function representatives(): (object: JsonObject) => JsonObject | undefine
     if (!controller) return object;
     if (isHistory(object)) return undefined;
     if (object['apiVersion'] !== 'v1' || object['kind'] !== 'Pod' || controller['kind'] === 'Node') return object;
+
     const pod = editAt(object, ['spec'], ({ nodeName: _, ...spec }) => spec);
     const template = templateOf(pod, controller);
     if (templates.has(template)) return undefined;
@@ -49,17 +53,20 @@ export function workloadOf(object: JsonObject): Workload {
   return { apiVersion: ofTop, kind: top.kind, namespace, name: top.name };
 }
 
-/** `Deployment shop/web`. */
+/** Formats a workload for messages: `Deployment shop/web`. */
 export function workloadText({ kind, namespace, name }: Omit<Workload, 'apiVersion'>): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
 /** The owner reference of its controller. */
 export function controllerOf(object: JsonObject): JsonObject | undefined {
-  return objectsAt(object, 'metadata', 'ownerReferences').find((one) => one['controller'] === true);
+  return objectsAt(object, 'metadata', 'ownerReferences').find((reference) => reference['controller'] === true);
 }
 
-/** An old revision of a Deployment, a finished run of a CronJob, or a Pod that has ended. Its workload is judged itself. */
+/**
+ * Whether an object is an old revision of a Deployment, a finished run of a CronJob, or a Pod that has ended. It need
+ * not be judged, because its workload is.
+ */
 function isHistory(object: JsonObject): boolean {
   const [kind, owner] = [stringAt(object, 'kind'), stringAt(controllerOf(object), 'kind')];
   if (!CREATES.get(owner)?.includes(kind)) return false;
@@ -73,7 +80,10 @@ function isHistory(object: JsonObject): boolean {
   );
 }
 
-/** A digest of the content, not of the owner alone: a sidecar or an edit can make one replica differ. */
+/**
+ * Computes a digest that is equal for identical replicas of a controller. It covers the Pod's content and not only its
+ * owner, because a sidecar or an edit can make one replica differ.
+ */
 function templateOf(pod: JsonObject, controller: JsonObject): string {
   const shared = (field: string): readonly unknown[] =>
     Object.entries(objectAt(pod, 'metadata', field) ?? {}).filter(([key]) => !PER_POD_KEY.test(key));

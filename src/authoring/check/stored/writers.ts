@@ -1,4 +1,7 @@
-/** A stored object does not say who wrote it. This file says where the writer is known all the same, and which verdicts depend on one. */
+/**
+ * A stored object does not say which user wrote it. This file infers the user where that is possible, and finds the
+ * verdicts that depend on an unknown user.
+ */
 import { controllerUser, type User } from '#authoring/simulate';
 import { withVariables } from '#compiler/compile/expressions/with-variables.ts';
 import type { AdmissionRequest } from '#engine/kubernetes';
@@ -9,10 +12,16 @@ import { controllerOf } from './workloads.ts';
 
 const API_SERVER: User = { username: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
 
-/** k8s: the names of the roles and bindings that the API server writes (rbac/bootstrappolicy). Anybody can copy their label. */
+/**
+ * k8s: the names of the roles and bindings that the API server writes (rbac/bootstrappolicy). Their label alone proves
+ * nothing, because anybody can copy it.
+ */
 const BOOTSTRAP_NAME = /^(?:system:.*|cluster-admin|admin|edit|view|extension-apiserver-authentication-reader)$/;
 
-/** The user that creates a stored object, if that is a part of Kubernetes or a simulated controller. */
+/**
+ * Returns the user that created a stored object: the API server for an unedited built-in role or binding, or a
+ * controller that postern simulates. Returns `undefined` for any other object.
+ */
 export function knownWriter(object: JsonObject): User | undefined {
   if (isBootstrapped(object) && BOOTSTRAP_NAME.test(stringAt(object, 'metadata', 'name')))
     return isEdited(object) ? undefined : API_SERVER;
@@ -23,7 +32,10 @@ export function knownWriter(object: JsonObject): User | undefined {
 /** k8s: the field managers of the API server's own writes, and of the controller that fills aggregated roles. */
 const OWN_MANAGERS: readonly string[] = ['kube-apiserver', 'clusterrole-aggregation-controller'];
 
-/** Whether somebody else has written the rights of a role or binding. The API server keeps such additions, and the label too. */
+/**
+ * Whether somebody other than Kubernetes has written the rules or subjects of a role or binding. The API server keeps
+ * such additions, and the object keeps its bootstrap label.
+ */
 function isEdited(object: JsonObject): boolean {
   return objectsAt(object, 'metadata', 'managedFields')
     .filter((entry) => !OWN_MANAGERS.includes(stringAt(entry, 'manager')))
@@ -38,15 +50,20 @@ const READS_OBJECTS = /\b(?:object|oldObject|namespaceObject)\b/;
 const COMMENT_OR_STRING = /\/\/.*|'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"/g;
 /** The users and groups of Kubernetes' own components. What they write is known by `knownWriter`. */
 const COMPONENT = /^system:(?:apiserver$|kube-|nodes$|node:|serviceaccounts?:kube-system(?::|$))/;
-/** The users with which providers write their add-ons. No team can be one of them, so exempting them excuses no team's object. */
+/**
+ * The users with which providers write their add-ons. No team can act as one of them, so a policy that exempts them
+ * still applies to every team's objects.
+ */
 const PROVIDER = /^(?:(?:system|eks):addon-manager|system:(?:k3s|rke2)-supervisor)$/;
 
 /**
- * Whether a failed check could pass for the same object if somebody else wrote it. It reads only the policy's text, and in doubt it says yes.
+ * Whether a failed check could pass for the same object if another user wrote it. This evaluates nothing: it reads the
+ * policy's text and params, and in doubt it says yes.
  *
- * - `request.userInfo.username == 'operator'` as the validation: yes.
- * - A match condition that exempts the operator, by a literal or by a param: yes.
- * - A match condition that exempts only Kubernetes itself, a provider, or a param's empty list of users: no, if the validation is about the object.
+ * - The validation is `request.userInfo.username == 'operator'`: yes.
+ * - A match condition exempts the operator, by a literal or by a param: yes.
+ * - A match condition exempts only Kubernetes itself, a provider, or a param's empty list of users: no, provided that
+ *   the validation is about the object.
  */
 export function dependsOnWriter(
   { validating, params }: CompiledPolicies,
@@ -54,15 +71,19 @@ export function dependsOnWriter(
 ): boolean {
   const policy = validating.find(({ name }) => name === failure.policy);
   if (!policy) return false;
+
   const validations = policy.validations
     .filter((one) => failure.check === undefined || checkOf(one) === failure.check)
     .map(({ expression }) => withVariables(expression.source, policy));
   if (validations.some((text) => READS_WRITER.test(text))) return true;
+
   const conditions = policy.matchConditions
     .map(({ expression }) => withVariables(expression.source, policy))
     .filter((text) => READS_WRITER.test(text));
   if (conditions.length === 0) return false;
   if (!validations.every((text) => READS_OBJECTS.test(text))) return true;
+
+  // Only match conditions read the user. They matter if they could exempt somebody besides Kubernetes and providers.
   const own = params.filter(({ kind }) => kind === policy.paramKind?.kind);
   const hasUnknownParams = own.length === 0 && policy.bindings.some(({ paramRef }) => paramRef);
   return conditions.some((text) => {
@@ -72,7 +93,10 @@ export function dependsOnWriter(
   });
 }
 
-/** Whether the request has an exception for a failed check whose match conditions read the user. */
+/**
+ * Whether an exception would cover the failed check for some users: it is for this request and this check, and its
+ * match conditions read the user.
+ */
 export function isExceptedForSomebody(
   { activeExceptions = [] }: CompiledPolicies,
   { policy, check }: Pick<Decision, 'policy' | 'check'>,
@@ -87,14 +111,20 @@ export function isExceptedForSomebody(
   );
 }
 
-/** Whether an expression has a literal that could be a user or a group outside of Kubernetes. Separators such as `'\n'` are none. */
+/**
+ * Whether a CEL expression has a string literal that could be a user or a group, other than those of Kubernetes and of
+ * providers. A literal without a letter or digit, such as the separator `'\n'`, does not count.
+ */
 function namesSomebody(source: string): boolean {
   return [...source.matchAll(COMMENT_OR_STRING)]
     .map(([, single, double]) => (single ?? double ?? '').replace(/\\./g, ''))
     .some((literal) => /[\p{L}\d]/u.test(literal) && !COMPONENT.test(literal) && !PROVIDER.test(literal));
 }
 
-/** Whether a param has a string that is not blank in a field with one of these names. `field` is the one that holds `value`. */
+/**
+ * Whether `value` has, at any depth, a string that is not blank in a field with one of these `names`. `field` is the
+ * name of the field that holds `value`.
+ */
 function hasValueAt(value: Json | undefined, names: ReadonlySet<string>, field = ''): boolean {
   if (isList(value)) return value.some((item) => hasValueAt(item, names, field));
   if (isObject(value)) return Object.entries(value).some(([key, item]) => hasValueAt(item, names, key));
