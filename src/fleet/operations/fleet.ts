@@ -1,4 +1,4 @@
-/** What operations on a fleet work with: a store, clusters, the function and a clock. Tests give their own. */
+/** The dependencies of operations on a fleet: a store, clusters, the function and a clock. Tests supply their own. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rm, rmdir } from 'node:fs/promises';
@@ -34,9 +34,9 @@ export interface Fleet {
   readonly archive: Archive;
   /** Absent on a machine without the signing key. */
   readonly signer: Signer | undefined;
-  /** Empty on a machine without it. */
+  /** Empty on a machine without the token. */
   readonly statusToken: string;
-  /** The user says that the function is of this version. Counts only where it cannot be asked. */
+  /** The user asserts that the deployed function has this version. Used only where the function cannot be asked. */
   readonly isDeployed: boolean;
   cluster(context: string): ClusterClient;
   /** True if the kubeconfig surely has no such context. It starts kubectl once for all clusters. */
@@ -45,14 +45,17 @@ export interface Fleet {
   call(path: string, options?: Pick<RequestOptions, 'headers' | 'body'>): Promise<Reply>;
   /** The certificate that clusters trust, in PEM; `undefined` for one of a public authority. */
   certificate(): Promise<string | undefined>;
-  /** Whether a document that was read from `store` has the signature of today's key, not only of one that is being replaced. */
+  /**
+   * Whether a document that was read from `store` is signed by the current key, and not only by one that is being
+   * replaced.
+   */
   hasPresentSignature(key: string): Promise<boolean>;
   origin(): Promise<Origin>;
   /** `undefined` for a project without Git. Rejects with `InputError` when Git fails. */
   checkout(): Promise<Checkout | undefined>;
   /** Inside `withLease`, rejects once the lease is lost. */
   requireLease(): Promise<unknown>;
-  /** For the files of an export. `undefined` for one that cannot be read. */
+  /** Reads a file of an export. Returns `undefined` if it cannot be read. */
   readFile(path: string): Promise<string | undefined>;
   /** Empty for a folder that does not exist. Throws `InputError` for one that cannot be read. */
   listFolder(path: string): Promise<readonly { readonly name: string; readonly isFolder: boolean }[]>;
@@ -79,14 +82,17 @@ export interface FleetOptions {
   readonly store?: BundleStore;
 }
 
-/** So many clusters, or objects of the store, are worked on at the same time. */
+/** Options for `pMap`: how many clusters, or objects of the store, are worked on at the same time. */
 export const IN_PARALLEL = { concurrency: 8 };
 
 const CALL_TIMEOUT_MS = 10_000;
 
 export type Disk = Pick<Fleet, 'readFile' | 'listFolder' | 'writeFile' | 'removeFile'>;
 
-/** It reads synchronously. An export has thousands of small files, and an asynchronous read takes four turns in the thread pool. */
+/**
+ * The real file system. Reads are synchronous, because an export has thousands of small files and an asynchronous read
+ * takes four turns in the thread pool.
+ */
 export const DISK: Disk = {
   async readFile(path) {
     try {
@@ -114,7 +120,7 @@ export const DISK: Disk = {
   },
 };
 
-/** The fleet of a project, with the user's kubectl. Throws `InputError`. */
+/** Creates the `Fleet` of a project, which reaches clusters with the user's kubectl. Throws `InputError`. */
 export async function openFleet(
   project: Project,
   io: Io,
@@ -125,6 +131,7 @@ export async function openFleet(
   const trust = once(() => trustOf(project));
   const toolIo = once((): Io => ({ ...io, env: toolEnvironment(io.env, project.store) }));
   const contexts = once(() => contextNames(toolIo()));
+
   return {
     project,
     store,
@@ -162,7 +169,10 @@ export function urlOf({ url }: Project): string {
   return url;
 }
 
-/** Called before the first change, so that an operation does not stop halfway for lack of the key. Throws `InputError`. */
+/**
+ * Throws `InputError` if the project needs a signing key and this machine lacks it. Call it before the first change, so
+ * that an operation does not stop halfway.
+ */
 export function requireSigner({ signer, project }: Fleet): void {
   if (signer || project.publicKeys.length === 0) return;
   throw new InputError(
@@ -170,7 +180,10 @@ export function requireSigner({ signer, project }: Fleet): void {
   );
 }
 
-/** The calls of commands change nothing, so each may be repeated. A 503 is the function's own diagnosis, and is final. */
+/**
+ * Sends a request to the function, with retries. A command's calls change nothing, so each may be repeated. A 503 is
+ * not retried, because it is the function's own diagnosis.
+ */
 function callFunction(...request: Parameters<typeof sendRequest>): ReturnType<typeof sendRequest> {
   return withRetries(() => sendRequest(...request), {
     afterReply: ({ status, retryAfter }) => (status === 503 ? undefined : retryForStatus(status, retryAfter)),

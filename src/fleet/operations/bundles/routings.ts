@@ -1,4 +1,7 @@
-/** A routing as the fleet keeps it: its entries, the view of bundles that it is for, and the facts that are provided for it. */
+/**
+ * A routing as the fleet stores it: its entries, the labels that choose its view of a bundle, and the facts that are
+ * provided for it.
+ */
 
 import { createHash } from 'node:crypto';
 import { planRouting, type Routing, type RoutingOptions, uncoveredBindings } from '#compiler/webhook';
@@ -30,7 +33,9 @@ export interface FleetRouting extends Routing {
 
 export interface RoutingRequest extends RoutingOptions {
   readonly labels: Labels;
-  /** The names of the exceptions that hold in the cluster now. Only a prefilter and the order of mutations need them. */
+  /**
+   * The names of the exceptions that hold in the cluster now. Only a prefilter and the order of mutations need them.
+   */
   readonly exceptions?: readonly string[];
   /** For the routing that a cluster of store format 1 is assumed to have: whether it was connected without facts. */
   readonly lacksFacts?: boolean;
@@ -45,10 +50,10 @@ export interface MadeRouting {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-/** The newest format. A routing is written in the oldest one that holds it, and so keeps its digest. */
+/** The newest format. A routing is written in the oldest format that can hold it, so that it keeps its digest. */
 const FORMAT = 9;
 
-/** A routing that covers the bundle `main` by the labels of the request, and the views `others`. */
+/** Plans a routing that covers the bundle `main`, as seen with the request's labels, and also the views `others`. */
 export function makeRouting(
   main: CompiledPolicies,
   others: readonly CompiledPolicies[],
@@ -59,6 +64,7 @@ export function makeRouting(
   const activeExceptions = main.exceptions?.filter(({ name }) => names.has(name)) ?? [];
   const view = viewOf(main, { labels });
   const views = [activeExceptions.length > 0 ? { ...view, activeExceptions } : view, ...others] as const;
+
   const { routing: planned, diagnostics } = planRouting(views, request);
   const facts = joinScopes(
     request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one, request.narrowsFacts)),
@@ -66,7 +72,7 @@ export function makeRouting(
   return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
 }
 
-/** The routing for labels that select the same bindings and params as its own. */
+/** Gives a routing other labels, and computes its id. They must select the same bindings and params as its own. */
 export function withLabels(made: Omit<MadeRouting, 'id'>, labels: Labels): MadeRouting {
   const routing = { ...made.routing, labels: Object.fromEntries(Object.entries(labels).sort()) };
   return { id: idOf(encode(routing)), routing, diagnostics: made.diagnostics };
@@ -82,7 +88,10 @@ export function covers(routing: FleetRouting, compiled: CompiledPolicies, labels
   );
 }
 
-/** Whether two entries of one phase evaluate something else after a change of the view. One request could then mix both views. */
+/**
+ * Whether a change of view affects two or more entries of one phase. Each entry is a separate call, so one request
+ * could then be decided partly by the old view and partly by the new one.
+ */
 export function changesSeveralEntries(
   { entries }: Routing,
   before: CompiledPolicies,
@@ -98,7 +107,10 @@ export function changesSeveralEntries(
       ]),
     );
   };
-  const phases = entries.filter((one) => contentOf(before, one) !== contentOf(after, one)).map(({ phase }) => phase);
+
+  const phases = entries
+    .filter((entry) => contentOf(before, entry) !== contentOf(after, entry))
+    .map(({ phase }) => phase);
   return new Set(phases).size < phases.length;
 }
 
@@ -106,20 +118,22 @@ export function storeRouting(store: BundleStore, { id, routing }: MadeRouting): 
   return storeImmutable(store, routingKey(id), gzip(encode(routing)));
 }
 
-/** Rejects with `StoreError` or `BundleError`. */
+/** Fetches a routing, and verifies it against its id. Rejects with `StoreError` or `BundleError`. */
 export async function fetchRouting(store: BundleStore, id: string): Promise<FleetRouting> {
   const key = routingKey(id);
   const what = `the stored description of a cluster's webhooks, \`${key}\`,`;
   const got = await store.get(key, { maxBytes: MAX_BUNDLE_BYTES });
   if (got.kind !== 'object') throw new BundleError('missing', `${what} is missing`);
+
   const bytes = await gunzip(got.bytes, MAX_BUNDLE_BYTES);
   if (idOf(bytes) !== id) throw new BundleError('digest-mismatch', `${what} was changed`);
+
   // INVARIANT: a signed document names this digest, so `encode` wrote the bytes.
   const routing = parseDocument(bytes, 'routing', FORMAT) as unknown as FleetRouting;
   return { ...routing, entries: routing.entries.map(withFormat3Parts) };
 }
 
-/** What the entries check themselves needs no facts. */
+/** Returns the facts that the function needs for a view. What the webhooks check themselves needs none. */
 function factsNeeded({ entries }: Routing, view: CompiledPolicies, isNarrowed = false): FactsScope {
   const scopeFor = isNarrowed ? narrowScopeOf : scopeOf;
   return joinScopes(entries.map(({ phase, name }) => scopeFor(policiesOfEntry(view, phase, name))));
@@ -129,9 +143,10 @@ function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
   return toBytes(JSON.stringify({ routing: formatOf(routing), ...routing }));
 }
 
+/** Returns the oldest store format that can hold a routing. */
 function formatOf({ facts, entries, prefilter }: FleetRouting): number {
   if (entries.some(({ name }) => hasRange(name))) return NAME_RANGES_FORMAT;
-  // An older command would ignore it, and publish policies that read what the snapshot lacks.
+  // An older command would ignore the narrowing, and publish policies that read what the snapshot lacks.
   if (facts.narrowing) return 7;
   if (entries.some(({ parts }) => parts)) return 4;
   return prefilter ? 3 : 1;

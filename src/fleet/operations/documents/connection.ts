@@ -1,4 +1,6 @@
-/** The part of a cluster's document that only the command reads: how the cluster is connected, and what was done there. */
+/**
+ * The part of a cluster's document that only the command reads: how the cluster is connected, and what was done there.
+ */
 
 import { relative, resolve } from 'node:path';
 import * as v from 'valibot';
@@ -27,6 +29,7 @@ const REFERENCES = v.array(
   v.object({ apiVersion: v.string(), kind: v.string(), namespace: v.exactOptional(v.string()), name: v.string() }),
 );
 
+/** What commands remember about a cluster, as opposed to the settings that the user chose. */
 const RECORD = v.object({
   /** The uid of the namespace kube-system. It tells one cluster from another. */
   uid: v.exactOptional(v.string()),
@@ -44,17 +47,28 @@ const RECORD = v.object({
   senderKey: v.exactOptional(v.string()),
   /** `ownerLabel` of the project, for the sender, which has no copy of postern.yaml. */
   ownerLabel: v.exactOptional(v.string()),
-  /** The folder of the last `sync --out`, from that of the project. Absent after a sync that applied the objects itself. */
+  /**
+   * The folder of the last `sync --out`, from that of the project. Absent after a sync that applied the objects itself.
+   */
   out: v.exactOptional(v.string()),
-  /** A routing that an export has stored, and has not written to a file because its facts were missing. No cluster can have it. */
+  /**
+   * A routing that an export has stored but not written to a file, because its facts were missing. So no cluster can
+   * have it.
+   */
   unwritten: v.exactOptional(v.string()),
   /** The routing that the cluster had when a command last looked. */
   applied: v.exactOptional(v.string()),
   /** What its newest routing was made from, if that has a prefilter (`Archive.makeRouting`). */
   recipe: v.exactOptional(v.object({ routing: v.string(), inputs: v.string() })),
-  /** It has had the late mutating configuration. Files then keep that, without entries if need be: applying them empties the old one. */
+  /**
+   * The cluster has had the late mutating configuration. Exported files then always have it, without entries if need
+   * be, so that applying them empties the old one.
+   */
   hasLate: v.exactOptional(v.boolean()),
-  /** Its `mutateFirst` has changed. Files then keep the other mutating configuration in the same way. Store format 9. */
+  /**
+   * Its `mutateFirst` has changed. Exported files then keep the other mutating configuration, as for `hasLate`. Store
+   * format 9.
+   */
   hasSwitchedOrder: v.exactOptional(v.boolean()),
   /** It has had `reports`, so its sender removes those that it finds once that is off. Store format 8. */
   hadReports: v.exactOptional(v.boolean()),
@@ -62,7 +76,10 @@ const RECORD = v.object({
   mayFailClosed: v.exactOptional(v.boolean()),
   /** The digest of a previous bundle that routings need not cover. */
   forgotten: v.exactOptional(v.string()),
-  /** What postern made in the cluster, and deletes when it is no longer needed: for facts, and for native copies. */
+  /**
+   * References to what postern made in the cluster, so that it can delete what is no longer needed. `rights` has the
+   * objects for facts, and `native` the native copies.
+   */
   rights: v.exactOptional(REFERENCES),
   native: v.exactOptional(REFERENCES),
   /** The digest of the native copies that were last applied or exported. Stored documents keep this older name. */
@@ -72,7 +89,10 @@ export type ClusterRecord = Read<typeof RECORD>;
 
 const CONNECTION = v.object({
   ...CONNECTION_FIELDS,
-  /** `excludedNamespaces` with its patterns. A sender of store format 3 stops at a pattern in that field, and ignores this one. */
+  /**
+   * All of `excludedNamespaces`, if that has patterns. A sender of store format 3 stops at a pattern in that field, but
+   * ignores this one. See `storedConnection`.
+   */
   excludedPatterns: CONNECTION_FIELDS.excludedNamespaces,
   /** A rotation has made a new token, and has not ended the old one. */
   isRotating: v.exactOptional(v.boolean()),
@@ -81,13 +101,16 @@ const CONNECTION = v.object({
 type Stored = Omit<Read<typeof CONNECTION>, 'excludedPatterns'>;
 export type Connection = Stored & Required<Pick<Stored, 'context' | 'provider' | 'facts'>>;
 
-/** How a cluster was connected the last time. Throws `InputError`. */
+/**
+ * Reads from a cluster's document how it was last connected, and fills in defaults. Without a document, it returns only
+ * the defaults. Throws `InputError` if the stored connection is invalid.
+ */
 export function connectionOf(name: string, cluster: Pick<Cluster, 'connection'> | undefined): Connection {
   const stored = cluster?.connection ?? {};
   return connections(stored, name, () => readConnection(name, stored));
 }
 
-/** A plan asks for a cluster's connection dozens of times. */
+/** A cache, because a plan asks for a cluster's connection dozens of times. */
 const connections = memoFor<Connection>();
 
 function readConnection(name: string, stored: object): Connection {
@@ -103,10 +126,13 @@ function readConnection(name: string, stored: object): Connection {
   };
 }
 
-/** The field `connection` of a cluster's document. `connectionOf` reads it. */
+/**
+ * Converts a connection into the field `connection` of a cluster's document; the inverse of `connectionOf`. If
+ * `excludedNamespaces` has patterns, only its plain names stay there, and the whole list goes into `excludedPatterns`.
+ */
 export function storedConnection(connection: Connection): NonNullable<Cluster['connection']> {
   const { excludedNamespaces: all = [] } = connection;
-  const names = all.filter((one) => !one.includes('*'));
+  const names = all.filter((namespace) => !namespace.includes('*'));
   return names.length === all.length ? connection : { ...connection, excludedNamespaces: names, excludedPatterns: all };
 }
 
@@ -137,7 +163,7 @@ export function declaredIn({ clusters }: Project, name: string): DeclaredCluster
   return Object.hasOwn(clusters, name) ? clusters[name] : undefined;
 }
 
-/** The declaration that keeps a connected cluster as it is. Defaults are left out. */
+/** Returns the entry for `postern.yaml` that would keep a connected cluster as it is. Defaults are left out. */
 export function declarationOf(project: Project, name: string, cluster: Cluster): DeclaredCluster {
   const { isRotating: _, record: __, provider, facts, ...rest } = connectionOf(name, cluster);
   const celCosts = EXACT_VERSIONS.find((version) => version === cluster.celCosts);
@@ -151,16 +177,19 @@ export function declarationOf(project: Project, name: string, cluster: Cluster):
   };
 }
 
-/** The labels that a cluster should have: `postern.yaml` comes before the store. */
+/**
+ * Returns the labels that a cluster should have: from `postern.yaml` if that declares it, and otherwise from the store.
+ */
 export function labelsOf(project: Project, name: string, cluster: Cluster | undefined): Labels {
   return (declaredIn(project, name) ?? connectionOf(name, cluster)).labels ?? {};
 }
 
-/** The context of a cluster: `postern.yaml` comes before the store. */
+/** Returns a cluster's kubectl context: from `postern.yaml` if that declares it, and otherwise from the store. */
 export function contextOf(project: Project, name: string, cluster: Cluster | undefined): string {
   return (declaredIn(project, name) ?? connectionOf(name, cluster)).context ?? name;
 }
 
+/** Returns the options for compiling a cluster's webhooks. With a sender, postern's own namespace is excluded too. */
 export function routingOptionsOf({
   provider,
   failClosed,
@@ -184,7 +213,10 @@ export function routingOptionsOf({
   };
 }
 
-/** What decides about the order of a cluster's mutating webhooks, for a view that leaves out its excluded namespaces itself. */
+/**
+ * Returns the routing options that determine the order of a cluster's mutating webhooks. They exclude no namespace, so
+ * use them with a view that already leaves out the excluded ones.
+ */
 export function orderOptionsOf(
   { provider = 'self-managed', failClosed, mutateFirst }: Pick<Stored, 'provider' | 'failClosed' | 'mutateFirst'>,
   kubernetes: string | undefined,
@@ -193,7 +225,7 @@ export function orderOptionsOf(
   return { kubernetes, failClosed, mutateFirst, carriesAccess, splitsVersions: true, excludedNamespaces: [] };
 }
 
-/** The namespaces that a sync leaves out of a declared cluster's webhooks. `hasSender` is that of its record. */
+/** Returns the namespaces that a sync leaves out of a declared cluster's webhooks. `hasSender` is from its record. */
 export function namespacesWithoutPolicies(
   project: Project,
   settings: DeclaredCluster,
@@ -204,12 +236,18 @@ export function namespacesWithoutPolicies(
   return excludedNamespacesOf(routingOptionsOf({ ...connectionOf('', undefined), ...settings, record }));
 }
 
-/** A Pod needs an image. With `hasKeys` its store is the function; otherwise it can reach only a bucket. */
+/**
+ * Whether the project can run a sender in a cluster. That needs an image, and a store that a Pod can reach: the
+ * function if the cluster `hasKeys`, and otherwise a bucket.
+ */
 export function canDeploySender({ store, image }: Project, hasKeys: boolean): boolean {
   return (hasKeys || isAddress(store)) && image !== undefined;
 }
 
-/** How the last sync delivered to a cluster. `connect` and store formats before 4 record nothing, which reads as `apply`. */
+/**
+ * How the last sync delivered to a cluster. `connect` and store formats before 4 record nothing, which reads as
+ * `apply`.
+ */
 export function lastDeliveryOf(project: Project, name: string, cluster: Cluster | undefined): SyncDelivery {
   const { out } = connectionOf(name, cluster).record;
   return deliveryTo(out && (relative('.', resolve(project.folder, out)) || '.'));
@@ -221,7 +259,10 @@ export function serviceReference(text: string): ServiceReference {
   return { namespace, name, ...(port === undefined ? {} : { port: Number(port) }) };
 }
 
-/** Whether a cluster got its manifests through Git, and is no longer declared. It may be gone, and keeps its token until `disconnect`. */
+/**
+ * Whether a cluster got its manifests through Git, and `postern.yaml` no longer declares it. Such a cluster may be
+ * gone, but keeps its token until `disconnect`.
+ */
 export function hasLeft(project: Project, name: string, cluster: Cluster): boolean {
   if (project.broken?.has(name)) return false;
   return !declaredIn(project, name) && lastDeliveryOf(project, name, cluster).kind === 'export';

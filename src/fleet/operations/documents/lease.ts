@@ -1,7 +1,9 @@
 /**
- * One writer at a time. The holder renews a note in the store, and reads it before each write. A waiter counts how long it has
- * slept while the note stayed the same, so no clock matters. A write that was under way when the lease was lost is stopped by its own
- * condition: an etag or a `resourceVersion`.
+ * A lease that lets only one command at a time change the fleet.
+ *
+ * The holder renews a note in the store, and reads it before each write. A waiter counts how long it has slept while
+ * the note stayed the same, so the machines' clocks need not agree. A write that was under way when the lease was lost
+ * is stopped by its own precondition: an etag or a `resourceVersion`.
  */
 import * as v from 'valibot';
 import { oneLine } from '#authoring/output';
@@ -23,17 +25,23 @@ const LEASE = v.object({
 });
 type Lease = Read<typeof LEASE>;
 
-/** Four renewals must be missing before a waiter takes the holder for dead. */
+/** A waiter assumes that the holder is dead after this time without a renewal. That is four missed renewals. */
 const LEASE_MS = 40_000;
 const RENEW_MS = 10_000;
 const POLL_MS = 1_000;
-/** Writes in a row that the store refuses although the note has not changed. After that the store is at fault. */
+/**
+ * How many writes in a row the store may refuse although the note has not changed. After that the store is at fault.
+ */
 const MOST_REFUSALS = 5;
 
 /** Another command has changed the fleet, or has taken the lease. */
 export class Overtaken extends InputError {}
 
-/** Runs `work` with a fleet whose writes throw `Overtaken` once the lease is lost. The command `rollback` takes it without waiting. */
+/**
+ * Takes the lease, runs `work`, and releases the lease, also after an error or a signal. `work` gets a fleet whose
+ * writes throw `Overtaken` once the lease is lost. The command `rollback` takes the lease without waiting for its
+ * holder.
+ */
 export async function withLease<Result>(
   fleet: Fleet,
   command: string,
@@ -44,6 +52,7 @@ export async function withLease<Result>(
   const lease = createLease(fleet, holder, command);
   const stopListening = fleet.onSignal(lease.release);
   let stopRenewing = (): void => undefined;
+
   try {
     await acquire(fleet, lease, command === 'rollback');
     stopRenewing = fleet.every(RENEW_MS, lease.renew);
@@ -57,11 +66,11 @@ export async function withLease<Result>(
 
 /** This command's side of the lease. */
 interface OwnLease {
-  /** Replaces a note that was read. False when somebody else was first. */
+  /** Takes the lease by replacing a note that was read. Returns false if somebody else has changed it since. */
   take(note: Note<Lease>): Promise<boolean>;
   /** Rejects with `Overtaken` unless this command holds the lease. */
   require(): Promise<unknown>;
-  /** The next three never reject: a write that fails is repeated by the next renewal, or the lease expires. */
+  /** `renew`, `keepUp` and `release` never reject: the next renewal repeats a failed write, or the lease expires. */
   renew(): Promise<unknown>;
   /** Renews the lease if that is due, and waits for a renewal that is under way. */
   keepUp(): Promise<unknown>;
@@ -72,13 +81,15 @@ function createLease(fleet: Fleet, holder: string, command: string): OwnLease {
   const id = crypto.randomUUID();
   let since: string | undefined;
   let [renewedAt, isReleased] = [0, false];
-  // One write at a time: two with the same etag would refuse each other.
+
+  // Queue the writes, because the store would refuse the second of two with the same etag.
   let queue: Promise<unknown> = Promise.resolve();
   const inTurn = <Result>(write: () => Promise<Result>): Promise<Result> => {
     const result = queue.then(write);
     queue = result.catch(() => undefined);
     return result;
   };
+
   const content = (): Lease => ({ id, holder, command, since: since ?? '', expires: iso(fleet.now() + LEASE_MS) });
   const stopped = (why: string): Overtaken =>
     new Overtaken(`this ${command} stopped, because ${why}; see \`postern status\`, then run it again`);
@@ -87,11 +98,13 @@ function createLease(fleet: Fleet, holder: string, command: string): OwnLease {
     if (note.value?.id === id && !note.value.released) return note;
     throw stopped(note.value ? `${holderText(note.value)} took over` : 'its lease is gone');
   };
+
   const update = (changes: Partial<Lease>): Promise<unknown> => {
     renewedAt = fleet.now();
     return inTurn(async () => (await held()).replace({ ...content(), ...changes })).catch(() => undefined);
   };
   const keepUp = (): Promise<unknown> => (timeSince(renewedAt, fleet.now()) >= RENEW_MS ? update({}) : queue);
+
   return {
     take(note) {
       if (isReleased) throw stopped('it was interrupted');
@@ -120,6 +133,7 @@ async function acquire(fleet: Fleet, lease: OwnLease, isUrgent: boolean): Promis
     const note = await readLease(fleet);
     const { value: other } = note;
     if (note.etag !== seen?.etag) [sleptMs, refusals] = [0, 0];
+
     if (other && !other.released && !isUrgent && sleptMs < LEASE_MS) {
       if (seen?.value?.id !== other.id)
         fleet.notify(
@@ -142,8 +156,10 @@ async function acquire(fleet: Fleet, lease: OwnLease, isUrgent: boolean): Promis
 }
 
 /**
- * Each write first checks the lease. Each read first waits for a renewal that is due: planning many clusters keeps the processor so busy
- * that a renewal in the background could take longer than the lease lasts.
+ * Wraps a fleet so that each write to the store, a file or a cluster first checks the lease.
+ *
+ * Each `store.get` first waits for a renewal that is due. Planning many clusters keeps the processor so busy that a
+ * renewal in the background could take longer than the lease lasts.
  */
 function fenced(fleet: Fleet, { require: requireLease, keepUp }: OwnLease): Fleet {
   const { store } = fleet;

@@ -1,4 +1,7 @@
-/** Reads what the sender of a cluster has stored. That is input: one that is damaged must not stop a command for the other clusters. */
+/**
+ * Reads the reports that a cluster's sender has stored. They are outside input: a damaged one must not stop a command
+ * from handling the other clusters.
+ */
 import { gunzipSync } from 'node:zlib';
 import type { JsonObject } from '#engine/values';
 import {
@@ -15,15 +18,17 @@ import { FactError } from '#runtime/facts';
 import { type CopyNotice, copyNoticeIn, type SenderReport, senderReportIn } from '#runtime/report-schemas';
 import { senderKeyOf } from './connection.ts';
 
-/** The public keys that may sign the reports of a cluster, besides those of the project: its derived key, and its own. */
+/**
+ * Returns the public keys that may sign a cluster's reports, besides the project's: its derived key and its own keys.
+ */
 export function reportSigners(name: string, cluster: Cluster): readonly string[] {
   const derived = senderKeyOf(name, cluster);
   return [...(derived === undefined ? [] : [derived]), ...(cluster.keys ?? [])];
 }
 
 /**
- * For `catch`. Returns the error of a document that is damaged, too large, not readable for this account, or signed by a key that has
- * ended. Throws any other error again, such as that of a store which does not answer.
+ * A handler for `catch`. Returns the error if a document is damaged, too large, not readable for this account, or
+ * signed by a key that is no longer trusted. Rethrows any other error, such as that of a store which does not answer.
  */
 export function unusable(error: unknown): Error {
   if (error instanceof BundleError || error instanceof FactError) return error;
@@ -31,7 +36,10 @@ export function unusable(error: unknown): Error {
   throw error;
 }
 
-/** A report that has a trusted signature, as JSON. `undefined` when there is none. Rejects with `StoreError` or `BundleError`. */
+/**
+ * Fetches a report that one of the `trusted` keys or the project has signed, and unpacks and parses it. Returns
+ * `undefined` if there is none. Rejects with `StoreError` or `BundleError`.
+ */
 export async function signedReport(
   store: BundleStore,
   key: string,
@@ -42,21 +50,24 @@ export async function signedReport(
   return got.kind === 'object' ? parse(unpacked(key, got.bytes)) : undefined;
 }
 
-/** Empty when there is none. Returns the error for one that is `unusable`. */
+/** Reads the sender's report. Returns an empty one if there is none, and the error if it is `unusable`. */
 export function readReport(store: BundleStore, name: string, cluster: Cluster): Promise<SenderReport | Error> {
   return signedReport(store, probeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'probe'))
     .then((document) => (document ? senderReportIn(document) : {}))
     .catch(unusable);
 }
 
-/** `undefined` when there is none that can be used. Rejects with `StoreError` when the store does not answer. */
+/**
+ * Reads the notice of a cluster's local copy. Returns `undefined` if it is missing or unusable. Rejects with
+ * `StoreError` if the store does not answer.
+ */
 export function readCopyNotice(store: BundleStore, name: string, cluster: Cluster): Promise<CopyNotice | undefined> {
   return signedReport(store, copyNoticeKey(name), reportSigners(name, cluster), (bytes) => parseObject(bytes, 'copy'))
     .then((document) => document && copyNoticeIn(document))
     .catch((error: unknown) => void unusable(error));
 }
 
-/** A report with the webhooks of all shipped policies has 200 kB. In one chunk, it need not be copied again. */
+/** A report with the webhooks of all shipped policies has 200 kB. If it fits one chunk, it need not be copied again. */
 const CHUNK_BYTES = 256 * 1024;
 
 function unpacked(key: string, bytes: Uint8Array): Buffer {

@@ -1,3 +1,4 @@
+/** Gives the account that reads facts its own level in the API server's Priority and Fairness. */
 import { minorOf } from '#engine/kubernetes';
 import type { JsonObject } from '#engine/values';
 import { FACTS_ACCOUNT } from './rights.ts';
@@ -5,15 +6,21 @@ import { FACTS_ACCOUNT } from './rights.ts';
 export const FLOW_CONTROL_GROUP = 'flowcontrol.apiserver.k8s.io';
 /** The first minor version of Kubernetes that serves `v1` of the group. */
 const FIRST_MINOR = 29;
-/** The built-in levels have 245 shares together, so this is 4 % of the seats: 24 of the default 600. The level can borrow idle ones. */
+/**
+ * The built-in levels have 245 shares together, so this is 4 % of the seats: 24 of the default 600. The level can also
+ * borrow idle seats.
+ */
 const SHARES = 10;
-/** Lower numbers win. The built-in schema for all service accounts has 9000, and those for the control plane have up to 900. */
+/** Lower numbers win. The built-in schema for all service accounts has 9000, and the control plane's have up to 900. */
 const PRECEDENCE = 1_000;
 
 const { name } = FACTS_ACCOUNT;
 const head = (kind: string): JsonObject => ({ apiVersion: `${FLOW_CONTROL_GROUP}/v1`, kind, metadata: { name } });
 
-/** `account` reads the facts: the sender's with snapshots, and `postern-facts` with live facts. */
+/**
+ * Builds the priority level, and the FlowSchema that sends the requests of `account` to it. That is the sender's
+ * account with snapshots, and `postern-facts` with live facts.
+ */
 export const priorityObjects = (account: string): readonly JsonObject[] => [
   {
     ...head('PriorityLevelConfiguration'),

@@ -6,16 +6,22 @@ import { listsNamespaces, RBAC_GROUP } from '#snapshots';
 
 export const FACTS_ACCOUNT = { name: 'postern-facts', namespace: 'postern' } as const;
 
-/** The sender's account. With live facts the function has the token of the other one, and must not get the rights of an audit. */
+/**
+ * The sender's account. It is separate because with live facts the function has the token of `FACTS_ACCOUNT`, and must
+ * not get the rights that an audit needs.
+ */
 export const SENDER_ACCOUNT = { ...FACTS_ACCOUNT, name: 'postern-sender' } as const;
 
 const ACCOUNT = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: FACTS_ACCOUNT };
 const ACCOUNT_SUBJECTS = [{ kind: 'ServiceAccount', ...FACTS_ACCOUNT }];
 
-/** A sender reads the uid of this namespace, to make sure that it does not run in a copy of its cluster. */
+/** Lets a sender read the uid of kube-system, to make sure that it does not run in a copy of its cluster. */
 export const UID_RULE = rule('', ['namespaces'], ['list'], ['kube-system']);
 
-/** The account with which the function asks the cluster, the Secret that the cluster puts its token into, and its roles. */
+/**
+ * Builds what live facts need in a cluster: the account with which the function reads them, its roles, and the Secret
+ * into which the cluster puts its token.
+ */
 export function liveRights(scope: FactsScope): readonly JsonObject[] {
   const rules = [
     ...(scope.namespaces ? [rule('', ['namespaces'], ['get'])] : []),
@@ -27,7 +33,10 @@ export function liveRights(scope: FactsScope): readonly JsonObject[] {
   return [ACCOUNT, ...readingRoles(FACTS_ACCOUNT.name, rules, scope, verbsOf, ACCOUNT_SUBJECTS), secret];
 }
 
-/** The roles for snapshots, and their bindings. k8s: `resourceNames` allows a list that selects this name. */
+/**
+ * Builds the roles and bindings that let `subjects` list and watch what a snapshot holds.
+ * k8s: a rule with `resourceNames` allows a list that selects by that name.
+ */
 export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = ['list', 'watch'];
   const rules = [
@@ -39,7 +48,10 @@ export function snapshotRoles(scope: FactsScope, subjects: readonly JsonObject[]
 
 type VerbsOf = (param: ParamScope & { readonly verb?: string }) => readonly string[];
 
-/** A ClusterRole with `clusterRules`, Roles for the params and look-ups of a scope that name a namespace, and their bindings. */
+/**
+ * Builds the roles for reading a scope's params and look-ups, and their bindings. Those that name a namespace get a
+ * Role there. The others go into one ClusterRole, together with `clusterRules`.
+ */
 export function readingRoles(
   name: string,
   clusterRules: readonly JsonObject[],
@@ -59,6 +71,7 @@ export function readingRoles(
           param.name === undefined ? undefined : [param.name],
         ),
       );
+
   const namespaces = new Set(params.flatMap(({ namespace }) => namespace ?? []));
   return [
     ...boundRole(name, undefined, [...clusterRules, ...rulesIn(undefined)], subjects),

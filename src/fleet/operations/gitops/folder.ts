@@ -1,4 +1,6 @@
-/** The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret. */
+/**
+ * The folder that `sync --out` writes for a cluster. It is both a kustomization and a Helm chart, and has no secret.
+ */
 
 import { join, relative } from 'node:path';
 import type { WebhookConfiguration } from '#compiler/webhook';
@@ -19,7 +21,7 @@ export const KUSTOMIZATION = 'kustomization.yaml';
 export const TEMPLATE = 'templates/all.yaml';
 /** Exists while a change waits for the next sync. The generated workflow looks for it. */
 export const WAITING = 'WAITING';
-/** The chart comes last: it shows that the folder is postern's until all else is removed. */
+/** In the order of removal. The chart is last: it shows that the folder is postern's until all else is removed. */
 const ALL_FILES = [FACTS, WEBHOOKS, NATIVE, KUSTOMIZATION, TEMPLATE, WAITING, CHART];
 
 /** What the last export left. */
@@ -27,7 +29,7 @@ export interface Exported {
   /** The text of each file that exists, by its name. */
   readonly files: Readonly<Record<string, string | undefined>>;
   readonly chart: JsonObject | undefined;
-  /** They are only on the machine that made the export. */
+  /** The objects in the file at `secretsPath`. They exist only on the machine that made the export. */
   readonly secrets: readonly JsonObject[];
   readonly webhooks: readonly WebhookConfiguration[];
   readonly native: readonly JsonObject[];
@@ -38,7 +40,10 @@ export function secretsPath({ folder }: Project, name: string): string {
   return join(folder, SECRETS, 'clusters', `${name}.yaml`);
 }
 
-/** `folder` is that of the cluster. Throws `InputError` when it has a file of one of postern's names that postern did not write. */
+/**
+ * Reads what the last export left in a cluster's `folder`, and in the file `secrets`. Throws `InputError` if the folder
+ * has a file with one of postern's names that postern did not write.
+ */
 export async function readExport(disk: Disk, folder: string, secrets: string): Promise<Exported> {
   const files: Record<string, string | undefined> = {};
   for (const file of ALL_FILES) {
@@ -49,6 +54,7 @@ export async function readExport(disk: Disk, folder: string, secrets: string): P
         `\`${relative('.', path)}\` exists, and postern did not write it: move it, or export to another folder`,
       );
   }
+
   return {
     files,
     chart: sharedObjectsIn(files[CHART])[0],
@@ -66,12 +72,15 @@ export function isOwnFile(text: string | undefined): boolean {
   return text?.includes(MARK) === true;
 }
 
-/** What stands for the token in the files: `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
+/** Returns what stands for the token in the files, such as `${POSTERN_TOKEN}`. Flux or Helm replaces it. */
 export function tokenPlaceholder(credentials?: CredentialsMode): string {
   return `\${${tokenVariable(credentials?.kind === 'joined' ? credentials.newest : {})}}`;
 }
 
-/** Helm reads the manifests as files, so nothing in a policy is taken for a template. */
+/**
+ * Builds the chart's only template, which includes the three manifests and inserts the token. Helm reads them as plain
+ * files, so nothing in a policy is mistaken for a template. `webhooks` is the text of webhooks.yaml.
+ */
 export function templateText(webhooks: string): string {
   const [placeholder = tokenPlaceholder()] = /\$\{POSTERN_TOKEN\w*\}/.exec(webhooks) ?? [];
   return `{{ .Files.Get "${FACTS}" }}
@@ -82,7 +91,10 @@ export function templateText(webhooks: string): string {
 `;
 }
 
-/** Removes what postern wrote into the folder of a cluster, and the folder unless it has other files. Returns whether there was any. */
+/**
+ * Removes the files that postern wrote into a cluster's folder, and the folder unless it has other files. Returns
+ * whether there was such a file. With `isDryRun`, it removes nothing.
+ */
 export async function removeExport(disk: Disk, folder: string, isDryRun = false): Promise<boolean> {
   let wasThere = false;
   for (const path of ALL_FILES.map((file) => join(folder, file))) {
@@ -95,12 +107,15 @@ export async function removeExport(disk: Disk, folder: string, isDryRun = false)
 
 const parsed = memo<readonly JsonObject[]>(64);
 
-/** The same for a text that many clusters have in common. */
+/** Parses YAML like `objectsIn`, with a cache. It is for a text that many clusters have in common. */
 export function sharedObjectsIn(text = ''): readonly JsonObject[] {
   return parsed(text, () => objectsIn(text));
 }
 
-/** Most objects, such as roles and native policies, are the same in all clusters. A cluster has about twenty. */
+/**
+ * Caches each object's YAML. A cluster has about twenty objects, and most, such as roles and native policies, are the
+ * same in all clusters.
+ */
 const documents = memo<string>(500);
 const deploymentAsYaml = sharedByClusters(SENDER_PARTS);
 

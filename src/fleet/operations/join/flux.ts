@@ -1,4 +1,7 @@
-/** The objects that make Flux apply a cluster's folder. Fields: the specifications of GitRepository and Kustomization, both `v1`. */
+/**
+ * Builds the objects that make Flux apply a cluster's folder. Their fields follow Flux's specifications of
+ * GitRepository and Kustomization, both `v1`.
+ */
 
 import type { ClusterReader, ObjectReference } from '#cluster-client';
 import { hasCode } from '#cluster-client';
@@ -10,7 +13,7 @@ import { FLUX_NAMESPACE, secretField, tokenSecretIn } from '../objects/token-sec
 
 const NAME = 'postern';
 const SOURCE_API = 'source.toolkit.fluxcd.io/v1';
-/** How a GitRepository reaches its repository. */
+/** The fields that say how a GitRepository reaches its repository. */
 const ACCESS_FIELDS = ['url', 'secretRef', 'provider', 'serviceAccountName', 'proxySecretRef'];
 const KUSTOMIZATION_DEFINITION: ObjectReference = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -20,11 +23,11 @@ const KUSTOMIZATION_DEFINITION: ObjectReference = {
 
 export interface FluxObjects {
   readonly objects: readonly JsonObject[];
-  /** Flux has no credentials for the repository. It is the address for `flux create secret git`. */
+  /** Set if Flux has no credentials for the repository. It is the address to give to `flux create secret git`. */
   readonly anonymousUrl?: string | undefined;
 }
 
-/** The GitRepositories of Flux's own namespace; `undefined` for a cluster without Flux. Throws `InputError`. */
+/** Lists the GitRepositories in Flux's own namespace; `undefined` for a cluster without Flux. Throws `InputError`. */
 export async function fluxRepositories(client: ClusterReader): Promise<readonly JsonObject[] | undefined> {
   const [namespace] = await client.list({ resource: 'namespaces', name: FLUX_NAMESPACE });
   if (!namespace) return undefined;
@@ -33,7 +36,10 @@ export async function fluxRepositories(client: ClusterReader): Promise<readonly 
     .catch((error: unknown) => (hasCode(error, 'not-served') ? undefined : Promise.reject(error)));
 }
 
-/** Flux has had `deletionPolicy` since 2.5, and an older one refuses the field. In doubt it is taken to be known. Throws `InputError`. */
+/**
+ * Whether the cluster's Flux accepts `deletionPolicy` in a Kustomization. The field is new in Flux 2.5, and older
+ * versions refuse it. If the schema is missing or may not be read, the answer is yes. Throws `InputError`.
+ */
 export async function knowsDeletionPolicy(client: ClusterReader): Promise<boolean> {
   const [definition] = await client
     .get([KUSTOMIZATION_DEFINITION])
@@ -46,7 +52,10 @@ export async function knowsDeletionPolicy(client: ClusterReader): Promise<boolea
 /** The Secret that `flux create secret git postern` makes. */
 export const GIT_SECRET: ObjectReference = { apiVersion: 'v1', kind: 'Secret', namespace: FLUX_NAMESPACE, name: NAME };
 
-/** If Flux reads the same repository already, the new source borrows its access. Otherwise it uses `gitSecret`, if that exists. */
+/**
+ * Builds the GitRepository and the Kustomization for a cluster's folder. If one of `repositories` already reads the
+ * same repository, the new source copies its address and credentials. Otherwise it uses `gitSecret`, if that exists.
+ */
 export function fluxObjects(
   { remote, branch, path }: ManifestSource,
   repositories: readonly JsonObject[],
@@ -65,6 +74,7 @@ export function fluxObjects(
         Object.entries(objectAt(same, 'spec') ?? {}).filter(([field]) => ACCESS_FIELDS.includes(field)),
       )
     : { url, ...(gitSecret && { secretRef: { name: NAME } }) };
+
   const metadata = { name: NAME, namespace: FLUX_NAMESPACE };
   const objects = [
     { apiVersion: SOURCE_API, kind: 'GitRepository', metadata, spec: { interval: '1m', ...access, ref: { branch } } },
@@ -85,10 +95,14 @@ export function fluxObjects(
       },
     },
   ];
+
   return { objects: objects.map(marked), anonymousUrl: same || gitSecret ? undefined : `ssh://git@${address}` };
 }
 
-/** `github.com/org/fleet` for each way to write that remote. It drops a user and a password, which must not reach the cluster. */
+/**
+ * Normalises a Git remote: `git@github.com:org/fleet.git` and `https://github.com/org/fleet` both become
+ * `github.com/org/fleet`. It drops a user and a password, which must not reach the cluster.
+ */
 function addressOfRemote(remote: string): string {
   const hasScheme = /^[a-z+]+:\/\//i.test(remote);
   const rest = remote.replace(/^[a-z+]+:\/\//i, '').replace(/^[^/]*@/, '');

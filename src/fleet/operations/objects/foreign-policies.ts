@@ -1,4 +1,7 @@
-/** The native policies of a cluster that postern did not make, as far as `findOriginals` needs them. A sender reports the same. */
+/**
+ * Summarises the native policies of a cluster that postern did not make, as far as `findOriginals` needs them. A sender
+ * reports the same summaries.
+ */
 import { hash } from 'node:crypto';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { groupBy, isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
@@ -12,7 +15,10 @@ export function nativeResources(phase: PolicyPhase): readonly string[] {
   return [`${phase}admissionpolicies`, `${phase}admissionpolicybindings`];
 }
 
-/** Those that deny or patch. `undefined` without the right to list them, which must not stop a sync. Throws `InputError`. */
+/**
+ * Lists the foreign native policies of one phase that have a binding which denies or patches. Returns `undefined`
+ * without the right to list them, since that must not stop a sync. Throws `InputError`.
+ */
 export async function foreignPolicies(
   client: ClusterReader,
   phase: PolicyPhase,
@@ -25,7 +31,7 @@ export async function foreignPolicies(
   });
   if (!listed) return undefined;
 
-  const objects = listed.filter((one) => !isOwn(one));
+  const objects = listed.filter((object) => !isOwn(object));
   const bindings = groupBy(objects.filter(isEnforcingBinding), (binding) => stringAt(binding, 'spec', 'policyName'));
   return objects
     .filter((object) => stringAt(object, 'kind').endsWith('Policy'))
@@ -35,6 +41,7 @@ export async function foreignPolicies(
     });
 }
 
+/** Whether an object is a binding that denies or patches. A mutating binding has no actions, so it always counts. */
 function isEnforcingBinding(object: JsonObject): boolean {
   const actions = [valueAt(object, 'spec', 'validationActions') ?? 'Deny'].flat();
   return stringAt(object, 'kind').endsWith('Binding') && actions.includes('Deny');
@@ -43,7 +50,7 @@ function isEnforcingBinding(object: JsonObject): boolean {
 function summaryOf(policy: JsonObject, bindings: readonly JsonObject[]): ForeignPolicy {
   const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
   const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((one) => stringAt(one, 'expression'));
-  // Unrelated policies can both be just `false`.
+  // Unrelated policies can both have the validation `false`, so such a policy gets no digest to be matched by.
   const isDistinctive = sources.length > 0 && !sources.includes('false');
   return {
     name: stringAt(policy, 'metadata', 'name'),
@@ -70,7 +77,10 @@ function bindingFields(binding: JsonObject): BindingFields {
   return { ...objectAt(binding, 'spec'), name: stringAt(binding, 'metadata', 'name') };
 }
 
-/** INVARIANT: a sender and a command of different releases compare it. */
+/**
+ * Computes the digest of a policy's validations.
+ * INVARIANT: it must not change, because a sender and a command of different releases compare it.
+ */
 export function digestOfValidations(expressions: readonly string[]): string {
   return hash('sha256', JSON.stringify(expressions.map((one) => one.trim())));
 }

@@ -1,4 +1,7 @@
-/** The native policies that a cluster should have. They change only with a sync, so the fleet must know when one is due. */
+/**
+ * Computes the native copies that a cluster should have. Only a sync updates them, so the fleet must be able to tell
+ * when one is due.
+ */
 
 import { createHash } from 'node:crypto';
 import { exceededLimits, type NativeCopies, nativeCopiesOf } from '#compiler/native';
@@ -52,6 +55,10 @@ export function nativeCopiesAt(
   });
 }
 
+/**
+ * Whether the copies that a cluster should have differ from those last applied or exported. False if the bundle is
+ * lost.
+ */
 export async function areNativeCopiesDue(fleet: Fleet, name: string, cluster: Cluster, view: View): Promise<boolean> {
   const wanted = await unlessLost(wantedNativeCopies(fleet, name, cluster, view));
   return wanted !== undefined && wanted.digest !== (connectionOf(name, cluster).record.backstop ?? '');
@@ -73,7 +80,10 @@ export async function refuseLargeNativeCopies(
     );
 }
 
-/** The policies that API servers run themselves, in the clusters with these names or in all. Rejects with `StoreError`. */
+/**
+ * Returns the sorted names of the policies that have a native copy in any of the named clusters, or without `names` in
+ * any cluster. Rejects with `StoreError`.
+ */
 export async function nativePolicies(store: BundleStore, names: readonly string[]): Promise<readonly string[]> {
   const archive = createArchive(store);
   const found = new Set<string>();

@@ -18,10 +18,16 @@ import { CLUSTER_KEY_FILES, canonicalJson } from '#runtime/bundle';
 import { withoutManagedNamespaces } from './managed-namespaces.ts';
 import { withoutVariables } from './manifest-text.ts';
 
-/** On all that postern makes in a cluster, except webhook configurations: a digest of what it should be. */
+/**
+ * The annotation that marks an object as postern's. Its value is a digest of the wanted object. Webhook configurations
+ * and the Secret with the sender's key do not have it: see `isOwn`.
+ */
 const DIGEST = 'postern/digest';
 
-/** The path of a webhook entry of postern: the cluster, its token, the phase, and what `parseCaller` reads. */
+/**
+ * Matches the path of one of postern's webhooks. The groups are the cluster, its token, and what follows the phase,
+ * which `parseCaller` reads.
+ */
 export const REVIEW_PATH: RegExp = /\/v1\/clusters\/([^/]+)\/([^/]+)\/\w+(?:\/(.+))?/;
 
 export interface ObjectChanges {
@@ -32,10 +38,12 @@ export interface ObjectChanges {
   readonly prune: readonly ObjectReference[];
 }
 
-/** Most objects are the same in all clusters, and their canonical JSON is slow to write. A cluster has about twenty. */
+/**
+ * Caches digests, since canonical JSON is slow to write. A cluster has about twenty objects, mostly like all others'.
+ */
 const digests = memo<string>(500);
 
-/** An object with the mark by which postern knows it again. */
+/** Returns the object with the annotation `DIGEST`, by which postern recognises it later. */
 export function marked(object: JsonObject): JsonObject {
   const digest = digests(stringifyJson(object), () =>
     createHash('sha256').update(canonicalJson(object)).digest('hex').slice(0, 16),
@@ -60,7 +68,10 @@ export async function readObjects(
   return indexObjects(await client.get(joinReferences([...namespacesOf(wanted), ...wanted].map(referenceOf), owned)));
 }
 
-/** What makes a cluster have `wanted`, and none of the other objects in `owned`. Namespaces are never pruned. */
+/**
+ * Computes the changes that give a cluster the `wanted` objects, and remove the other objects in `owned`. An object is
+ * removed only if it exists and postern made it. Missing namespaces are created, but never pruned.
+ */
 export function objectChanges(
   existing: ExistingObjects,
   wanted: readonly JsonObject[],
@@ -69,17 +80,21 @@ export function objectChanges(
 ): ObjectChanges {
   const namespaces = namespacesOf(wanted);
   const keys = new Set(wanted.map(keyOf));
-  const unwanted = owned.filter((one) => !keys.has(referenceText(one)));
-  const apply = namespaces.filter((one) => !existing.has(keyOf(one)));
+  const unwanted = owned.filter((reference) => !keys.has(referenceText(reference)));
+
+  const apply = namespaces.filter((namespace) => !existing.has(keyOf(namespace)));
   for (const object of wanted) {
     const actual = existing.get(keyOf(object));
     if (!isCurrent(object, actual, provider)) apply.push(replacing(actual, object));
   }
+
   return {
     apply,
-    foreign: apply.filter((one) => existing.has(keyOf(one)) && !isOwn(existing.get(keyOf(one)))).map(referenceOf),
-    // Backwards: a binding goes before its policy, and that before its params.
-    prune: unwanted.filter((one) => isOwn(existing.get(referenceText(one)))).reverse(),
+    foreign: apply
+      .filter((object) => existing.has(keyOf(object)) && !isOwn(existing.get(keyOf(object))))
+      .map(referenceOf),
+    // Delete in reverse order: a binding before its policy, and the policy before its params.
+    prune: unwanted.filter((reference) => isOwn(existing.get(referenceText(reference)))).reverse(),
   };
 }
 
@@ -108,14 +123,17 @@ export function namespacesOf(objects: readonly JsonObject[]): JsonObject[] {
   return [...names].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
 }
 
-/** Each object once, in the order of its first place. */
+/** Merges lists of references. Each object appears once, at the place where it first occurs. */
 export function joinReferences(
   ...lists: readonly (readonly ObjectReference[] | undefined)[]
 ): readonly ObjectReference[] {
   return [...new Map(lists.flatMap((list) => list ?? []).map((one) => [referenceText(one), one])).values()];
 }
 
-/** In webhooks and policies a further field can switch something off, so these must be equal. Others may have more than is wanted. */
+/**
+ * Whether the `actual` object needs no update. In general it may have more fields than are wanted. But in webhooks,
+ * policies and bindings an extra field can switch something off, so their `webhooks` or `spec` must be equivalent.
+ */
 export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, provider: Provider): boolean {
   if (!actual || !contains(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
@@ -139,7 +157,10 @@ export function isOwn(object: JsonObject | undefined): boolean {
   return isSenderKey || stringAt(object, 'metadata', 'annotations', DIGEST) !== '';
 }
 
-/** Webhook configurations have no mark. They are known by their entries; `connect` also writes one without any. */
+/**
+ * Recognises postern's webhook configurations, which have no mark, by their entries. `connect` also writes one without
+ * entries, so an empty one counts if it has no labels, or one of `NO_AKS_EXEMPTIONS`.
+ */
 function isOwnConfiguration(object: JsonObject | undefined): boolean {
   const entries = objectsAt(object, 'webhooks');
   const labels = Object.keys(objectAt(object, 'metadata', 'labels') ?? {});
@@ -159,7 +180,11 @@ export function refuseForeign([foreign]: readonly ObjectReference[]): void {
     );
 }
 
-/** The write fails if somebody else was first. Controllers write the status of other kinds, so their versions change by themselves. */
+/**
+ * Adds the `resourceVersion` of `actual` to an object, so that the write fails if somebody else has changed it since.
+ * This is only for webhook configurations, roles and bindings. Controllers write the status of other kinds, so their
+ * versions change by themselves.
+ */
 export function replacing(actual: JsonObject | undefined, object: JsonObject): JsonObject {
   const resourceVersion = stringAt(actual, 'metadata', 'resourceVersion');
   if (resourceVersion === '' || !/(WebhookConfiguration|Binding|Role)$/.test(stringAt(object, 'kind'))) return object;
@@ -170,6 +195,7 @@ function keyOf(object: JsonObject): string {
   return referenceText(referenceOf(object));
 }
 
+/** Whether `actual` has all that `wanted` has. Its maps may have more keys, but lists must have the same length. */
 function contains(actual: Json | undefined, wanted: Json | undefined): boolean {
   if (actual === wanted) return true;
   if (isList(wanted))
@@ -184,6 +210,7 @@ function contains(actual: Json | undefined, wanted: Json | undefined): boolean {
 /** What the API server fills in where the generator writes nothing. */
 const DEFAULTS: JsonObject = { scope: '*', port: 443, matchPolicy: 'Equivalent' };
 
+/** Drops defaults, empty strings, and empty lists and maps from fields at any depth; `undefined` if nothing is left. */
 function withoutDefaults(value: Json | undefined): Json | undefined {
   if (isList(value)) return value.length === 0 ? undefined : value.map((item) => withoutDefaults(item) ?? item);
   if (!isObject(value)) return value;

@@ -1,4 +1,6 @@
-/** The way out: makes a cluster admit everything. It needs the cluster, and no function, store, key or probe. */
+/**
+ * The emergency switch: makes a cluster admit everything. It needs the cluster, but no function, store, key or probe.
+ */
 
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
@@ -13,7 +15,10 @@ import { retry } from '../retry.ts';
 import { asObject, entriesOf, failsClosed, type Installed, installedIn, nativeIn, withEntries } from './installed.ts';
 import { replacing } from './objects.ts';
 
-/** No request has this resource. The entries stay, and with them the token. Any apply of the real ones replaces both fields. */
+/**
+ * The fields that switch a webhook off: its rule names a resource that no request has. The entry itself stays, and with
+ * it the token. Any apply of the real webhooks replaces both fields.
+ */
 export const SUSPENDED: Partial<Webhook> = {
   rules: [{ apiGroups: ['postern.dev'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['suspended'] }],
   failurePolicy: 'Ignore',
@@ -29,7 +34,9 @@ export interface Suspension {
   readonly failure?: string;
 }
 
-/** `contexts` are by the name of their cluster. One that fails does not stop the others. */
+/**
+ * Suspends clusters in parallel. `contexts` maps their names to kubectl contexts. A failure does not stop the others.
+ */
 export function suspendClusters(contexts: ReadonlyMap<string, string>, io: Io): Promise<readonly Suspension[]> {
   const suspendOne = ([name, context]: readonly [string, string]): Promise<Suspension> => {
     io.progress(`suspending ${name}`);
@@ -41,7 +48,10 @@ export function suspendClusters(contexts: ReadonlyMap<string, string>, io: Io): 
   return pMap(contexts, suspendOne, IN_PARALLEL);
 }
 
-/** Returns what it did, after it has read that back. Throws `InputError`. */
+/**
+ * Deletes the bindings of a cluster's native copies, and switches its webhooks off. It then reads both back to confirm
+ * that, and returns a line for each change. Throws `InputError`, for example if something has applied them again.
+ */
 export async function suspendCluster(
   client: ClusterClient,
   name: string,
@@ -50,14 +60,17 @@ export async function suspendCluster(
   const { configurations, otherName } = await installedIn(client, name);
   if (otherName !== undefined)
     throw new InputError(`its context points to the cluster that is connected as \`${otherName}\``);
+
   const bindingsIn = async (): ReturnType<typeof nativeIn> =>
     (await nativeIn(client)).filter(({ kind }) => kind.endsWith('Binding'));
-  // Without the right to list them, the webhooks are still suspended. The second reading reports it.
+  // Without the right to list bindings, still suspend the webhooks. The second read below then reports the error.
   const bindings = await bindingsIn().catch(() => []);
   await client.delete(bindings);
-  // The validating one first: it may rely on a mutation.
-  const suspended = configurations.map((one) => withEntries(one, SUSPENDED)).reverse();
+
+  // Suspend the validating configuration first, because it may rely on a mutation.
+  const suspended = configurations.map((configuration) => withEntries(configuration, SUSPENDED)).reverse();
   await whenUnbound(sleep, () => client.apply(suspended));
+
   await sleep(RELOAD_MS);
   if (
     !entriesOf((await installedIn(client, name)).configurations).every(isSuspendedEntry) ||
@@ -66,9 +79,10 @@ export async function suspendCluster(
     throw new InputError(
       'its webhooks or native policies were applied again: stop the sync, Flux or Argo CD that does this',
     );
+
   return [
-    ...suspended.map((one) => `suspend ${referenceText(referenceOf(one))}`),
-    ...bindings.map((one) => `delete ${referenceText(one)}`),
+    ...suspended.map((configuration) => `suspend ${referenceText(referenceOf(configuration))}`),
+    ...bindings.map((binding) => `delete ${referenceText(binding)}`),
   ];
 }
 
@@ -89,17 +103,23 @@ function isSuspendedEntry({ rules = [] }: Webhook): boolean {
   return rules.some(({ apiGroups, resources }) => apiGroups.includes('postern.dev') && resources.includes('suspended'));
 }
 
-/** The `present` configurations, of the `routing`, with nothing changed but the fail mode. Empty unless the connection asks for that. */
+/**
+ * Returns the `present` configurations with each webhook set to fail open, and nothing else changed. `routing` is the
+ * one that they were made from. Empty if the connection asks to fail closed, or if there is nothing to open.
+ */
 export function failingOpen(
   { failClosed, prefilter }: Connection,
   present: readonly WebhookConfiguration[],
   routing: Pick<Routing, 'failClosed'> | undefined,
 ): readonly JsonObject[] {
   if (failClosed || !failsClosed(present)) return [];
-  // The entry of a prefilter fails closed in either mode. Webhooks of store format 1 have neither a routing nor a prefilter.
+  // The entry of a prefilter fails closed in either mode. Webhooks of store format 1 have neither a routing nor a
+  // prefilter.
   const hasRouting = entriesOf(present).some(({ clientConfig: { url, service } }) =>
     /\/routing-/.test(url ?? service?.path ?? ''),
   );
   if (prefilter && hasRouting && !routing?.failClosed) return [];
-  return present.map((one) => replacing(asObject(one), withEntries(one, { failurePolicy: 'Ignore' })));
+  return present.map((configuration) =>
+    replacing(asObject(configuration), withEntries(configuration, { failurePolicy: 'Ignore' })),
+  );
 }

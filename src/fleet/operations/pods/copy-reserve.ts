@@ -1,20 +1,26 @@
-/** The reserve of a local copy, as its ConfigMap holds it. A Pod that starts while the function is down decides by it. */
+/** The reserve of a local copy, as its ConfigMap holds it. A Pod that starts while the function is down uses it. */
 import { type JsonObject, stringAt } from '#engine/values';
 import { tokenDigest } from '../tokens.ts';
 
 export const RESERVE_FILE = 'reserve.json';
 export const RESERVE_STAMP = 'postern/reserve';
-/** A client-side apply, which is Argo CD's default, repeats the ConfigMap in an annotation. k8s: all annotations may have 256 KiB. */
+/**
+ * A client-side apply, which is Argo CD's default, repeats the ConfigMap in an annotation.
+ * k8s: all annotations of an object together may have 256 KiB.
+ */
 export const MAX_RESERVE_BYTES: number = 240 * 1024;
 
 export interface CopyReserve {
   /** A `Reserve` as JSON. Empty when there is none, or when it would be too large. */
   readonly text: string;
-  /** From `stampOf`. With it a plan can tell that the reserve is current, without the signing key and without reading the store. */
+  /**
+   * The result of `stampOf`. It lets a plan tell whether the reserve is current, without the signing key and without
+   * reading the store.
+   */
   readonly stamp: string;
 }
 
-/** `source` describes what the text was made for. */
+/** Computes a digest of a reserve's `text` and of `source`, which describes what the text was made for. */
 export function stampOf(source: string, text: string): string {
   return tokenDigest(`${source}\n${text}`);
 }

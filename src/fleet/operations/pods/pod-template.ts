@@ -22,11 +22,11 @@ export interface OwnPod {
 const PRIORITY_CLASS = 'system-cluster-critical';
 export const PRIORITY_QUOTA = 'postern-priority';
 
-/** No user ID: OpenShift gives each namespace its own range. Elsewhere that of the image counts. */
+/** It sets no user ID, because OpenShift gives each namespace its own range. Elsewhere the image's user applies. */
 const POD_SECURITY = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } };
 
 const CONTAINER_SECURITY = {
-  // The files of a Secret belong to the group 0. `fsGroup` would change that, but OpenShift refuses any fixed value for it.
+  // The files of a Secret belong to group 0. `fsGroup` would change that, but OpenShift refuses any fixed value for it.
   runAsGroup: 0,
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
@@ -43,7 +43,10 @@ export function nodeAction(script: string, ...args: readonly string[]): JsonObje
   return { exec: { command: ['node', '-e', script, ...args] } };
 }
 
-/** GKE admits a Pod with one of the system's priority classes only where a quota names that class. This one limits nothing. */
+/**
+ * Builds the ResourceQuota that a `system-` priority class needs, and nothing for another class. GKE admits a Pod of
+ * such a class only in a namespace where a quota names the class. This quota limits nothing.
+ */
 export function priorityQuota({ priorityClassName = PRIORITY_CLASS }: PodSettings = {}): readonly JsonObject[] {
   if (!priorityClassName.startsWith('system-')) return [];
   const scope = { scopeName: 'PriorityClass', operator: 'In', values: [priorityClassName] };
@@ -57,15 +60,20 @@ export function priorityQuota({ priorityClassName = PRIORITY_CLASS }: PodSetting
   ];
 }
 
-/** The `template` of a Deployment. postern's own labels and annotations win, because its selector needs them. In all else the setting wins. Throws `InputError`. */
+/**
+ * Builds the `template` of a Deployment from postern's own Pod and the cluster's setting `pod`. In a conflict,
+ * postern's labels and annotations win, because the selector needs them. In everything else the setting wins. Throws
+ * `InputError` if `mergeResources` does.
+ */
 export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
   const { tolerations, imagePullSecrets, caConfigMap, priorityClassName = PRIORITY_CLASS } = pod;
   const { labels, annotations, spec, container } = caConfigMap === undefined ? own : withAuthorities(own, caConfigMap);
   const allAnnotations = { ...pod.annotations, ...annotations };
   const affinity = { ...spec.affinity, ...pod.affinity };
   const resources = mergeResources(container.resources, pod.resources);
-  // Server-side apply refuses a name that occurs twice.
+  // Keep only the last variable of each name, because server-side apply refuses a name that occurs twice.
   const env = [...new Map([...container.env, ...(pod.env ?? [])].map((one) => [one['name'], one])).values()];
+
   return {
     metadata: {
       labels: { ...pod.labels, ...labels },

@@ -1,4 +1,7 @@
-/** The manifests of the sender: a Deployment that runs `postern facts watch` for its own cluster, with its account and roles. */
+/**
+ * Builds the manifests of the sender: a Deployment that runs `postern facts watch` for its own cluster, with its
+ * service account and roles.
+ */
 import { createHash } from 'node:crypto';
 import type { ObjectReference } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -14,14 +17,23 @@ import { probeRights } from '../observe/rights.ts';
 import { nodeAction, type PodSettings, podTemplate, secretVolume } from './pod-template.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
-/** Another name than that of the service account: a Secret cannot change its type. */
+/**
+ * The Secret with the sender's key. Its name differs from that of the account's token Secret, because a Secret cannot
+ * change its type.
+ */
 export const SENDER_KEY_SECRET = 'postern-facts-key';
 /** The field of that Secret with the newest key. */
 export const SENDER_KEY_FILE = CLUSTER_KEY_FILES.newest;
-/** Exists while all jobs of the sender work. A variable names it: an older image ignores that, and would stop at a flag. */
+/**
+ * The file that exists while all of the sender's jobs work. Its path is passed in an environment variable, because an
+ * older image ignores an unknown variable but stops at an unknown flag.
+ */
 const READY_FILE = '/tmp/postern-ready';
 const IS_READY = 'process.exit(fs.existsSync(process.argv[1]) ? 0 : 1)';
-/** The sender writes it every few seconds, unless it hangs. An older image never does, so a missing file passes. */
+/**
+ * The file that the sender writes every few seconds, unless it hangs. The liveness probe fails once it is a minute old.
+ * An older image never writes it, so a missing file passes.
+ */
 const HEARTBEAT_FILE = '/tmp/postern-heartbeat';
 const IS_ALIVE =
   'const file = process.argv[1]; process.exit(fs.existsSync(file) && Date.now() - fs.statSync(file).mtimeMs > 60000 ? 1 : 0)';
@@ -30,7 +42,10 @@ const PROBE_TIMEOUT_SECONDS = 10;
 const CERTIFICATE_FILE = 'function.crt';
 const LABELS = { 'app.kubernetes.io/name': NAME };
 
-/** The sender has no port. One with a derived key goes without, because the roles of its sync can be those of store format 4. */
+/**
+ * Blocks all ingress, since the sender listens on no port. A sender with a derived key does not get this policy: its
+ * sync may still have the roles of store format 4.
+ */
 const NO_INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
@@ -39,9 +54,12 @@ const NO_INGRESS = {
 };
 
 export type SenderCredentials =
-  /** The cluster has `keys`, and the function is its store. `certificate` is the project's, in PEM. */
+  /** The cluster has its own `keys`, and uses the function as its store. `certificate` is the project's, in PEM. */
   | { readonly kind: 'own'; readonly certificate?: string | undefined }
-  /** Its key is derived from the signing key, and it has its own access to the bucket, from its account or the Secret postern-store. */
+  /**
+   * The sender's key is derived from the signing key. It reaches the bucket directly, with credentials from its service
+   * account or from the Secret `postern-store`.
+   */
   | { readonly kind: 'derived'; readonly publicKey: string };
 
 export interface Sender {
@@ -60,7 +78,10 @@ export interface Sender {
   readonly reports?: ReportAccess | undefined;
 }
 
-/** The account, its roles, the ConfigMap and the Deployment. Throws `InputError` when the sender needs a `url` that the project lacks. */
+/**
+ * Builds the sender's service account, roles, ConfigMap and Deployment, and with its own keys a NetworkPolicy. Throws
+ * `InputError` if the sender needs a `url` that the project lacks, or if `podTemplate` refuses its settings.
+ */
 export function senderManifests(sender: Sender): readonly JsonObject[] {
   const { account, scope, probes, audited } = sender;
   const metadata = { name: account, namespace: NAMESPACE };
@@ -85,8 +106,10 @@ interface AccountChoice {
 }
 
 /**
- * The name of the sender's service account. A sender with its own access to the bucket stays on the account that it has, because IRSA and
- * Pod Identity bind a role to that name. Only live facts move it away from `postern-facts`, whose token the function then holds.
+ * Chooses the sender's service account: `postern-sender` or `postern-facts`.
+ *
+ * A sender that reaches the bucket directly stays on the account that it has, because IRSA and Pod Identity bind a role
+ * to that name. Only live facts move it away from `postern-facts`, whose token the function then holds.
  */
 export function senderAccount({ hasKeys, isLive, installed = [] }: AccountChoice): string {
   const hasMoved = installed.some(({ kind, name }) => kind === 'ServiceAccount' && name === SENDER_ACCOUNT.name);
@@ -104,7 +127,10 @@ interface StoreAccess {
   readonly volumes?: readonly JsonObject[];
 }
 
-/** The running sender follows changes of both volumes, so nothing has to restart it. */
+/**
+ * Configures a sender that uses the function as its store. The running sender notices changes of its ConfigMap and of
+ * its Secret, so nothing has to restart it. Throws `InputError` if the project has no `url`.
+ */
 function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], certificate?: string): StoreAccess {
   if (url === undefined)
     throw new InputError(
@@ -122,7 +148,10 @@ function throughFunction({ url, publicKeys, sealingKey }: Sender['project'], cer
   };
 }
 
-/** The image can be of store format 4, which reads its key and its settings only once. So the annotations replace the Pod when they change. */
+/**
+ * Configures a sender that reaches the bucket directly. An image of store format 4 reads its key and its settings only
+ * at the start. So the Pod's annotations depend on both, and a change of either replaces the Pod.
+ */
 function throughBucket({ store, url, publicKeys, sealingKey }: Sender['project'], publicKey: string): StoreAccess {
   const settings = JSON.stringify({ store, publicKeys, url, sealingKey });
   const secretKeyRef = { name: SENDER_KEY_SECRET, key: SENDER_KEY_FILE };
@@ -137,6 +166,7 @@ function throughBucket({ store, url, publicKeys, sealingKey }: Sender['project']
   };
 }
 
+/** Builds the sender's ConfigMap and Deployment. */
 function workloadOf({ project, cluster, credentials, account, pod }: Sender): readonly JsonObject[] {
   const access =
     credentials.kind === 'own'
@@ -144,6 +174,7 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
       : throughBucket(project, credentials.publicKey);
   const { files, annotations = {}, env, envFrom, volumeMounts = [], volumes = [] } = access;
   const place = { name: NAME, namespace: NAMESPACE };
+
   const container = {
     name: 'watch',
     image: project.image ?? 'postern:latest',
@@ -168,6 +199,7 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
       ...volumeMounts,
     ],
   };
+
   const spec = {
     serviceAccountName: account,
     volumes: [
@@ -177,6 +209,7 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
       ...volumes,
     ],
   };
+
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: place, data: files },
     {
@@ -184,7 +217,8 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
       kind: 'Deployment',
       metadata: { ...place, labels: LABELS },
       spec: {
-        // A rolling update keeps the old Pod while a new one cannot start. And server-side apply cannot change it to `Recreate`.
+        // The strategy is the default, a rolling update: it keeps the old Pod while a new one cannot start. Also,
+        // server-side apply cannot change it to `Recreate`.
         replicas: 1,
         selector: { matchLabels: LABELS },
         template: podTemplate(
@@ -196,11 +230,17 @@ function workloadOf({ project, cluster, credentials, account, pod }: Sender): re
   ];
 }
 
-/** Kubernetes puts these on a node about 50 seconds after its last heartbeat, and by default lets a Pod stay five more minutes. */
+/**
+ * Kubernetes puts these taints on a node about 50 seconds after its last heartbeat. By default a Pod then stays on it
+ * for five more minutes.
+ */
 const DEAD_NODE_TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 const DEAD_NODE_SECONDS = 5;
 
-/** The user's tolerations, and a short one for each taint of a dead node that these do not cover. */
+/**
+ * Returns the user's tolerations, plus a short one for each dead-node taint that they do not cover. The sender is then
+ * evicted from a dead node after `DEAD_NODE_SECONDS`.
+ */
 function tolerationsOf({ tolerations = [] }: PodSettings = {}): NonNullable<PodSettings['tolerations']> {
   // A toleration without a key covers all keys, and one without an effect all effects.
   const isCovered = (taint: string): boolean =>
@@ -215,7 +255,7 @@ function tolerationsOf({ tolerations = [] }: PodSettings = {}): NonNullable<PodS
   return [...tolerations, ...own];
 }
 
-/** The Secret with the key that the sender signs with, and during a rotation the key before it. Both are PEM. */
+/** Builds the Secret with the sender's signing key, and during a rotation also the previous key. Both are in PEM. */
 export function senderKey(pem: string, previousPem?: string): JsonObject {
   return {
     apiVersion: 'v1',

@@ -1,4 +1,6 @@
-/** What a cluster gains and loses between two views, whatever the cause: a policy, a selector, a label or its channel. */
+/**
+ * What a cluster gains and loses between two views, whatever the cause: a policy, a selector, a label or its channel.
+ */
 
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -10,7 +12,7 @@ import type { Fleet } from '../fleet.ts';
 import { type Change, changesBetween } from './changes.ts';
 import { isSameView, labelsText } from './views.ts';
 
-/** For people: `Deny binding a`, `Exception b`. */
+/** The differences between two views. The lists hold texts for people, such as `Deny binding a` or `Exception b`. */
 export interface Gains {
   readonly gains: readonly string[];
   readonly loses: readonly string[];
@@ -18,7 +20,7 @@ export interface Gains {
   readonly updates: readonly string[];
   /** How many bindings begin to deny, and how many stop. */
   readonly denials: { readonly gained: number; readonly lost: number };
-  /** Bindings with other actions, such as from `Warn` to `Deny`. Each is also in the three lists above. */
+  /** Bindings whose actions change, such as from `Warn` to `Deny`. Each is also in the three lists above. */
   readonly switches: readonly {
     readonly binding: string;
     readonly from: string;
@@ -27,7 +29,10 @@ export interface Gains {
   }[];
 }
 
-/** A cluster that is new, or whose bundle is lost, has nothing `before`. */
+/**
+ * Compares what a cluster enforces in two views. If `before` is absent, as for a new cluster, or if its bundle is lost,
+ * everything counts as gained.
+ */
 export async function gainsOf(
   { archive, now }: Fleet,
   cluster: string,
@@ -36,6 +41,7 @@ export async function gainsOf(
 ): Promise<Gains> {
   if (before && isSameView(before, after))
     return { gains: [], loses: [], updates: [], switches: [], denials: { gained: 0, lost: 0 } };
+
   const seen = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
     viewOf(await archive.policies(digest), { cluster, labels, now: now() });
   const [old, current] = [before && (await unlessLost(seen(before))), await unlessLost(seen(after))];
@@ -43,12 +49,15 @@ export async function gainsOf(
   return old && current ? gainsByOld(old, '', () => memoFor<Gains>())(current, '', compare) : compare();
 }
 
-/** By the view before, and then by the view after. Most clusters of a fleet share both. */
+/** Caches comparisons by the old view, and then by the new one. Most clusters of a fleet share both. */
 const gainsByOld = memoFor<ReturnType<typeof memoFor<Gains>>>();
 
 const boundViews = memoFor<CompiledPolicies>();
 
-/** The policies that have a binding, and the exceptions that hold. It is one object for each view, so `objectsOf` has it in its cache. */
+/**
+ * Narrows a view to the policies that have a binding and the exceptions that hold. It returns the same object for the
+ * same view, so that `objectsOf` in changes.ts finds it in its cache.
+ */
 function boundIn(view: CompiledPolicies): CompiledPolicies {
   return boundViews(view, '', () => ({
     ...view,
@@ -62,13 +71,14 @@ function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolici
   const [had, has] = [actionsOf(old), actionsOf(current)];
   const changes = current ? changesBetween(old, current) : [];
   const others = (sign: Change['sign']): readonly string[] =>
-    changes.filter((one) => one.sign === sign && !one.decides).map(({ object }) => object);
+    changes.filter((change) => change.sign === sign && !change.decides).map(({ object }) => object);
   const onlyIn = (some: Bindings, other: Bindings): readonly string[] =>
     [...some]
-      .filter(([key, one]) => other.get(key)?.action !== one.action)
-      .map(([, one]) => bindingText(one.action, one.name));
+      .filter(([key, binding]) => other.get(key)?.action !== binding.action)
+      .map(([, binding]) => bindingText(binding.action, binding.name));
   const deniesOnlyIn = (some: Bindings, other: Bindings): number =>
-    [...some].filter(([key, one]) => one.denies && !other.get(key)?.denies).length;
+    [...some].filter(([key, binding]) => binding.denies && !other.get(key)?.denies).length;
+
   return {
     gains: [...onlyIn(has, had), ...others('+')],
     loses: [...onlyIn(had, has), ...others('-')],
@@ -81,12 +91,16 @@ function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolici
   };
 }
 
-/** As `gains` and `loses` have a binding. */
+/** Formats a binding as it appears in `gains` and `loses`: `Deny binding a`. */
 export function bindingText(action: string, name: string): string {
   return `${action} binding ${name}`;
 }
 
-/** The Deny bindings of `before` that the bundle of `after` has too, but not for this cluster. With `orAbsent`, also those that it lacks. */
+/**
+ * Returns the names of the Deny bindings that a cluster has in `before`, and that the bundle of `after` still has but
+ * no longer applies to it. With `orAbsent`, it also returns those that the new bundle lacks altogether. Empty if either
+ * bundle is lost.
+ */
 export async function lostDenials(
   { archive }: Fleet,
   before: View,
@@ -96,6 +110,7 @@ export async function lostDenials(
   if (isSameView(before, after)) return [];
   const [old, current] = await Promise.all([before, after].map(({ digest }) => unlessLost(archive.policies(digest))));
   if (!old || !current) return [];
+
   const namesIn = ({ validating }: CompiledPolicies): ReadonlySet<string> =>
     new Set(validating.flatMap(({ bindings }) => bindings.map(({ name }) => name)));
   const [all, kept] = [namesIn(current), namesIn(viewOf(current, after))];
@@ -125,7 +140,7 @@ interface Binding {
   readonly rest?: string;
 }
 
-/** By phase and name. */
+/** Keyed by phase and name: `validate a`, `mutate b`. */
 type Bindings = ReadonlyMap<string, Binding>;
 
 function actionsOf(view: CompiledPolicies | undefined): Bindings {

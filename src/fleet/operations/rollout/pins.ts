@@ -1,4 +1,4 @@
-/** Chooses the pins of a cluster: for each routing that it may be using, the newest revision that the routing covers. */
+/** Chooses a cluster's pins: for each routing that it may be using, the newest revision that the routing covers. */
 
 import { viewKey } from '#engine/policy';
 import { type Channel, type Cluster, digestFor, type Pin, pinFor, publishedPin, urlRoutingOf } from '#runtime/bundle';
@@ -9,7 +9,7 @@ import { isSameLabels, isSameView } from './views.ts';
 /** How many routings stay in a cluster's document. Older ones are retired, unless the cluster is seen to use them. */
 export const MOST_ROUTINGS = 8;
 
-/** What each routing of a cluster serves now, the newest routing last. */
+/** Returns the pin that each of a cluster's routings serves now, with the newest routing last. */
 export async function presentPins(
   archive: Archive,
   channel: Channel | undefined,
@@ -18,8 +18,11 @@ export async function presentPins(
 ): Promise<readonly Pin[]> {
   if (cluster.routings)
     return cluster.routings.map((own) => bare((channel && pinFor(channel, name, cluster, urlRoutingOf(own))) ?? own));
-  // A document that was written by hand belongs to webhooks that were too. They follow the channel.
+
+  // A hand-written document has no connection. Its webhooks are hand-written too, and follow the channel without a pin.
   if (!channel || !cluster.connection) return [];
+
+  // A document without routings gets one pin, for webhook URLs that name no routing.
   const known = pinFor(channel, name, cluster, undefined);
   if (known) return [bare(known)];
   const digest = digestFor(channel, name);
@@ -40,7 +43,10 @@ export interface PinTarget {
   readonly restored?: Channel | undefined;
 }
 
-/** The pin of a routing for a revision of the channel. If the routing does not cover that, it keeps what it has. */
+/**
+ * Moves a routing's pin to the target revision. If the routing does not cover that, the pin keeps its revision, or in a
+ * rollback returns to the one that it had at the restored revision.
+ */
 export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Promise<Pin> {
   const {
     channel: { candidate },
@@ -50,6 +56,9 @@ export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Pr
   const { labels: old = {} } = pin;
   const { revision, digest, labels = old } = await servedBy(archive, pin, target);
   const isShadowed = candidate?.shadow && (await archive.covers(routing, { digest: candidate.digest, labels }));
+
+  // If several entries of one phase change, a request could mix both views. So `before` records the old view and the
+  // time, which lets all instances switch at the same moment.
   const before = isSameView(pin, { digest, labels })
     ? kept
     : (await archive.changesSeveralEntries(routing, pin, { digest, labels })) && {
@@ -58,6 +67,7 @@ export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Pr
         ...(!isSameLabels(old, labels) && { labels: old }),
         movedAt,
       };
+
   return bare({
     ...rest,
     routing,
@@ -69,6 +79,7 @@ export async function nextPin(archive: Archive, pin: Pin, target: PinTarget): Pr
   });
 }
 
+/** Chooses the revision, bundle and labels that a routing serves for the target. */
 async function servedBy(
   archive: Archive,
   pin: Pin,
@@ -81,11 +92,15 @@ async function servedBy(
     if (!keepsLabels || viewKey(compiled, wanted) === viewKey(compiled, pin))
       return { revision: channel.revision, ...wanted };
   }
-  // The routing did not cover the restored revision at its time either. It goes back to what it served then.
+
+  // In a rollback, a routing that cannot serve the restored revision goes back to what it served at that time.
   return (restored && publishedPin(restored, name, urlRoutingOf(pin))) ?? pin;
 }
 
-/** Without the fields that only a channel or a cluster's document has, and in one order, so that equal pins have equal JSON. */
+/**
+ * Normalises a pin, so that equal pins have equal JSON. It fixes the order of the fields, and drops those that only a
+ * channel or a cluster's document has.
+ */
 function bare({ routing, legacy, revision, digest, labels = {}, shadow, before }: Pin): Pin {
   return {
     routing,

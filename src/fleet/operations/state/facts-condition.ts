@@ -17,6 +17,10 @@ import { readersText, sourceProblems, withNextStep } from './source-problems.ts'
 
 const CLOCK_FIX = `Correct a wrong clock, and then wait a minute for the sender's next snapshot ${OLD_FACTS_RUNBOOK}`;
 
+/**
+ * Returns the first problem with a cluster's facts, or `undefined` if there is none. The checks of the snapshot come
+ * first, if the cluster needs facts, and then what the function itself has reported to the probe.
+ */
 export function factsProblem(state: ObservedCluster): Problem | undefined {
   const { name, cluster, observed, fix } = state;
   const problem = needsFacts(name, cluster, observed.installed)
@@ -28,6 +32,7 @@ export function factsProblem(state: ObservedCluster): Problem | undefined {
       gapProblem(state))
     : undefined;
   if (problem !== undefined) return failing(problem);
+
   const { facts } = observed.probed?.kind === 'answered' ? observed.probed.report : {};
   if (facts === undefined) return undefined;
   const cause = cluster.facts?.source === 'live' ? `; after a new address, certificate or token, ${fix}` : '';
@@ -51,7 +56,10 @@ export function snapshotProblem(
   return undefined;
 }
 
-/** An instance keeps its newer facts until a snapshot has a later date. A writer with a correct clock always gives it one. */
+/**
+ * Reports that the function refuses the stored snapshot. An instance keeps its newer facts until a snapshot has a later
+ * date, which the next one from a writer with a correct clock has.
+ */
 function refusalProblem({ observed: { probed } }: ObservedCluster): string | undefined {
   const facts = probed?.kind === 'answered' ? probed.report.facts : undefined;
   if (!facts?.startsWith(REFUSED_SNAPSHOT)) return undefined;
@@ -60,13 +68,16 @@ function refusalProblem({ observed: { probed } }: ObservedCluster): string | und
   return `${oneLine(refusal)}. The store was restored, or the sender's clock is behind the function's. ${CLOCK_FIX}`;
 }
 
-/** A new instance takes such a snapshot for current until its date has passed, also if the sender has stopped. */
+/**
+ * Reports a snapshot that is dated in the future. A new instance treats it as current until that date has passed, even
+ * if the sender has stopped.
+ */
 function futureProblem({ now, observed: { snapshot } }: ObservedCluster): string | undefined {
   if (snapshot?.kind !== 'stored' || snapshot.time <= now + MAX_SKEW_MS) return undefined;
   return `its facts are dated ${iso(snapshot.time)}, in the future, so their age is unknown. The clock of the sender is ahead, or that of this machine is behind. ${CLOCK_FIX}`;
 }
 
-/** A sender that still reports is not away, and its report says why its snapshots do not arrive. */
+/** Reports a stale snapshot whose sender still reports. That sender is running, and says why its uploads fail. */
 function uploadProblem({ cluster, now, observed: { snapshot, sender, probed } }: ObservedCluster): string | undefined {
   const failure = probed?.kind === 'answered' ? sender?.failures.snapshot : undefined;
   if (failure === undefined || snapshot?.kind !== 'stored' || snapshot.failure !== undefined) return undefined;
@@ -74,6 +85,7 @@ function uploadProblem({ cluster, now, observed: { snapshot, sender, probed } }:
   return `its facts are stale, ${age(iso(snapshot.time), now)} old, because its sender fails: ${oneLine(failure)} ${OLD_FACTS_RUNBOOK}`;
 }
 
+/** Reports the problems of single sources in the stored snapshot. */
 function sourcesProblem({
   cluster,
   observed: { snapshot },
@@ -87,7 +99,10 @@ function sourcesProblem({
   return snapshot.sources.flatMap((source) => sourceProblems(source, context)).join('; ') || undefined;
 }
 
-/** A sender leaves out what it may no longer read. Its last probe can be from before that. */
+/**
+ * Reports a snapshot that lacks facts which the installed routings need. A sender leaves out what it may no longer
+ * read, and its last probe can be older than that, so the probe need not show the gap.
+ */
 function gapProblem({
   name,
   cluster,
@@ -100,8 +115,11 @@ function gapProblem({
   return `the function lacks facts, because its sender cannot read them: ${withNextStep(sender.failures.snapshot, fix)}`;
 }
 
-/** An export keeps old routings, and with them a source of facts. That counts only if the newest routing or one in use needs it. */
+/**
+ * Whether a cluster needs facts at all. An export keeps old routings, and with them a source of facts. So only the
+ * newest routing, those in use and legacy ones count. A document without routings is assumed to need facts.
+ */
 export function needsFacts(name: string, cluster: Cluster, seen?: Installed): boolean {
   const used = [cluster.routings?.at(-1)?.routing, ...(seen?.routings ?? [connectionOf(name, cluster).record.applied])];
-  return cluster.routings?.some((one) => one.facts && (one.legacy || used.includes(one.routing))) ?? true;
+  return cluster.routings?.some((pin) => pin.facts && (pin.legacy || used.includes(pin.routing))) ?? true;
 }

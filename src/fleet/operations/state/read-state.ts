@@ -1,4 +1,7 @@
-/** Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no Secret. */
+/**
+ * Reads the state of a connected cluster, for `status`, `doctor` and the console. It needs no signing key, and reads no
+ * Secret.
+ */
 
 import { type ClusterClient, hasCode, referenceOf } from '#cluster-client';
 import { webhooksOf } from '#compiler/webhook';
@@ -43,14 +46,19 @@ export interface StateRequest {
 
 const APPLY_FILES = 'commit its newest files, and let Flux or Argo CD apply them';
 
-/** Rejects with `StoreError` when the store does not answer. */
+/**
+ * Observes a cluster, and compares it with what its channel wants.
+ *
+ * Rejects with `StoreError` if the store does not answer during the observation. An error in the comparison does not
+ * reject: the state then has it as `storeProblem`.
+ */
 export async function readState(fleet: Fleet, request: StateRequest): Promise<ClusterState> {
   const { name, cluster, channel, functionOutage, functionFailure } = request;
   const observed = await observeCluster(fleet, request);
   const delivery = lastDeliveryOf(fleet.project, name, cluster);
   const lacksFiles =
     delivery.kind === 'export' && observed.installed !== undefined && lacksNewestFiles(request, observed.installed);
-  // This machine need not reach a function behind a Service. It does reach the one behind a local copy.
+  // A function behind a Service need not be reachable from this machine. The one behind a local copy must be.
   const isBehindService = connectionOf(name, cluster).service && !declaredIn(fleet.project, name)?.localCopy;
   const state = {
     project: fleet.project,
@@ -66,6 +74,7 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
     ...(await installedOutage(fleet, request, observed.installed)),
     lacksFiles,
   };
+
   try {
     const drift = await readDrift(fleet, state);
     const newest = (await presentPins(fleet.archive, channel, name, cluster)).at(-1);
@@ -87,7 +96,10 @@ export async function readState(fleet: Fleet, request: StateRequest): Promise<Cl
   }
 }
 
-/** The cluster itself if the client reaches it, because that is more recent. Otherwise its sender, if it has one. */
+/**
+ * Observes a cluster directly if the client reaches it, because that is more recent, and otherwise through the report
+ * of its sender, if it has one. A failed probe gets an explanation.
+ */
 async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Observation> {
   const { name, cluster, client, functionOutage } = request;
   const { stored, bySender } = await observeInStore(fleet, name, cluster, functionOutage !== undefined);
@@ -96,6 +108,7 @@ async function observeCluster(fleet: Fleet, request: StateRequest): Promise<Obse
   const seen = isReached
     ? { preflight: bySender?.preflight, ...(await observeReached(fleet, request, client, installed)) }
     : (bySender ?? (installed instanceof Error ? notSeen(installed) : {}));
+
   const { probed } = seen;
   if (probed?.kind !== 'failed') return { ...stored, ...seen };
   const caller = { token: seen.installed?.tokens[0], routing: seen.installed?.routings.at(-1) };
@@ -107,6 +120,10 @@ function notSeen({ message }: Error): Observation {
   return { probed: { kind: 'unknown', reason: message } };
 }
 
+/**
+ * Probes a cluster that the client has reached, and reads its details and native policies. It skips the details if the
+ * probe fails or does not call the function, and the probe too if the cluster has old webhooks.
+ */
 async function observeReached(
   fleet: Fleet,
   request: StateRequest,
@@ -116,6 +133,7 @@ async function observeReached(
   if (hasOldWebhooks(installed)) return { installed };
   const probed = await probeSettled(fleet, request, client);
   if (probed.kind === 'failed' || probed.kind === 'uncalled') return { installed, probed };
+
   try {
     const [info, uid, natives] = await Promise.all([
       client.info(),
@@ -128,7 +146,11 @@ async function observeReached(
   }
 }
 
-/** The function may have read the store, and the API server its webhooks, a moment before they changed. */
+/**
+ * Probes a cluster, and probes once more after `SETTLE_MS` unless the answer shows the newest revision and routing. The
+ * function may have read the store, or the API server its webhooks, a moment before they changed. A probe that fails,
+ * or whose result is unknown, is not repeated.
+ */
 async function probeSettled(
   fleet: Fleet,
   { name, cluster, channel }: StateRequest,
@@ -138,13 +160,17 @@ async function probeSettled(
   const question = connectionOf(name, cluster).service === undefined ? undefined : PROBE_FORMAT;
   const probed = await probeCluster(client, 'installed', question);
   if (probed.kind === 'failed' || probed.kind === 'unknown') return probed;
+
   const report = probed.kind === 'answered' ? probed.report : undefined;
   if (report?.revision === channel.revision && report.routing === cluster.routings?.at(-1)?.routing) return probed;
   await fleet.sleep(SETTLE_MS);
   return probeCluster(client, 'installed', question);
 }
 
-/** Without the right to list them, it gets by name those that the cluster has had, and those that it should have. */
+/**
+ * Lists a cluster's native policies and bindings. Without the right to list, it gets by name those that the cluster has
+ * had, and those that it should have.
+ */
 function readNatives(
   fleet: Fleet,
   { name, cluster, channel }: StateRequest,
@@ -158,16 +184,23 @@ function readNatives(
   });
 }
 
-/** Rejects with `StoreError` or `BundleError`, also when there is nothing to compare and the cluster's bundle is lost. */
+/**
+ * Compares what is installed in a cluster with what postern would write. Returns `undefined` if there is nothing to
+ * compare: the webhooks were not seen, the probe failed, or they do not have exactly one known routing.
+ *
+ * Rejects with `StoreError` or `BundleError`. A lost bundle rejects even if there is nothing to compare.
+ */
 async function readDrift({ archive, certificate }: Fleet, state: ClusterState): Promise<Drift | undefined> {
   const { name, cluster, channel, observed, wanted } = state;
   const { installed, probed, natives, kubernetes } = observed;
   const compiled = await archive.policies(wanted.digest);
-  // While calls fail, a sync may have opened the webhooks in place. That is no edit.
+
+  // While calls fail, a sync may have switched the webhooks to fail open. That must not be reported as an edit.
   if (!installed || probed?.kind === 'failed') return undefined;
   const routingId = probed?.kind === 'answered' ? probed.report.routing : installed.routings[0];
   if (routingId === undefined) return undefined;
   if (installed.routings.length > 1 || !pinFor(channel, name, cluster, routingId)) return undefined;
+
   return driftOf({
     ...state,
     // A machine without the file of the certificate cannot compare it.
@@ -181,6 +214,9 @@ async function readDrift({ archive, certificate }: Fleet, state: ClusterState): 
   });
 }
 
+/**
+ * Finds out which policies read each source of facts, but only if the snapshot or the probe shows a problem with facts.
+ */
 async function readSourceReaders(
   { archive }: Fleet,
   { observed, wanted }: ClusterState,
@@ -192,13 +228,16 @@ async function readSourceReaders(
   return hasFault ? sourceReadersOf(viewOf(await archive.policies(wanted.digest), wanted)) : undefined;
 }
 
+/** Whether the cluster's webhooks lack its newest routing, although the export has held no routing back. */
 function lacksNewestFiles({ name, cluster }: StateRequest, { routings }: Installed): boolean {
   const { unwritten } = connectionOf(name, cluster).record;
   const newest = cluster.routings?.at(-1);
   return unwritten === undefined && newest !== undefined && !routings.includes(newest.routing);
 }
 
-/** For a cluster that was not read: the routing that was last written to a file, or else last seen. */
+/**
+ * Guesses the routing of a cluster that was not read: the newest one if that was exported, and otherwise the last seen.
+ */
 export function lastRouting(name: string, cluster: Cluster): string | undefined {
   const newest = cluster.routings?.at(-1);
   return newest?.exportedAt ? newest.routing : connectionOf(name, cluster).record.applied;
@@ -210,6 +249,10 @@ function readOlderFunction(fleet: Fleet, request: StateRequest, observed: Observ
   return olderFunctionProblem(fleet, { ...request, observed, routings });
 }
 
+/**
+ * Predicts what the cluster's present webhooks would do in an outage of the function. If they were not seen, it uses
+ * `lastRouting` and marks the outage as assumed. Empty if the routing or its pin is unknown.
+ */
 async function installedOutage(
   fleet: Fleet,
   { name, cluster, channel }: StateRequest,
@@ -228,7 +271,8 @@ async function installedOutage(
   const risks = await outageRisksIn(fleet, name, cluster, served).catch((): OutageRisks => ({}));
   if (!installed) return { outage: outage && { ...outage, isAssumed: true }, risks };
 
-  // A sync that cannot reach the function opens the webhooks in place.
+  // A sync that cannot reach the function switches the webhooks to fail open. The routing no longer describes them
+  // then.
   const planned = await fleet.archive.routing(routing).catch(() => undefined);
   const wasClosed = planned?.entries.flatMap(webhooksOf).some(({ failurePolicy }) => failurePolicy === 'Fail');
   return wasClosed && !failsClosed(installed.configurations) ? {} : { outage, risks };
