@@ -1,7 +1,11 @@
 /**
- * Clusters mostly differ in the prefixes and suffixes that they allow: their registries and domains. No pass needs
- * more of those than their length. So a condition is compiled with a variable in the place of each, and each cluster
- * fills in its own. The result is right for any strings of these lengths, because the passes know nothing else.
+ * Lets clusters share a compiled condition when they differ only in their *affixes*: the long string arguments of
+ * `startsWith` and `endsWith`, such as registries and domains.
+ *
+ * No pass needs more of an affix than its length. So a condition is compiled with a placeholder for each, and each
+ * cluster fills in its own. `image.startsWith('registry.example/')` is compiled as
+ * `image.startsWith(§00000000000000000000)`. The result is right for any strings of these lengths, because the passes
+ * know nothing else about them.
  */
 import { memo } from '#engine/values';
 import { type Roots, STRING } from './shapes.ts';
@@ -16,15 +20,19 @@ export interface Template {
   fill(text: string): string;
 }
 
-/** cel-go counts the cost of a string in steps of ten characters. `comparePrefixes` reads those of one step. */
+/**
+ * cel-go counts the cost of a string in steps of ten characters. An affix of one step keeps its literal, because
+ * `comparePrefixes` reads it.
+ */
 const LENGTH_STEP = 10;
-/** A literal is written in ASCII, so none has this text. */
+/** Matches a placeholder. Literals are written in ASCII, so none contains this text. */
 const VARIABLE = /§\d+/g;
 
-/** By the text of a tree. All shipped policies have about fifty with an affix. */
+/** Caches the affixes of a tree by its text. All shipped policies together have about fifty trees with an affix. */
 const literals = memo<readonly Node[]>(500);
 const templates = memo<Node>(500);
 
+/** Replaces each affix in the tests' `objects` with a placeholder variable. */
 export function templateOf(tests: readonly Test[]): Template {
   const trees = new Map(tests.map(({ objects }) => [objects.text, objects]));
   const affixes = new Map([...trees.values()].flatMap(affixesIn).map((affix) => [affix.text, affix]));
@@ -55,11 +63,12 @@ export function templateOf(tests: readonly Test[]): Template {
   };
 }
 
-/** CEL that compiles if it does with any other affixes. */
+/** Fills each placeholder with `''`. The result compiles if the condition does with any other affixes. */
 export function withEmptyAffixes(text: string): string {
   return text.replace(VARIABLE, "''");
 }
 
+/** A quick test on the text: `sWith(` is the end of both `startsWith(` and `endsWith(`. */
 const mayHaveAffix = ({ text }: Node): boolean => text.includes('sWith(');
 
 function isAffixTest({ kind, name, args: [, affix] }: Node): boolean {

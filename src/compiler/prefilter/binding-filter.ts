@@ -1,4 +1,6 @@
-/** The filter of one binding: for each case, when would it deny, warn, audit or patch? */
+/**
+ * Compiles the filter of one binding: for each case, the conditions under which it denies, warns, audits or patches.
+ */
 
 import { DEFAULT_VERSION, KNOWN_VERSIONS, minorOf } from '#engine/kubernetes';
 import { memo, OutOfWork } from '#engine/values';
@@ -19,21 +21,33 @@ import { FALSE, findNode, ident, type Node, readsAny, TooComplex, TRUE, unknown 
 
 export interface BindingFilter {
   readonly cases: readonly CaseFilter[];
-  /** The first reason why it can be true for a compliant request. Without one it is exact, and the binding is *filtered*. */
+  /**
+   * The first reason why the filter can be true for a compliant request. Without an obstacle the filter is exact, and
+   * the binding is called *filtered*.
+   */
   readonly obstacle: Node | undefined;
 }
 
-/** For one param. The function is needed if the request is selected, `matches` holds, and a clause objects. */
+/**
+ * The filter for one case and one param. A request needs the function if `isSelected` and `matches` hold, and at least
+ * one clause objects.
+ */
 export interface CaseFilter extends Selected {
+  /** The condition that none of the policy's match conditions is false. */
   readonly matches: Node;
   readonly clauses: readonly Clause[];
 }
 
+/** One way in which a policy can object to a request, such as a validation that fails. */
 export interface Clause {
+  /** The condition under which the policy objects. The name is the verb, and has nothing to do with `object`. */
   readonly objects: Node;
-  /** What follows: the binding's actions, a denial whatever they are, an audit annotation, or that the function cannot decide. */
+  /**
+   * What follows: the binding's actions, a denial whatever those actions are, an audit annotation, or that the function
+   * cannot decide.
+   */
   readonly effect: 'actions' | 'denial' | 'annotation' | 'undecided';
-  /** The index of the validation that fails. Absent for what belongs to none, such as the error of a match condition. */
+  /** The index of the validation that fails. Absent for other clauses, such as the error of a match condition. */
   readonly validation?: number;
 }
 
@@ -42,30 +56,38 @@ export const NEEDS_PATCH = 'posternNeedsPatch';
 const PROMISE = `variables.${NEEDS_PATCH}`;
 
 /**
- * By the name of a binding. A filter can take megabytes. So a binding with another param in each cluster keeps only a
- * few, and does not push out those that all clusters share.
+ * One small cache of filters for each binding name. A filter can take megabytes. So a binding with a different param in
+ * each cluster keeps only a few, and does not evict the filters that all clusters share.
  */
 const filters = memo<ReturnType<typeof memo<BindingFilter>>>(2_000);
 /** Enough for three environments in four versions of Kubernetes. */
 const FILTERS_PER_BINDING = 12;
 const evaluators = memo<Evaluator>(32);
 
-/** `cluster` is the minor version of the API server. Without it, the filter has only what the oldest one knows. */
+/**
+ * Compiles the filter of a binding, or takes it from the cache. `cluster` is the minor version of the API server.
+ * Without it, the filter uses only the CEL that the oldest known version has.
+ */
 export function bindingFilter(subject: Subject, cluster: string | undefined): BindingFilter {
   const ofBinding = filters(subject.binding.name, () => memo(FILTERS_PER_BINDING));
   return ofBinding(`${subject.digest} ${cluster}`, () => compiled(subject, evaluatorIn(cluster, subject.kubernetes)));
 }
 
-/** `fallback` is the version that evaluates constants where that of the cluster is not known. */
+/**
+ * Returns the evaluator of constants for a cluster's version. If that is not known, constants are evaluated as in
+ * version `fallback`, and the filter is limited to the functions of the oldest known version.
+ */
 export function evaluatorIn(cluster: string | undefined, fallback: string = DEFAULT_VERSION): Evaluator {
   const version = cluster ?? fallback;
   return { ...evaluators(version, () => evaluatorFor(version)), minor: minorOf(cluster ?? KNOWN_VERSIONS[0]) };
 }
 
+/** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
 function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
   try {
     const all = subject.params.map((param) => ({ ...policyTrees(subject, param, evaluator), earlier: new Map() }));
     if (all.length === 0) return unfiltered(subject, subject.obstacle);
+
     const translated = selectedCases(subject).flatMap((selected): readonly CaseFilter[] =>
       selected.isForeign.value === true
         ? [{ ...selected, matches: TRUE, clauses: [] }]
@@ -85,7 +107,7 @@ export function readsObject({ cases }: BindingFilter): boolean {
     .some((tree) => readsAny(tree, 'object', 'pod'));
 }
 
-/** Sends every request for the resources of a binding. */
+/** Builds a filter that ignores the policy's expressions, and sends every request that the binding selects. */
 export function unfiltered(subject: Subject, obstacle: Node | undefined): BindingFilter {
   const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
   const clauses: readonly Clause[] = [
@@ -96,6 +118,11 @@ export function unfiltered(subject: Subject, obstacle: Node | undefined): Bindin
   return { cases: selectedCases(subject).map((one) => ({ ...one, matches: TRUE, clauses })), obstacle };
 }
 
+/**
+ * Translates a policy's expressions for one case. The first clause is for a match condition that fails. Those of the
+ * validations and audit annotations follow. A mutating policy has a single clause, which always objects unless the
+ * variable `NEEDS_PATCH` is false.
+ */
 function clausesOf(
   { policy }: Subject,
   trees: PolicyTrees & { readonly earlier: Translations },
@@ -107,11 +134,13 @@ function clausesOf(
   // k8s: one false condition skips the policy, also if another one fails
   const matches = simplify(and(...conditions.map(({ isFalse }) => not(isFalse))));
   if (matches.value === false) return { matches, clauses: [] };
+
   const failing: Clause = { objects: not(and(...conditions.map(({ ok }) => ok))), effect: 'actions' };
   if ('mutations' in policy) {
     const isIdle = trees.variables.has(PROMISE) ? asCondition(translate(ident(PROMISE))).isFalse : FALSE;
     return { matches, clauses: [{ ...failing, objects: or(failing.objects, not(isIdle)) }] };
   }
+
   const validations = trees.validations.map(
     (tree, validation): Clause => ({
       objects: not(asCondition(translate(tree)).isTrue),
@@ -119,6 +148,7 @@ function clausesOf(
       validation,
     }),
   );
+
   // k8s: after the error of a match condition, no annotation is evaluated
   const annotations = trees.annotations
     .flatMap((tree) => annotationClauses(translate(tree)))
@@ -126,7 +156,12 @@ function clausesOf(
   return { matches, clauses: [failing, ...validations, ...annotations] };
 }
 
-/** k8s: an audit annotation is a string or null, and anything else is an error. Null and the empty string are not recorded. */
+/**
+ * Builds the two clauses of an audit annotation: one for its error, and one for a value that is recorded.
+ *
+ * k8s: an audit annotation is a string or null, and anything else is an error. Null and the empty string are not
+ * recorded.
+ */
 function annotationClauses(result: Translated): readonly Clause[] {
   const isEmpty = ['', null].map((none) => asCondition(comparison('_==_', result, sure(literal(none)), TRUE)).isTrue);
   return [
@@ -135,7 +170,7 @@ function annotationClauses(result: Translated): readonly Clause[] {
   ];
 }
 
-/** An unknown part that its neighbours make irrelevant does not count. */
+/** Finds the first part that a webhook cannot evaluate. A part that simplifying removes does not count. */
 function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
   for (const { matches, clauses } of cases) {
     for (const tree of [matches, ...clauses.map(({ objects }) => objects)]) {
@@ -146,7 +181,12 @@ function firstUnknown(cases: readonly CaseFilter[]): Node | undefined {
   return undefined;
 }
 
-/** Many cases translate to the same trees, which then go through the passes once: a Deployment and a Job have the same path to their Pod. */
+/**
+ * Runs `CLAUSE_PASSES` on each condition, and splits each clause into its alternatives.
+ *
+ * Many cases translate to the same trees, which go through the passes only once. A Deployment and a Job, for example,
+ * have the same path to their Pod template.
+ */
 function written(cases: readonly CaseFilter[]): readonly CaseFilter[] {
   const trees = memo<Node>(1_000);
   return cases.map(({ matches, clauses, ...selected }) => {
@@ -160,10 +200,15 @@ function written(cases: readonly CaseFilter[]): readonly CaseFilter[] {
   });
 }
 
-/** An `||` with at least this share of a clause's text is split. The rest is then repeated for each of its operands. */
+/**
+ * An `||` inside an `&&` is split if it has more than this share of the text. The rest is repeated for each operand.
+ */
 const SPLIT_SHARE = 0.9;
 
-/** Conditions of which one holds if this one does, so that policies can share them: `a && (b || c)` gives `a && b` and `a && c`. */
+/**
+ * Splits a condition into alternatives, so that policies can share them. `a || b` gives `a` and `b`. `a && (b || c)`
+ * gives `a && b` and `a && c`, if `b || c` is nearly all of the text.
+ */
 function alternativesOf(tree: Node): readonly Node[] {
   if (junctionOf(tree) === OR) return tree.args.flatMap(alternativesOf);
   const terms = operands(AND, tree);

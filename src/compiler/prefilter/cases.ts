@@ -1,6 +1,9 @@
 /**
- * A case is one operation on one resource, for which a policy is specialised. The cases of a family share a size test. All kinds with a
- * Pod template are one family: their filters read the template as `pod` and `old`, and so are mostly the same text.
+ * Lists the cases of a rule. A *case* is one operation on one resource, such as creating a Deployment. A policy is
+ * translated for each case separately, because the case tells which fields and types its objects have.
+ *
+ * Cases are grouped into *families*, and the cases of a family share a size test. All kinds with a Pod template are one
+ * family. Their filters read the template as `pod` and `old`, and so are mostly the same text.
  */
 import {
   apiVersionOf,
@@ -44,25 +47,33 @@ export interface Case {
   readonly group?: string;
   readonly resource?: string;
   readonly subresource?: string;
-  /** Its requests can belong to a workload without showing that in `ownerReferences`, as `exec` and claims do (`exempts`). */
+  /**
+   * Set if a request can belong to a workload without showing that in `ownerReferences`, as `exec` and claims do. See
+   * `exempts`.
+   */
   readonly mayLackOwner: boolean;
+  /**
+   * `Pod` for all kinds with a Pod template, and otherwise the kind without a leading `Cluster`. It is empty for a
+   * resource without a schema, and `*` for a rule with wildcards.
+   */
   readonly family: string;
-  /** Of `object`, `oldObject` and `request`. */
+  /** The shapes of `object`, `oldObject` and `request`. */
   readonly roots: Roots;
   /** For a built-in kind with one API version, that version. Other kinds have shapes that fit any object. */
   readonly version?: string;
   /** The fields that lead to the Pod template. The shapes assume that it is there, with `containers`. */
   readonly template?: readonly string[] | undefined;
-  /** A rule for several groups and resources also names pairs that no cluster serves. */
+  /** Set if no cluster serves the resource in this group. A rule for several groups and resources names such pairs. */
   readonly isUnserved?: boolean;
 }
 
-/** The names of the objects, and of their Pod templates. */
+/** Pairs each object with the CEL variable for its Pod template. */
 export const TEMPLATE_NAMES = [
   ['object', 'pod'],
   ['oldObject', 'old'],
 ] as const;
 
+/** By kind, the path to the Pod template. A Pod counts as its own template. */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   Pod: [],
   PodTemplate: ['template'],
@@ -75,12 +86,13 @@ const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   ),
 };
 
+/** Whether a rule's groups or resources are not known one by one. Such a rule has one case for each operation. */
 export function hasWildcard({ apiGroups, resources }: Rule): boolean {
   // Events are served in two groups.
   return [...apiGroups, ...resources].some((name) => name.includes('*') || name === 'events');
 }
 
-/** Most policies match the same few resources, and a case keeps the shapes of the fields that they have read. */
+/** Most policies match the same few resources. A cached case keeps the shapes of the fields that they have read. */
 const cases = memo<Case>(1_000);
 
 export function operationsOf({ operations }: Rule): readonly string[] {
@@ -99,18 +111,24 @@ export function casesOf(rule: Rule): readonly Case[] {
 
 /** The subresources whose object is the Pod itself. */
 const POD_SUBRESOURCES = ['', 'ephemeralcontainers', 'resize', 'status'];
-/** A Pod can own these, and a StatefulSet names the first. */
+/** A Pod can own these claims, and a StatefulSet names its PersistentVolumeClaims. */
 const CLAIMS = ['persistentvolumeclaims', 'resourceclaims'];
 
 const schemas = once(() => EXACT_VERSIONS.map((version) => linkNative(builtinNative(version))));
+/** A field that is always present and has this value. */
 const fixed = (value: string): Field => required(shapeOfValue(value));
 
+/**
+ * Builds the case for one entry of a rule's `resources`, such as `pods/exec`. It has exact shapes only if the resource
+ * is built in, has one API version, and has a Go type in each Kubernetes version of `EXACT_VERSIONS`.
+ */
 function caseOf(operation: string, group: string, entry: string): Case {
   const { resource, subresource } = splitResource(entry);
   const key = `${operation} ${group}/${resource}/${subresource}`;
   const mayLackOwner = resource === 'pods' ? !POD_SUBRESOURCES.includes(subresource) : CLAIMS.includes(resource);
   const place = { key, operation, group, resource, subresource, mayLackOwner };
   if (!hasGoTypes(group)) return untypedCase(place, subresource === 'scale' ? ANY : PLAIN);
+
   const named = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
   const row = named.find((one) => one.group === group);
   const kind =
@@ -119,6 +137,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const structs = schemas().flatMap((schema) => (kind && nativeStruct(schema, kind)) ?? []);
   if (!row || !hasOneVersion(group, resource) || !kind || structs.length < EXACT_VERSIONS.length)
     return { ...untypedCase(place, ANY), isUnserved: !row && named.length > 0 };
+
   const template = TEMPLATES[kind.kind];
   const typed = withFields(oneOf(structs.map(shapeOfType)), {
     kind: fixed(kind.kind),
@@ -131,6 +150,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
     resource: resourceField(group, resource),
     ...(row.namespaced ? { namespace: required(NAME) } : {}),
   };
+
   const version = parseApiVersion(kind.apiVersion)?.version ?? '';
   return {
     ...place,
@@ -141,25 +161,34 @@ function caseOf(operation: string, group: string, entry: string): Case {
   };
 }
 
-/** By Go type. All workloads get the same object, which shows that a translation for one of them holds for another (translate/reuse.ts). */
+/**
+ * The shapes of Pod templates, by Go type. All workloads get the identical object, which is how translate/reuse.ts sees
+ * that a translation for one of them holds for another.
+ */
 const templates = memo<Shape>(2);
 
+/** Marks the path to the Pod template as always present, and `spec.containers` inside of it too. */
 function withTemplate(shape: Shape, [name, ...rest]: readonly string[], type: string): Shape {
   if (name === undefined) return templates(type, () => assuming(shape, ['spec', 'containers']));
   return withFields(shape, { [name]: required(withTemplate(shape.field(name).shape, rest, type)) });
 }
 
+/** Marks a path as always present, and its end as a list that is never null. */
 function assuming(shape: Shape, [name, ...rest]: readonly string[]): Shape {
   if (name === undefined) return listOf(() => shape.item());
   return withFields(shape, { [name]: required(assuming(shape.field(name).shape, rest)) });
 }
 
-/** The API server gives the metadata of custom resources these types too, but a server-side apply leaves each null where it is. */
+/**
+ * The metadata of an object without a schema. The API server enforces these types for custom resources too, but a
+ * server-side apply leaves each null where it is.
+ */
 const METADATA = withFields(ANY, {
   ...Object.fromEntries(['name', 'generateName', 'namespace'].map((name) => [name, optional(orNull(STRING))])),
   ...Object.fromEntries(['labels', 'annotations'].map((name) => [name, optional(orNull(mapOf(orNull(STRING))))])),
 });
 
+/** Builds a case without a schema: only the types of `apiVersion`, `kind` and some of `metadata` are known. */
 function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
   const object = withFields(base, {
     apiVersion: optional(STRING),
@@ -176,6 +205,7 @@ function resourceField(group: string, resource: string): Field {
 }
 
 const NAME: Shape = { ...STRING, isSmall: true };
+/** The shape of a struct whose fields are all short strings and always present. */
 const names = (...fields: string[]): Shape =>
   withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((one) => [one, required(NAME)])));
 const KIND = names('group', 'version', 'kind');
@@ -208,6 +238,10 @@ export const REQUEST: Shape = withFields(NOTHING, {
   ),
 });
 
+/**
+ * Returns the shapes of `object`, `oldObject` and `request` for an operation. `request` has the fields that the case
+ * knows better than `REQUEST`. `mayLackOld` says that `oldObject` can be null in a DELETE.
+ */
 function rootsOf(
   operation: string,
   object: Shape,

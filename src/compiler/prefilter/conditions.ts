@@ -17,6 +17,7 @@ import { keyOfTests, lengthOfTests, type Test } from './tests.ts';
 import { and, not, or } from './tree/logic.ts';
 import { among, binding, constant, finished, ident, type Node, select, source, TRUE } from './tree/node.ts';
 
+/** CEL that computes the `Case.key` of a request, such as `CREATE apps/deployments/`. */
 const CASE_KEY =
   "request.operation + ' ' + request.resource.group + '/' + request.resource.resource + '/' + request.?subResource.orValue('')";
 const OPERATION = select(ident('request'), 'operation');
@@ -24,9 +25,9 @@ const GROUP = select(ident('request'), 'resource', 'group');
 const RESOURCE = select(ident('request'), 'resource', 'resource');
 
 export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
-  /** Further requests that the webhook gets. It never fails, and its cost is the same for any request. */
+  /** A condition for further requests that the webhook gets. It never fails, and costs the same for any request. */
   readonly also: Node;
-  /** The value of `EXCEPTED` for these tests. */
+  /** Builds the CEL that computes `EXCEPTED` for these tests. */
   lookUp(tests: readonly Test[]): LookUp;
 }
 
@@ -37,9 +38,11 @@ export interface Condition {
 }
 
 /**
- * CEL that never fails. All conditions hold if one of the tests does; none, if the webhook is not needed. The API server's time to
- * compile a condition grows with the square of its length, because cel-go's checker copies its table of types at each call.
- * Throws `TooComplex`.
+ * Builds the match conditions of one webhook. They never fail, and all of them hold if one of the tests does. Returns
+ * an empty list if the webhook is not needed. Throws `TooComplex`.
+ *
+ * A long filter is split into several conditions. The API server's time to compile a condition grows with the square of
+ * its length, because cel-go's checker copies its table of types at each call.
  */
 export function conditionsOf(shard: Shard, options: ConditionOptions): readonly Condition[] {
   const { also } = options;
@@ -52,11 +55,18 @@ export function conditionsOf(shard: Shard, options: ConditionOptions): readonly 
   const conditions = isSingle ? [conditionFor(tests, cases, options)] : byResources(tests, options);
   if (foreign.length === 0) return conditions;
 
+  // The first condition leaves out the cases that belong to other shards.
   const { text } = not(among(source(CASE_KEY), keysOf(foreign)));
   return [{ text, pieces: [text] }, ...conditions];
 }
 
-/** Each condition decides for some resources, and is true for the others. */
+/**
+ * Splits tests into one condition for each set of resources. The API server ANDs the conditions, so each is true for
+ * the resources that it does not decide. For Pods and Services, that is in outline:
+ *
+ *   request.resource.resource != 'pods' || <tests for Pods>
+ *   request.resource.resource == 'pods' || <tests for all other resources>
+ */
 function byResources(tests: readonly Test[], options: ConditionOptions): readonly Condition[] {
   const wildcards = tests.filter((one) => resourceOf(one) === '');
   const sets = resourceSets(tests).map((resources) => {
@@ -65,10 +75,11 @@ function byResources(tests: readonly Test[], options: ConditionOptions): readonl
     const isInGroups = wildcards.length > 0 ? among(GROUP, groups) : TRUE;
     return { resources, isInGroups, isOwn: and(among(RESOURCE, resources), isInGroups) };
   });
+
   return sets.map(({ resources, isInGroups, isOwn }, index) => {
     const own = tests.filter((one) => ['', ...resources].includes(resourceOf(one)));
-    // The last condition decides all that the others leave, so only those can drop the wildcards of other API groups. Wildcards take a
-    // share of the cost limit, and Pod templates, which come first, need all of it.
+    // The last condition decides every request that the others leave, so only the others can drop the wildcard tests of
+    // other API groups. Wildcards take a share of the cost limit, and Pod templates, which come first, need all of it.
     const isLast = index === sets.length - 1;
     const needed = isLast ? own : own.flatMap((one) => assuming(isInGroups, one));
     const isOther = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isOwn))) : not(isOwn);
@@ -76,7 +87,10 @@ function byResources(tests: readonly Test[], options: ConditionOptions): readonl
   });
 }
 
-/** `cases` are those of all requests that get here, if they are known. */
+/**
+ * Builds one match condition, of the form `<also> || [<look-up of exceptions>].exists(e, <some test holds>)`. The
+ * look-up is left out if no test reads `e`. `cases` lists the cases of all requests that get here, if they are known.
+ */
 function conditionFor(
   tests: readonly Test[],
   cases: Shard['cases'],
@@ -109,39 +123,55 @@ function conditionFor(
 }
 
 /**
- * Conditions without their affixes and their look-up of exceptions. So clusters share them, also if they
- * except other workloads from the same checks. A routing has about twenty.
+ * Caches conditions without their affixes and their look-up of exceptions. So clusters share them, even if they except
+ * different workloads from the same checks. A routing has about twenty.
  */
 const bodies = memo<Node>(400);
 /** The cost of a look-up is rounded up to half a percent of the limit, so that similar ones share a body. */
 const LOOK_UP_STEP = 5_000;
 
-/** For what stands around the families: the tests of the resource and the case, and the names of templates. They need a few hundred. */
+/**
+ * The cost reserved for the CEL around the families: testing the resource and the case, and binding `pod` and `old`.
+ * Those need a few hundred.
+ */
 const FRAME_COST = 20_000;
 
-/** The share of the cost limit for rules with wildcards, whose requests can be in another family too. They mostly read only metadata. */
+/**
+ * The share of the cost limit for rules with wildcards, whose requests can be in another family too. They mostly read
+ * only metadata.
+ */
 const WILDCARD_SHARE = 0.3;
 
-/** The test for requests of which a fact is known; none if it cannot hold for them. */
+/**
+ * Simplifies a wildcard test for requests where `fact` holds, and drops it if it cannot hold for them. Other tests stay
+ * as they are.
+ */
 function assuming(fact: Node, test: Test): readonly Test[] {
   if (resourceOf(test) !== '') return [test];
   const when = simplify(test.when, fact);
   return when.value === false ? [] : [{ ...test, when }];
 }
 
-/** Empty for wildcards. */
+/** The resource of a test. It is empty for a wildcard. */
 const resourceOf = ({ of }: Test): string => of.resource ?? '';
 
 /** In characters. Up to this length a condition compiles within milliseconds, so it is not split. */
 const SHORT = 8_000;
-/** The most sets of resources, besides that with Pod templates. Each costs every request a test, and repeats the tests with wildcards. */
+/**
+ * The most sets of resources, besides the set with Pod templates. Each set costs every request a test, and repeats the
+ * wildcard tests.
+ */
 const MOST_SETS = 4;
 
-/** The resources with Pod templates, and sets of the others in which a family stays together where it can. */
+/**
+ * Divides the resources into sets that each get a condition. Short tests stay in one set. Otherwise the resources with
+ * Pod templates come first, and the other sets keep a family together where they can.
+ */
 function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
   const resources = (some: readonly Test[]): string[] => [...new Set(some.map(resourceOf))].filter(Boolean);
   const repeated = 2 * MOST_SETS * lengthOfTests(tests.filter((one) => resourceOf(one) === ''));
   if (lengthOfTests(tests) < SHORT + repeated) return [resources(tests)];
+
   const workloads = resources(tests.filter(({ of }) => of.template));
   const rest = resources(groupsOf(tests, ({ of }) => of.family).flat()).filter((name) => !workloads.includes(name));
   const size = Math.max(MOST_SETS, Math.ceil(rest.length / MOST_SETS));
@@ -149,7 +179,16 @@ function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
   return workloads.length === 0 ? others : [workloads, ...others];
 }
 
-/** It looks up the case of the request once, as the number `c`. */
+/**
+ * Builds the condition that at least one test holds. It looks up the request's case once, as the number `c`, and then
+ * asks the family of that case. In outline:
+ *
+ *   [{'CREATE /pods/': 0, 'UPDATE /pods/': 1, 'CREATE /services/': 2}[?<key of the request>].orValue(-1)]
+ *     .exists(c, c in [0, 1] && <tests for Pods> || c == 2 && <tests for Services>)
+ *
+ * A wildcard case has no number, and is recognised by its operation. `possible` lists the cases of all requests that
+ * get here, if they are known.
+ */
 function someHolds(
   tests: readonly Test[],
   possible: Shard['cases'],
@@ -158,6 +197,7 @@ function someHolds(
   const families = groupsOf(tests, ({ of }) => of.family);
   const casesOf = (some: readonly Test[]): readonly Case[] => some.map(({ of }) => of);
   const keys = keysOf(casesOf(families.flat().filter(resourceOf)));
+
   const isAnyCase: IsCase = (cases) => {
     const wanted = keysOf(cases);
     if (possible?.every(({ key, operation }) => wanted.includes(key) || wanted.includes(operation))) return TRUE;
@@ -171,6 +211,7 @@ function someHolds(
       among(OPERATION, keysOf(cases.filter(({ resource }) => !resource)).toSorted()),
     );
   };
+
   const isShared = families.length > 1 && !tests.every(resourceOf);
   const limitOf = ([first]: Group<Test>): number =>
     isShared ? limit * (resourceOf(first) === '' ? WILDCARD_SHARE : 1 - WILDCARD_SHARE) : limit;
@@ -179,6 +220,7 @@ function someHolds(
       and(isAnyCase(casesOf(family)), familyCondition(family, { isAnyCase, limit: limitOf(family), ...sizes })),
     ),
   );
+
   const table = constant(Object.fromEntries(keys.map((key, index) => [key, index])));
   return binding(CASE.name, source(`${table.text}[?${CASE_KEY}].orValue(-1)`), whole);
 }

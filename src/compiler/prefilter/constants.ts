@@ -9,18 +9,18 @@ import { simplify } from './passes/simplify.ts';
 import { constant, ident, mapArgs, type Node, node } from './tree/node.ts';
 import { hasLiteral } from './tree/text.ts';
 
-/** Its functions throw `OutOfWork`. */
+/** Evaluates constant CEL at compile time. Its functions can throw `OutOfWork`. */
 export interface Evaluator {
   /** The Kubernetes version whose rules it evaluates by. */
   readonly version: string;
-  /** Of the cluster's Kubernetes version. */
+  /** The minor number of the cluster's Kubernetes version, such as 36. It limits the CEL that a filter may use. */
   readonly minor: number;
   readonly dialect: Env['dialect'];
-  /** `undefined` if the tree does not compile with only these names. */
+  /** Evaluates a tree with these values for its names. Returns `undefined` if it does not compile with only those. */
   evaluate(tree: Node, env: Env, names: Readonly<Record<string, Value>>): Evaluation | undefined;
   /** The result of a call whose arguments are constants; otherwise `undefined`. */
   call(tree: Node): Result | undefined;
-  /** A condition with such calls replaced by their results. */
+  /** Simplifies a condition. If it has no loop, such calls are first replaced with their results. */
   folded(condition: Node): Node;
 }
 
@@ -31,6 +31,8 @@ export function evaluatorFor(kubernetes: string): Evaluator {
     const program = compiled.ok ? planProgram(compiled.code, { ...language, slots }) : undefined;
     return program && 'evaluate' in program ? program : undefined;
   };
+
+  // A call is compiled once with variables for its arguments, such as `a0.startsWith(a1)`, and run for many values.
   const programs = new Map<string, Program | undefined>();
   const call = (tree: Node): Result | undefined => {
     if (!['call', 'method'].includes(tree.kind) || tree.args.some(({ kind }) => kind !== 'const')) return undefined;
@@ -45,11 +47,13 @@ export function evaluatorFor(kubernetes: string): Evaluator {
       PER_CALL_LIMIT,
     ).value;
   };
+
   const fold = (tree: Node): Node => {
     const inner = tree.height > 0 ? tree : mapArgs(tree, fold);
     const value = inner.name === 'dyn' ? undefined : call(inner);
     return value === undefined || value instanceof CelError || !hasLiteral(value) ? inner : constant(value);
   };
+
   return {
     version: kubernetes,
     minor: minorOf(kubernetes),

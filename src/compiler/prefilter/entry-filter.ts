@@ -1,4 +1,4 @@
-/** The conditions of the two webhooks of an entry, within the room that a webhook configuration has. */
+/** Builds the conditions of an entry's closed and open webhooks, within the size limit of a webhook configuration. */
 
 import { compileExpression } from '#compiler/compile';
 import type { CompiledException } from '#engine/policy';
@@ -25,18 +25,18 @@ export interface EntryFilter<M> {
   /** The room that its webhooks take. */
   readonly bytes: number;
   readonly detail: Detail;
-  /** With the filters that they got. */
+  /** The bindings, each with the filter that it got. To save room, that can be the one of `withoutFilter`. */
   readonly members: readonly M[];
   /** How far the closed conditions had to widen exceptions; absent where they are exact. */
   readonly widened: ReturnType<Excepted['widened']>;
 }
 
-/** Where the conditions go. */
+/** The space that is left for an entry's webhooks, and the cluster that they are for. */
 export interface Room {
   readonly bytes: number;
   /** What a webhook takes besides its rules and its filter. */
   readonly bytesPerShard: number;
-  /** Those of the entry. */
+  /** The rules of the entry. */
   readonly rules: readonly Rule[];
   /** The minor version of the API server, if it is known. */
   readonly kubernetes: string | undefined;
@@ -45,13 +45,13 @@ export interface Room {
 /** Completes "it is not filtered, because …". */
 export const NO_ROOM = 'the webhook configuration has no room left';
 
-/** Characters of one condition. k8s: the parser takes 100,000. */
+/** The longest condition. k8s: the parser accepts 100,000 characters. */
 const MOST_CHARACTERS = 99_000;
 
-/** Most conditions are the same in all clusters. */
+/** Caches `jsonBytes`, since most conditions are the same in all clusters. */
 const sizes = memo<number>(128);
 
-/** The bytes of a string in the JSON that Go writes. */
+/** Counts the bytes of an ASCII string in the JSON that Go writes, where `&`, `<` and `>` take six bytes each. */
 export function jsonBytes(text: string): number {
   return sizes(text, () => JSON.stringify(text).replace(/[&<>]/g, '\\u0000').length);
 }
@@ -65,7 +65,10 @@ interface Detail {
 
 const FULL_DETAIL: Detail = { precision: PRECISIONS[0] as Precision, isTerse: false };
 
-/** The filter in as many shards as fit. It gives up no binding and no detail for them: then it is `undefined`. */
+/**
+ * Builds the filter of an entry with the finest split into shards that fits. Returns `undefined` if none fits: it never
+ * gives up a binding or any detail to make room for shards.
+ */
 export function splitFilter<M extends Member>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
@@ -76,8 +79,10 @@ export function splitFilter<M extends Member>(
 }
 
 /**
- * A filter without shards, of at most `bytes`. If it does not fit, the open webhook's size tests and then the exceptions get coarser, since that
- * stops no workload. Then bindings run unfiltered: warnings first, then large ones. `undefined` if not even that fits.
+ * Builds the filter of an entry without shards, in at most `room.bytes`. Returns `undefined` if nothing fits.
+ *
+ * To make room, it first shortens the open webhook's size tests and then widens the exceptions, since neither stops a
+ * workload. After that it leaves bindings unfiltered: warnings first, then those with large filters.
  */
 export function entryFilter<M extends Member>(
   all: readonly M[],
@@ -89,6 +94,7 @@ export function entryFilter<M extends Member>(
     ...precisions.slice(0, 1).map((precision) => ({ precision, isTerse: false })),
     ...precisions.map((precision) => ({ precision, isTerse: true })),
   ];
+
   const finest = (members: readonly M[]): EntryFilter<M> | undefined => {
     for (const detail of details) {
       const result = attempt(members, exceptions, detail, room);
@@ -98,10 +104,11 @@ export function entryFilter<M extends Member>(
   };
   const fits = (members: readonly M[]): EntryFilter<M> | undefined =>
     attempt(members, exceptions, details.at(-1) as Detail, room);
+
   return finest(all) ?? finest(mostThatFit(all, fits, room.bytes));
 }
 
-/** The members, of which as few as possible are unfiltered. */
+/** Returns all members, with as few of them as possible left unfiltered so that the rest fit. */
 function mostThatFit<M extends Member>(
   all: readonly M[],
   fits: (members: readonly M[]) => EntryFilter<M> | undefined,
@@ -113,7 +120,8 @@ function mostThatFit<M extends Member>(
       const size = alone
         ? conditionsIn([...alone.closed, ...alone.open]).reduce((sum, { text }) => sum + text.length, 0)
         : 0;
-      // Denials first, then warnings. What cannot be filtered anyway only saves calls.
+      // Denials keep their filters first, then warnings. Last are bindings with an obstacle, whose filters only save
+      // calls. Within a tier, small filters come first.
       const tier = closedEffects(member).includes('actions') ? 0 : member.filter.obstacle ? 2 : 1;
       const rank = size + tier * bytes;
       return {
@@ -123,6 +131,8 @@ function mostThatFit<M extends Member>(
     })
     .sort((a, b) => a.rank - b.rank)
     .map(({ kept }) => ({ kept, dropped: withoutFilter(kept, NO_ROOM) }));
+
+  // Binary search for the number of members that can keep their filters.
   const first = (count: number): readonly M[] =>
     ranked.map(({ kept, dropped }, index) => (index < count ? kept : dropped));
   let [low, high] = [0, ranked.length];
@@ -134,12 +144,14 @@ function mostThatFit<M extends Member>(
 }
 
 /**
- * The member with a filter that takes almost no room: it sends every request for the binding's resources, and does not even test the
- * binding's selectors. A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
+ * Replaces a member's filter with one that takes almost no room: it sends every request for the binding's resources,
+ * and does not even test the binding's selectors.
+ *
+ * A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
  * `resources: ['*']` would send each lease that a kubelet renews.
  */
 export function withoutFilter<M extends Member>(member: M, reason: string): M {
-  // A binding that needs facts, for example, would not be filtered with more room either.
+  // An earlier obstacle stays the reason. A binding that needs facts would not be filtered with more room either.
   const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
   return {
     ...member,
@@ -147,7 +159,10 @@ export function withoutFilter<M extends Member>(member: M, reason: string): M {
   };
 }
 
-/** With the first of the `splits` that fits; by default without shards. */
+/**
+ * Builds the filter at one level of detail, with the first of `splits` whose conditions fit and compile. By default it
+ * makes no shards. Returns `undefined` if no split works, or if the filter is too complex.
+ */
 function attempt<M extends Member>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
@@ -190,8 +205,10 @@ function attempt<M extends Member>(
 }
 
 /**
- * Exactly one of two mutating webhooks must be called (tests.ts), so both must find the same exceptions for a request. Each condition
- * that reads any gets the look-up for all `closed` tests.
+ * Gives the closed and the open webhook of a mutating entry the same look-up of exceptions.
+ *
+ * A request must not be sent to both (`withoutClosed` in tests.ts), so they must find the same exceptions for it. Each
+ * condition that reads any exception gets the look-up for all `closed` tests.
  */
 function sharedLookUp(excepted: Excepted, closed: readonly Test[]): Pick<Excepted, 'closed' | 'open'> {
   const lookUp: Excepted['closed'] = (tests) =>
@@ -199,10 +216,16 @@ function sharedLookUp(excepted: Excepted, closed: readonly Test[]): Pick<Excepte
   return { closed: lookUp, open: lookUp };
 }
 
-/** The shipped policies take 1.8 to 2.2, with their size tests and addresses. */
+/**
+ * Bytes of configuration for each character of tests. The shipped policies take 1.8 to 2.2, with their size tests and
+ * addresses.
+ */
 const BYTES_PER_CHARACTER = 2;
 
-/** The finest split takes longest to make, so it is only tried where it is likely to fit. */
+/**
+ * Estimates the size of shards without compiling them. The finest split takes longest to build, so it is only tried
+ * where it is likely to fit.
+ */
 function expectedBytes(shards: readonly Shard[]): number {
   return shards.reduce((sum, { tests }) => sum + BYTES_PER_CHARACTER * lengthOfTests(tests), 0);
 }
@@ -217,6 +240,7 @@ function wholeWebhook(
   return { rules, tests, wildcards, cases: [...new Set([...tests.map(({ of }) => of), ...ownWrites])] };
 }
 
+/** Compiles the tests of each shard into conditions. Drops a shard that would send nothing. */
 function filtersOf(shards: readonly Shard[], options: ConditionOptions): readonly ShardFilter[] {
   return shards.flatMap((shard) => {
     const { name, rules } = shard;
@@ -235,10 +259,13 @@ function bytesOf(shards: readonly ShardFilter[], room: Room): number {
   return shards.length * room.bytesPerShard + rules.length + ofConditions;
 }
 
-/** Clusters with the same policies have the same conditions, a few each. */
+/** Caches `compiles`. Clusters with the same policies have the same few conditions. */
 const checked = memo<boolean>(400);
 
-/** The checker can refuse what the passes have made, such as too deep a nesting. One such binding must not stop a sync. */
+/**
+ * Whether CEL compiles as a match condition. The type checker can refuse what the passes have built, such as too deep a
+ * nesting, and one such binding must not stop a sync.
+ */
 function compiles(text: string): boolean {
   return checked(text, () => compileExpression(text, 'matchCondition', { params: false, variables: [] }).ok);
 }

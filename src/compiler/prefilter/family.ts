@@ -1,4 +1,6 @@
-/** The condition for the cases of one family. A test that several cases, policies or revisions share is written once. */
+/**
+ * Builds the condition for one family of cases. A test that several cases, policies or revisions share is written once.
+ */
 import { groupsOf } from '#engine/values';
 import { type Case, TEMPLATE_NAMES } from './cases.ts';
 import { type Alternative, joinLoops } from './join-loops.ts';
@@ -25,7 +27,7 @@ import {
   TRUE,
 } from './tree/node.ts';
 
-/** The condition that a request is in one of these cases. */
+/** Builds the condition that a request is in one of these cases. */
 export type IsCase = (cases: readonly Case[]) => Node;
 
 export const keysOf = (cases: readonly Case[]): readonly string[] => [...new Set(cases.map(({ key }) => key))];
@@ -36,18 +38,26 @@ export interface FamilyOptions extends Omit<SizeContext, 'roots'> {
   readonly variables: Roots;
 }
 
-/** For requests of the family: whether one of the tests holds. It never fails. Throws `TooComplex`. */
+/**
+ * Builds the condition that at least one of the tests holds, for a request that is known to be in their family. The
+ * condition never fails. Throws `TooComplex`.
+ */
 export function familyCondition(tests: readonly Test[], { isAnyCase, variables, ...sizes }: FamilyOptions): Node {
   const cases = groupsOf(tests, ({ of }) => of.key).map(([{ of }]) => of);
   const isCase: IsCase = (some) => (keysOf(some).length === cases.length ? TRUE : isAnyCase(some));
+
   const alternatives = groupsOf(joinLoops(sharedTests(tests, isCase)), ({ when }) => when.text).map((group) =>
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
+
   const context = { roots: new Map([...rootsOf(cases), ...variables]), ...sizes };
   return withTemplates(cases, isCase, runPasses(FAMILY_PASSES, or(...alternatives), context));
 }
 
-/** Each `objects` once, with the condition under which some binding asks for it. */
+/**
+ * Merges the tests that have the same `objects`. The result's `when` says in which cases some binding asks for it, and
+ * its `objects` includes the check for exceptions. Tests with different exceptions merge only if their `when` is equal.
+ */
 function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternative[] {
   return groupsOf(tests, ({ objects }) => objects.text).flatMap((same) => {
     const byException = groupsOf(same, ({ unexcepted }) => unexcepted.text).map((group) => ({
@@ -62,8 +72,10 @@ function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternati
 }
 
 /**
- * `objects && last`, with `last` inside of the loop at its end. Loops over one list can then still become one loop (`factor`). Nested
- * loops are the expensive ones, so there `last` comes first: an exception then also saves their cost.
+ * Builds `objects && last`. If `objects` ends in a loop, `last` goes inside: `l.exists(x, bad(x) && last)`. `factor`
+ * can then still join the loops over one list.
+ *
+ * Nested loops are the expensive ones, so there `last` comes first: an exception then also saves their cost.
  */
 function onlyIf(objects: Node, last: Node): Node {
   if (objects.height > 1) return and(last, objects);
@@ -74,15 +86,22 @@ function onlyIf(objects: Node, last: Node): Node {
   return and(...terms.slice(0, -1), loop('exists', arg(end), [item], and(...bodiesOf(end, [item]), last)));
 }
 
-/** The condition that the request is in the case of a test, and that test's `when` holds. */
+/**
+ * Builds the condition that the request is in the case of one of the tests, and that this test's `when` holds. For two
+ * cases with `a && b` and `a && d`, where `a` reads no object, that is `a && (c == 0 && b || c == 1 && d)`.
+ */
 function byCase(tests: readonly Test[], isCase: IsCase): Node {
   const all = tests.map(({ of, when }) => ({ of, terms: operands(AND, when) }));
   const isIn = (terms: readonly Node[], { text }: Node): boolean => terms.some((one) => one.text === text);
-  // What all cases test comes before the case, if it reads only the request: an object can be null in other cases, or have another shape.
+
+  // A term that all tests have moves in front of the test of the case, unless it reads an object: in other cases the
+  // object can be null, or have another shape.
   const common = (all[0]?.terms ?? []).filter(
     (term) => !readsAny(term, 'object', 'oldObject', 'pod', 'old') && all.every(({ terms }) => isIn(terms, term)),
   );
   const own = all.map(({ of, terms }) => ({ of, when: and(...terms.filter((term) => !isIn(common, term))) }));
+
+  // A case with an unconditional test needs none of its other tests.
   const always = new Set(own.filter(({ when }) => when.value === true).map(({ of }) => of.key));
   const needed = own.filter(({ of, when }) => when.value === true || !always.has(of.key));
   const alternatives = groupsOf(needed, ({ when }) => when.text).map((group) =>
@@ -91,6 +110,7 @@ function byCase(tests: readonly Test[], isCase: IsCase): Node {
   return and(...common, factor(or(...alternatives)));
 }
 
+/** Returns the shapes of the CEL variables that a family's condition reads. Each shape holds in all of the cases. */
 function rootsOf(cases: readonly Case[]): Roots {
   const shape = (root: string, pathOf: (of: Case) => readonly string[] = () => []): Shape =>
     oneOf(
@@ -110,8 +130,13 @@ function rootsOf(cases: readonly Case[]): Roots {
 }
 
 /**
- * Binds `pod` and `old` to the Pod templates. An object without containers is sent, which saves that guard everywhere else. It is
- * invalid, so no validating webhook ever sees it.
+ * Binds `pod` and `old` to the Pod templates, where `body` reads them. For Pods (case 0) and Deployments, in outline:
+ *
+ *   [c == 0 ? object : object.?spec.template.orValue(null)]
+ *     .exists(pod, pod.?spec.containers.orValue(null) == null || <body>)
+ *
+ * An object without containers is sent, which saves that guard everywhere else. It is invalid, so no validating webhook
+ * ever sees it.
  */
 function withTemplates(cases: readonly Case[], isCase: IsCase, body: Node): Node {
   const optionalAt = (root: Node, fields: readonly string[]): Node => fieldOr(root, fields, dyn(NULL));

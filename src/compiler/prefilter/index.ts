@@ -1,6 +1,17 @@
 /**
- * Compiles policies into the match conditions of two webhooks: one that fails closed and gets exactly the violators, and one that fails
- * open and gets whatever else needs the function. docs/adr/0007-prefilter.md has the steps and the argument for them.
+ * Compiles policies into the match conditions of two webhooks. The *closed* webhook fails closed and gets exactly the
+ * violators. The *open* webhook fails open and gets whatever else needs the function.
+ *
+ * To follow the compiler, read these in order:
+ *
+ *   1. subject.ts: the inputs for one binding.
+ *   2. cases.ts: the operations and resources that the binding matches.
+ *   3. binding-filter.ts: for each case, the conditions under which the binding objects to a request.
+ *   4. tests.ts: which of the two webhooks tests each of those conditions.
+ *   5. conditions.ts and family.ts: the CEL of one webhook.
+ *   6. entry-filter.ts: how that is fitted into the API server's size limits.
+ *
+ * docs/adr/0007-prefilter.md explains why no request is missed.
  */
 export { bindingFilter, NEEDS_PATCH, readsObject } from './binding-filter.ts';
 export { casesOf, hasWildcard } from './cases.ts';

@@ -1,13 +1,15 @@
 /**
- * Writes a long test of a list's items once, where several cases have it in loops of their own. Most policies let an update keep what
- * the old object had, so their filter has `list.exists(x, bad(x))` for a create, and `list.exists(x, bad(x) && isNew(x))` for an update.
+ * Joins loops of different cases that begin with the same long test, so that the test is written once.
+ *
+ * Most policies let an update keep what the old object had. So their filter has `list.exists(x, bad(x))` for a create,
+ * and `list.exists(x, bad(x) && isNew(x))` for an update.
  */
 import { type Group, groupsOf } from '#engine/values';
 import { factor } from './passes/factor.ts';
 import { AND, and, isExists, operands, or } from './tree/logic.ts';
 import { arg, bodiesOf, freshVariable, loop, type Node } from './tree/node.ts';
 
-/** It holds if both conditions do. */
+/** One operand of a family's `||`. It stands for `when && objects`. */
 export interface Alternative {
   readonly when: Node;
   readonly objects: Node;
@@ -23,18 +25,21 @@ interface Search {
   readonly inner: readonly Node[];
 }
 
+/** A search with one choice of how much of its body to share. */
 interface Beginning extends Search {
   /** The first operands of `inner`. */
   readonly shared: readonly Node[];
 }
 
-/** In characters. Less is not worth a second evaluation of what stands in front of the loops. */
+/** The fewest characters that a join must save. Less is not worth evaluating the terms before the loops twice. */
 const LEAST_GAIN = 60;
 
 /**
- * `a && l.exists(x, s) || b && l.exists(x, s && n)` becomes `(a || b) && l.exists(x, s && (a || b && n))`, the most rewarding loops first.
- * Only a beginning of the bodies is shared, so a cheap test stays in front of an expensive one (`cheapFirst`). Loops with the same
- * `when` are left to `factor`.
+ * Rewrites `a && l.exists(x, s) || b && l.exists(x, s && n)` as `(a || b) && l.exists(x, s && (a || b && n))`. The
+ * joins that save the most text are made first.
+ *
+ * Only a beginning of the bodies is shared, so a cheap test stays in front of an expensive one (`cheapFirst`). Loops
+ * with the same `when` are left to `factor`.
  */
 export function joinLoops(alternatives: readonly Alternative[]): readonly Alternative[] {
   const item = freshVariable();
@@ -46,6 +51,7 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
     .map((group) => ({ group, gain: gainOf(group) }))
     .filter(({ gain }) => gain >= LEAST_GAIN)
     .sort((a, b) => b.gain - a.gain);
+
   const replacements = new Map<Alternative, readonly Alternative[]>();
   for (const { group } of candidates) {
     if (group.some(({ whole }) => replacements.has(whole))) continue;
@@ -54,6 +60,7 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
   return alternatives.flatMap((one) => replacements.get(one) ?? one);
 }
 
+/** Takes an alternative apart, with `item` as the loop's variable. Returns nothing unless it ends in an `exists`. */
 function searchIn(whole: Alternative, item: Node): readonly Search[] {
   const terms = operands(AND, whole.objects);
   const end = terms.at(-1) as Node;
@@ -62,6 +69,9 @@ function searchIn(whole: Alternative, item: Node): readonly Search[] {
   return [{ whole, outer, range: arg(end), inner: operands(AND, and(...bodiesOf(end, [item]))) }];
 }
 
+/**
+ * Estimates the characters that a join saves: the copies of the shared test, less the terms that move into the loop.
+ */
 function gainOf(group: Group<Beginning>): number {
   const lengthOf = (nodes: readonly Node[]): number => nodes.reduce((sum, { text }) => sum + text.length, 0);
   const common = commonTo(group);
@@ -78,7 +88,7 @@ function joinedLoop(group: Group<Beginning>, item: Node): Alternative {
   return { when, objects: and(...guards, loop('exists', range, [item], and(...shared, or(...rests)))) };
 }
 
-/** The operands that stand in front of each of the loops. */
+/** Returns the operands that all of the loops have in front of them. */
 function commonTo(group: Group<Beginning>): readonly Node[] {
   return group.reduce<readonly Node[]>((common, { outer }) => without(common, without(common, outer)), group[0].outer);
 }

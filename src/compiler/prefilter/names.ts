@@ -1,4 +1,4 @@
-/** What a condition looks up once for each request. Neither grows with the object. */
+/** The CEL variables that a match condition computes once for each request. Neither grows with the object. */
 import { ident, type Node } from './tree/node.ts';
 
 /** The number of the request's case (cases.ts). */

@@ -1,4 +1,7 @@
-/** An upgraded API server writes its built-in roles before it gets ready, and exits if it cannot. So no outage may refuse its own writes. */
+/**
+ * Moves the API server's own writes from the closed webhook to the open one. An upgraded API server writes its built-in
+ * roles before it gets ready, and exits if it cannot. So no outage may refuse those writes.
+ */
 import { DEFAULT_VERSION } from '#engine/kubernetes';
 import { memoFor, once } from '#engine/values';
 import { API_SERVER } from '#engine/webhook';
@@ -10,6 +13,7 @@ import { among, call, constant, has, ident, method, type Node, replaced, select,
 
 const USER = select(ident('request'), 'userInfo');
 
+/** `request.userInfo.?username.orValue('') == 'system:apiserver'` */
 export const IS_API_SERVER: Node = call(
   '_==_',
   method('orValue', call('_?._', USER, constant('username')), constant('')),
@@ -19,9 +23,11 @@ export const IS_API_SERVER: Node = call(
 const evaluator = once(() => evaluatorFor(DEFAULT_VERSION));
 
 /**
- * The cases of the API server's writes that the closed webhook leaves out, and the open one must send. It does not look at the object, which saves a
- * second copy of each filter. A policy that exempts this user, as the shipped ones for roles do, causes no call: in an outage each call
- * could delay the start by its timeout.
+ * Lists the cases in which the open webhook must send the API server's writes, because the closed one leaves them out.
+ * They are sent without a look at the object, which saves a second copy of each filter.
+ *
+ * A policy that exempts this user, as the shipped ones for roles do, adds no case. In an outage, each call could delay
+ * the API server's start by its timeout.
  */
 export function ownWriteCases(members: readonly Member[]): readonly Case[] {
   const filters = members.flatMap((member) => (closedEffects(member).length > 0 ? member.filter.cases : []));
@@ -30,6 +36,7 @@ export function ownWriteCases(members: readonly Member[]): readonly Case[] {
 
 const exemptions = memoFor<boolean>();
 
+/** Whether a policy's match conditions are false for the API server's user name, whatever else the request holds. */
 function isExempt(matches: Node): boolean {
   return exemptions(matches, '', () => {
     const named = replaced(and(...termsOfRequest(matches)), has(USER, 'username'), TRUE);

@@ -1,4 +1,4 @@
-/** The expressions of a policy as trees, with one param and everything constant folded in. */
+/** Reads the expressions of a policy into trees, with one param inlined and all constant parts evaluated. */
 import { environment, type VariableDeclaration } from '#compiler/compile/expressions/compile-expression.ts';
 import type { CelType } from '#engine/cel';
 import { CelError, type Value } from '#engine/cel/runtime.ts';
@@ -31,10 +31,13 @@ export interface PolicyTrees {
 
 const REQUEST_NAMES = ['object', 'oldObject', 'request'];
 
-/** By the path of an expression. They are the same for all bindings and params of a policy. */
+/** Caches the trees before folding, by the path of the expression. They are the same for all bindings and params. */
 const unfolded = memoFor<ReturnType<typeof readTree>>();
 
-/** `param` is `undefined` if the filter does not know it. */
+/**
+ * Reads a policy's expressions for one param, which is `undefined` if the filter does not know it. With `max: 5` in the
+ * param's `spec`, `object.spec.replicas <= params.spec.max` becomes `object.spec.replicas <= 5`.
+ */
 export function policyTrees(
   { policy, kubernetes, scopes }: Subject,
   param: Subject['params'][number],
@@ -44,6 +47,7 @@ export function policyTrees(
   const variables = new Map<string, Node>();
   const constants: Record<string, Value> = {};
   const names = { variables: constants, ...(param === undefined ? {} : { params: param }) };
+  // Whether a node can differ between requests, so that no tree around it can be folded.
   const isVariable = ({ kind, name }: Node): boolean => {
     if (kind !== 'ident') return isExtension(name);
     return name.startsWith('variables') ? variables.get(name)?.kind !== 'const' : REQUEST_NAMES.includes(name);
@@ -67,6 +71,7 @@ export function policyTrees(
     return { tree: fold(found.tree), type: found.type };
   };
 
+  // In order, since a variable can read the earlier ones.
   for (const [index, { name, expression }] of policy.variables.entries()) {
     const { tree, type } = read(expression, 'variables', index, 'expression');
     declared.push(type ? { name, type } : { name });
@@ -76,6 +81,7 @@ export function policyTrees(
     );
     if (tree.value !== undefined) constants[name] = tree.value;
   }
+
   const all = <Key extends string>(
     field: string,
     items: readonly Record<Key, CompiledExpression>[],

@@ -1,4 +1,7 @@
-/** The cases that a binding matches, and for which of their requests a webhook's condition sees what the policy would see. */
+/**
+ * Lists the cases that a binding matches. For each, it says which requests the binding selects, and for which of them a
+ * webhook's condition may see another API version than the policy does.
+ */
 
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { memo } from '#engine/values';
@@ -16,8 +19,9 @@ export interface Selected {
   /** The binding matches the request. Its cost is the same for objects of any size. */
   readonly isSelected: Node;
   /**
-   * The object is in another API version than the policy gets, or than the shapes describe. Such a request is sent unseen. Where that
-   * can really happen, `versionObstacle` keeps the binding from being filtered; elsewhere this only guards against a future version.
+   * The object is in another API version than the policy gets, or than the shapes describe. Such a request is sent
+   * without a look at the object. Where that can really happen, `versionObstacle` keeps the binding from being
+   * filtered. Elsewhere this only guards against a future version.
    */
   readonly isForeign: Node;
 }
@@ -43,7 +47,10 @@ export function selectedCases(subject: Subject): readonly Selected[] {
   });
 }
 
-/** The object is in a version of the rule: it was sent so, or the API server has converted it as it would for the policy. */
+/**
+ * Builds the condition that the object is in a version of the rule: either the client sent it so, or the API server has
+ * converted it as it would for the policy.
+ */
 function isAsMatched(subject: Subject, rule: Rule): Node {
   const isAsSent = and(isOneOf(request('resource', 'version'), rule.apiVersions), UNCONVERTED);
   if (!convertsAlike(subject.policy, rule)) return isAsSent;
@@ -51,15 +58,19 @@ function isAsMatched(subject: Subject, rule: Rule): Node {
   return or(isOneOf(request('kind', 'version'), rule.apiVersions), isOneOf(request('kind', 'kind'), ['Scale']));
 }
 
-/** Most bindings have one of a few conditions. */
+/** Caches the parsed conditions. Most bindings have one of a few. */
 const selectors = memo<Node>(1_000);
 
-/** Without what the case decides. So a case that the binding excludes gets no filter. */
+/**
+ * Parses a selector's condition, and removes the tests that the case decides. For a case that the binding excludes, the
+ * result is `false`, and the case gets no filter.
+ */
 function selectorTree(condition: string, of: Case): Node {
   const tree = selectors(condition, () => withNullLabels(readTree(condition, wholeLanguage(), [])?.tree ?? TRUE));
   return simplify(tree, factsOf(of));
 }
 
+/** Builds the condition that holds for every request of a case: its operation, group, resource and subresource. */
 function factsOf({ operation, group = '*', resource, subresource }: Case): Node {
   const hasOperation = isOneOf(request('operation'), [operation]);
   if (resource === undefined) return hasOperation;
@@ -73,7 +84,10 @@ function factsOf({ operation, group = '*', resource, subresource }: Case): Node 
   );
 }
 
-/** A server-side apply of a custom resource can leave `labels: null`. For a selector, that is an object without labels. */
+/**
+ * Rewrites `has(x.labels)` as `has(x.labels) && x.labels != null`. A server-side apply of a custom resource can leave
+ * `labels: null`. For a selector, that is an object without labels.
+ */
 function withNullLabels(tree: Node): Node {
   if (tree.kind !== 'has' || tree.name !== 'labels') return mapArgs(tree, withNullLabels);
   return and(tree, call('_!=_', select(arg(tree), tree.name), NULL));

@@ -1,4 +1,7 @@
-/** What is known of a value before the request arrives. Each thing that is known saves a guard. */
+/**
+ * A *shape* is what is known of a value before the request arrives: its possible types, and which fields are always
+ * present. Each known thing saves a guard. A required field needs no `has(…)`, and a sure string no test of its type.
+ */
 
 import { entriesOf } from '#compiler/cel-text';
 import { typeName, type Value } from '#engine/cel/runtime.ts';
@@ -12,7 +15,7 @@ import { call, dyn, FALSE, ident, type Node, NULL, TRUE } from './tree/node.ts';
 export interface Shape {
   /** The CEL types that it can have. With none, there is no value. */
   readonly types: readonly string[];
-  /** If it is a map. */
+  /** What is known of a field, if the value is a map. */
   field(name: string): Field;
   /** The items of a list, or the values of a map. */
   item(): Shape;
@@ -51,7 +54,7 @@ const JSON_TYPES = ['null_type', 'bool', 'int', 'double', 'string', 'list', 'map
 export const ANY: Shape = { types: JSON_TYPES, field: () => optional(ANY), item: () => ANY };
 export const PLAIN: Shape = { types: JSON_TYPES, field: () => optional(PLAIN), item: () => PLAIN, isPlain: true };
 
-/** A map of which more is known than `base` says. */
+/** Builds the shape of a map with these fields. Any other field is as in `base`. */
 export function withFields(base: Shape, fields: Readonly<Record<string, Field>>): Shape {
   const known = new Map(Object.entries(fields));
   return {
@@ -62,7 +65,7 @@ export function withFields(base: Shape, fields: Readonly<Record<string, Field>>)
   };
 }
 
-/** Of a value that has one of these shapes. */
+/** Builds the union of shapes: the shape of a value that has any one of them. */
 export function oneOf(all: readonly Shape[]): Shape {
   const shapes = [...new Set(all)].filter(({ types }) => types.length > 0);
   if (shapes.length < 2) return shapes[0] ?? NOTHING;
@@ -82,6 +85,7 @@ export function oneOf(all: readonly Shape[]): Shape {
   };
 }
 
+/** Caches the result of `field` for each name. */
 function byName(field: Shape['field']): Shape['field'] {
   const fields = memo<Field>(256);
   return (name) => fields(name, () => field(name));
@@ -89,6 +93,7 @@ function byName(field: Shape['field']): Shape['field'] {
 
 const NO_ENTRIES: ReadonlyMap<Value, Value> = new Map();
 
+/** Builds the exact shape of a constant. */
 export function shapeOfValue(value: Value): Shape {
   const entries = typeof value === 'object' ? new Map(entriesOf(value)) : NO_ENTRIES;
   return {
@@ -116,7 +121,10 @@ const SCALARS: Readonly<Record<ScalarKind, Shape>> = {
   raw: ANY,
 };
 
-/** Policies for several workloads look for these in every kind. Any other unknown field may exist in another version. */
+/**
+ * Fields that count as surely absent where a Go type lacks them. Policies for several workloads look for these in every
+ * kind. Any other unknown field may exist in another version.
+ */
 const WORKLOAD_FIELDS = [
   'spec',
   'template',
@@ -127,7 +135,7 @@ const WORKLOAD_FIELDS = [
   'volumes',
 ];
 
-/** Of a built-in Go type, as the API server converts it for CEL. It holds before validation too. */
+/** Builds the shape of a built-in Go type, as the API server converts it for CEL. It holds before validation too. */
 export function shapeOfType(type: NativeType): Shape {
   if (type.kind === 'list') return listOf(() => shapeOfType(type.item));
   if (type.kind === 'map') return mapOf(nullable(type.item));
@@ -144,7 +152,7 @@ function fieldOf({ type, presence }: NativeField): Field {
   return presence === 'nullable' ? required(orNull(shapeOfType(type))) : optional(shapeOfType(type));
 }
 
-/** Go writes a nil list or map as null. */
+/** Like `shapeOfType`, but a list or map can also be null, which is how Go writes a nil one. */
 function nullable(type: NativeType): Shape {
   return type.kind === 'list' || type.kind === 'map' ? orNull(shapeOfType(type)) : shapeOfType(type);
 }
@@ -153,7 +161,10 @@ export function orNull(shape: Shape): Shape {
   return oneOf([shape, scalar('null_type')]);
 }
 
-/** The condition that a value has one of the wanted types. */
+/**
+ * Builds the condition that a value has one of the wanted types, such as `type(dyn(x)) == string`. It is a constant if
+ * the shape decides. Where that is shorter, it rules out the other types: a string or null gives `dyn(x) != null`.
+ */
 export function hasType(value: Node, { types }: Shape, ...wanted: readonly string[]): Node {
   if (types.length === 1) return wanted.includes(types[0] as string) ? TRUE : FALSE;
   const test = (operator: string, type: string): Node =>
@@ -163,7 +174,7 @@ export function hasType(value: Node, { types }: Shape, ...wanted: readonly strin
   return byOthers ? and(...others.map((one) => test('_!=_', one))) : or(...fitting.map((one) => test('_==_', one)));
 }
 
-/** The shape of what a loop with one variable visits. */
+/** Returns the shape of what a loop with one variable visits: the items of a list, or the keys of a map. */
 export function keyShape(shape: Shape): Shape {
   return oneOf(shape.types.map((type) => (type === 'list' ? shape.item() : type === 'map' ? STRING : NOTHING)));
 }

@@ -1,7 +1,8 @@
 /**
- * The API server compiles all conditions of a webhook for the first request that matches its rules, and again every
- * ten minutes. Matching rules costs nothing. So a webhook with a long filter is split into shards: webhooks with rules
- * for some cases, and only the tests of those.
+ * Splits a webhook with a long filter into *shards*: webhooks that each have the rules and the tests of some cases.
+ *
+ * The API server compiles all conditions of a webhook for the first request that matches its rules, and again every ten
+ * minutes. Matching rules costs nothing. So with shards, a request waits only for the conditions that concern it.
  *
  * INVARIANT: a request is sent by at most one shard, and in the API version in which the whole webhook would send it.
  */
@@ -22,6 +23,7 @@ export interface Shard {
   readonly foreign?: readonly Case[];
 }
 
+/** A webhook before it is split. */
 export interface WholeWebhook {
   readonly rules: readonly Rule[];
   readonly tests: readonly Test[];
@@ -35,7 +37,7 @@ export interface WholeWebhook {
 export interface Split {
   /** The name of the shard for a case with a Pod template. */
   readonly nameOfPods: (podCase: Case) => string;
-  /** Besides those for Pod templates. */
+  /** The most named shards, not counting those for Pod templates. */
   readonly mostShards: number;
 }
 
@@ -43,7 +45,7 @@ function byResource({ resource }: Case): string {
   return resource === 'pods' ? 'pods' : 'workloads';
 }
 
-/** A new Pod needs no comparison with the old one. */
+/** Like `byResource`, but new Pods get a shard of their own, since they need no comparison with an old object. */
 function byOperation(podCase: Case): string {
   return podCase.key === 'CREATE /pods/' ? 'new-pods' : byResource(podCase);
 }
@@ -61,6 +63,7 @@ const SHORTEST_SPLIT = 8_000;
 /** Shorter tests take less room than the address of their shard would. */
 const SHORTEST_SHARD = 2_000;
 
+/** Splits a webhook into named shards and one for the rest. Without `split`, or with short tests, it stays whole. */
 export function shardsOf(webhook: WholeWebhook, split: Split | undefined): readonly Shard[] {
   const { tests } = webhook;
   if (!split || lengthOfTests(tests) < SHORTEST_SPLIT) return [{ tests }];
@@ -79,6 +82,7 @@ interface CaseGroup {
   readonly cases: readonly Case[];
 }
 
+/** Chooses the cases that get a shard: all groups with Pod templates, and the other groups with the longest tests. */
 function groupsWorthAShard(webhook: WholeWebhook, split: Split): readonly CaseGroup[] {
   const distinct = groupsOf(webhook.cases, ({ key }) => key).map(([first]) => first);
   const movable = distinct.filter((candidate) => canMove(candidate, webhook));
@@ -98,24 +102,34 @@ function groupsWorthAShard(webhook: WholeWebhook, split: Split): readonly CaseGr
 }
 
 /**
- * A resource with several versions stays with the wildcards that match it. Without its own rule beside them, they
- * could make the API server convert the object, and a conversion can fail.
+ * Whether a case can get a shard of its own. A resource with several versions stays with the wildcards that match it.
+ * Without its own rule beside them, they could make the API server convert the object, and a conversion can fail.
  */
 function canMove(candidate: Case, { rules }: WholeWebhook): boolean {
   if (candidate.resource === undefined || candidate.isUnserved) return false;
   return candidate.version !== undefined || !overlaps(rules.filter(hasWildcard), ruleOf(candidate));
 }
 
-/** The kind, or for a resource without a schema the first word of its API group. It is a part of a DNS label. */
+/**
+ * Names a case's shard after its family or, for a resource without a schema, the first word of its API group. The name
+ * becomes part of a DNS label.
+ */
 function shardName(moved: Case, { nameOfPods }: Split): string {
   if (moved.template) return nameOfPods(moved);
   return /[a-z\d]{1,40}/.exec((moved.family || moved.group || '').toLowerCase())?.[0] ?? 'core';
 }
 
-/** Exceptions and params do not change these, so most clusters have the same. A routing has about twenty. */
+/**
+ * Caches the rules of shards. Exceptions and params do not change them, so most clusters have the same. A routing has
+ * about twenty.
+ */
 const shardRules = memo<readonly Rule[]>(400);
 
-/** k8s: the first rule that matches decides the version. So each rule is narrowed by itself, and keeps its place. */
+/**
+ * Builds the shard for some cases. It also gets a copy of the wildcard tests, if a wildcard matches one of them.
+ *
+ * k8s: the first rule that matches decides the version. So each rule is narrowed by itself, and keeps its place.
+ */
 function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cases: readonly Case[]): Shard {
   const caseRules = cases.map(ruleOf);
   const ownRules = shardRules(JSON.stringify([rules, caseRules]), () =>
@@ -134,7 +148,7 @@ function namedShard({ rules, tests, wildcards }: WholeWebhook, name: string, cas
   };
 }
 
-/** The shard for what the others leave. It has no rules for requests that the webhook would never send. */
+/** Builds the shard for the cases that no named shard has taken. It omits rules for requests that are never sent. */
 function remainder({ rules, tests, cases, wildcards }: WholeWebhook, taken: readonly Case[]): Shard {
   const takenKeys = new Set(taken.map(({ key }) => key));
   const sentKeys = new Set(cases.map(({ key }) => key));
@@ -158,7 +172,7 @@ function remainder({ rules, tests, cases, wildcards }: WholeWebhook, taken: read
   };
 }
 
-/** The same requests, in rules that each have one operation, one API group and one resource. */
+/** Splits a rule into rules that each have one operation, one API group and one resource. */
 export function singleRules(rule: Rule): readonly Rule[] {
   return operationsOf(rule).flatMap((operation) =>
     rule.apiGroups.flatMap((group) =>
@@ -172,7 +186,10 @@ function ruleOf({ operation, group = '*', resource = '*', subresource }: Case): 
   return { operations: [operation], apiGroups: [group], apiVersions: ['*'], resources, scope: '*' };
 }
 
-/** Versions do not count, because a rule also matches a resource's other versions. */
+/**
+ * Whether one of `rules` shares a request with `other`. Versions do not count, because a rule also matches a resource's
+ * other versions.
+ */
 function overlaps(rules: readonly Rule[], other: Rule): boolean {
   return rules.some((rule) => commonRule(rule, other) !== undefined);
 }

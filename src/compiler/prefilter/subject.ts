@@ -1,4 +1,4 @@
-/** All that the filter of a binding depends on. */
+/** Collects all that the filter of a binding depends on into a `Subject`, whose digest identifies the filter. */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -25,21 +25,27 @@ export interface Subject {
   readonly kubernetes: ExactVersion;
   /** The patterns of `images.inScope`, by the name of the attestor; without a name, for all. */
   readonly scopes: Readonly<Record<string, string>>;
-  /** The policy runs once for each; `undefined` is one that the filter does not know. None, if looking them up can fail. */
+  /**
+   * The policy runs once for each of these. `undefined` stands for a param that the filter does not know, or for a
+   * policy without params. The list is empty if looking the params up can fail.
+   */
   readonly params: readonly (JsonObject | null | undefined)[];
   /** What keeps the binding from being filtered, apart from its expressions. */
   readonly obstacle: Node | undefined;
-  /** k8s: errors of params and of audit annotations deny a request, whatever the actions are. */
+  /** Whether the binding can deny whatever its actions are. k8s: errors of params and of audit annotations do so. */
   readonly mayFail: boolean;
 }
 
 /** Completes "it is not filtered, because …". INVARIANT: stored routings have this text in the digests of bindings. */
 export const TOO_MANY_SELECTORS = 'too many different `namespaceSelector`s are in use';
 
-/** Each cluster with exceptions or params of its own has its own view, in which most bindings are the same. */
+/** Each cluster with its own exceptions or params has its own view, but most bindings are the same in all views. */
 const subjects = memoFor<Subject>();
 
-/** `selectors` belong to this policy and binding alone: the result is cached for that list. */
+/**
+ * Builds the subject of a binding. The result is cached under the list `selectors`, so that list must belong to this
+ * policy and binding alone.
+ */
 export function subjectOf(
   compiled: CompiledPolicies,
   policy: BoundPolicy,
@@ -77,12 +83,14 @@ function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): Subject['sco
   return Object.fromEntries(attestors.map((name) => [name, scopePattern(compiled, name || undefined)]));
 }
 
+/** Finds a binding's params in the bundle. `Subject.params` says what `undefined` and an empty list mean. */
 function paramsOf(compiled: CompiledPolicies, policy: BoundPolicy, { paramRef }: CompiledBinding): Subject['params'] {
   const { paramKind } = policy;
   if (!paramKind) return [undefined];
   if (!paramKind.resource) return [];
   if (!paramRef) return [null];
   if (paramKind.resource.namespaced !== Boolean(paramRef.namespace)) return [];
+
   const ofKind = compiled.params.filter(
     ({ apiVersion, kind }) => apiVersion === paramKind.apiVersion && kind === paramKind.kind,
   );

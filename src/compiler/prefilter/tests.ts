@@ -1,6 +1,9 @@
 /**
- * Divides the filters of bindings between the two webhooks of an entry. The closed one gets exactly what an outage must refuse. The open
- * one gets whatever else needs the function, and does not repeat the closed one: a request may go to both.
+ * Divides the filters of bindings between the two webhooks of an entry, as lists of `Test`s. These are tests that a
+ * webhook makes on a request, not unit tests.
+ *
+ * The closed webhook gets exactly what an outage must refuse. The open one gets whatever else needs the function. It
+ * does not repeat the closed one's tests, and a request may go to both.
  */
 import { groupsOf, memo } from '#engine/values';
 import type { BindingFilter, CaseFilter, Clause } from './binding-filter.ts';
@@ -10,42 +13,56 @@ import type { Subject } from './subject.ts';
 import { AND, and, not, operands, or } from './tree/logic.ts';
 import { call, constant, fieldOr, ident, type Node, readsAny, select, TRUE } from './tree/node.ts';
 
+/** A binding of an entry, with its filter and with what fails closed for it. */
 export interface Member {
   readonly subject: Subject;
   readonly filter: BindingFilter;
-  /** The effects that an outage refuses: in any case, and if the binding is filtered. None for a revision that does not decide. */
+  /**
+   * The effects for which an outage refuses a request: `closes` if the filter has an obstacle, and `closesIfFiltered`
+   * if it is exact. Both are empty for a revision that does not decide.
+   */
   readonly closes: readonly Clause['effect'][];
   readonly closesIfFiltered: readonly Clause['effect'][];
 }
 
+/** Returns the effects whose clauses go to the closed webhook. */
 export function closedEffects({ filter, closes, closesIfFiltered }: Member): Member['closes'] {
   return filter.obstacle ? closes : closesIfFiltered;
 }
 
-/** A request of the case is sent if all three conditions hold. They are apart so that tests can share each. */
+/**
+ * One reason to send a request: it is in the case `of`, and `when && objects && unexcepted` holds. The three conditions
+ * are kept apart so that tests can share each of them.
+ */
 export interface Test {
   readonly of: Case;
+  /** The binding applies to the request. */
   readonly when: Node;
+  /** The policy objects to the request. */
   readonly objects: Node;
+  /** No exception covers the objection. */
   readonly unexcepted: Node;
   /** The policy whose exceptions the test reads. */
   readonly excepts?: string;
 }
 
-/** In characters, and what several cases share only once. Their conditions are about as long. */
+/** Estimates the length of the tests' CEL in characters. An `objects` that several tests share counts once. */
 export function lengthOfTests(tests: readonly Test[]): number {
   const texts = new Set(tests.map(({ objects }) => objects.text));
   return [...texts].reduce((sum, text) => sum + text.length, 0);
 }
 
-/** A short text that no list of other tests has. */
+/** Returns a short cache key. Lists of tests that differ in a case or a condition never get the same one. */
 export function keyOfTests(tests: readonly Test[]): string {
   return tests
     .map((test) => [test.of.key, test.when.text, test.objects.text, test.unexcepted.text].map(numberOf))
     .join();
 }
 
-/** All shipped policies have about a thousand texts. No number is used twice, also after the cache was emptied. */
+/**
+ * Numbers each text. All shipped policies have about a thousand. No number is used twice, even after the cache was
+ * emptied.
+ */
 const numbers = memo<number>(20_000);
 let lastNumber = 0;
 
@@ -53,7 +70,10 @@ function numberOf(text: string): number {
   return numbers(text, () => ++lastNumber);
 }
 
-/** The webhook leaves out the API server's own writes by a condition of its own (own-writes.ts). */
+/**
+ * Lists the tests of the closed webhook. They do not leave out the API server's own writes: the webhook has a separate
+ * condition for that (own-writes.ts).
+ */
 export function closedTests(members: readonly Member[], marks: Marks): readonly Test[] {
   return members.flatMap((member) => {
     const effects = closedEffects(member);
@@ -71,6 +91,7 @@ export function closedTests(members: readonly Member[], marks: Marks): readonly 
   });
 }
 
+/** Lists the tests of the open webhook: the clauses that do not fail closed, and the requests with an exception. */
 export function openTests(members: readonly Member[], marks: Marks): readonly Test[] {
   const own = members.flatMap((member) => {
     const effects = closedEffects(member);
@@ -79,6 +100,7 @@ export function openTests(members: readonly Member[], marks: Marks): readonly Te
       ...one.clauses.filter(({ effect }) => !effects.includes(effect)).map((clause) => testOf(one, clause)),
     ]);
   });
+
   const closing = members.filter((member) => closedEffects(member).length > 0);
   const excepted = closing.flatMap((member) => exceptedTests(member, marks));
   if (!closing.some(isMutating)) return [...own, ...excepted];
@@ -95,15 +117,19 @@ function testOf({ of, isSelected, matches }: CaseFilter, { objects }: Clause): T
   return { of, when: and(isSelected, matches), objects, unexcepted: TRUE };
 }
 
-/** It absorbs the errors of the other tests, whose guards assume the shapes of the case. */
+/**
+ * Builds the test that sends a request whose object is in an unexpected API version (`isForeign`). The other tests can
+ * fail for such an object, because their guards assume the shapes of the case. This one is then true, so `||` absorbs
+ * their errors.
+ */
 function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[] {
   const when = and(isForeign, isSelected);
   return when.value === false ? [] : [{ of, when, objects: TRUE, unexcepted: TRUE }];
 }
 
 /**
- * The requests with an exception, which the closed webhook leaves out and the function still decides. They are sent without a look at
- * the object, which saves a second copy of each filter.
+ * Builds the tests that send requests with an exception. The closed webhook leaves those out, but the function still
+ * decides them. They are sent without a look at the object, which saves a second copy of each filter.
  */
 function exceptedTests({ subject: { policy }, filter }: Member, marks: Marks): readonly Test[] {
   if (!marks.isExcepted(policy.name)) return [];
@@ -116,7 +142,10 @@ function exceptedTests({ subject: { policy }, filter }: Member, marks: Marks): r
   }));
 }
 
-/** The operands of a policy's match conditions that cost the same for any request, and read no object. */
+/**
+ * Returns the operands of a policy's match conditions that have no loop and read no object. They cost the same for any
+ * request.
+ */
 export function termsOfRequest(matches: Node): readonly Node[] {
   return operands(AND, matches).filter(
     (term) => term.height === 0 && !readsAny(term, 'object', 'oldObject', 'pod', 'old'),
@@ -124,8 +153,10 @@ export function termsOfRequest(matches: Node): readonly Node[] {
 }
 
 /**
- * Each call of a mutating webhook applies all policies of the entry, and one that appends to a list must not run twice. So here the open
- * webhook stands back where the closed one is called. It comes first, so both test the same object.
+ * Adds `&& !<a closed test holds>` to each open test of a mutating entry, so that no request goes to both webhooks.
+ *
+ * Each call of a mutating webhook applies all policies of the entry, and one that appends to a list must not run twice.
+ * The open webhook comes first, so both test the same object.
  */
 function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly Test[] {
   return open.map((test) => {
@@ -137,8 +168,10 @@ function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly
 }
 
 /**
- * A test for a wildcard cannot stand back for one that reads the fields of a resource. So each such resource gets a test of its own, which
- * sends all its requests with an exception, and the wildcard keeps the rest.
+ * Splits a wildcard test into one test for each resource that a closed test names, and one for the rest.
+ *
+ * `withoutClosed` needs that: a wildcard test cannot include the negation of a test that reads the fields of one
+ * resource. The new test of such a resource sends all its requests that have an exception.
  */
 function byNamedCases(test: Test, closed: readonly Test[]): readonly Test[] {
   if (test.of.resource !== undefined) return [test];

@@ -1,6 +1,8 @@
 /**
- * A resource can be served in several API versions. The API server converts an object once for each webhook, and once for each native
- * policy. A filter is exact only if both get the same version.
+ * Checks that a webhook and a policy see an object in the same API version. A filter is exact only if they do.
+ *
+ * A resource can be served in several versions. The API server converts an object once for each webhook, and once for
+ * each native policy.
  */
 
 import { servedResources } from '#compiler/compile';
@@ -13,8 +15,9 @@ import { fieldPathOf } from './tree/field-path.ts';
 import { type Node, unknown } from './tree/node.ts';
 
 /**
- * The built-in resources that some cluster from 1.30 on serves in two versions or groups, if only with a beta switched on. A group
- * stands for all its resources. From the API reference's deprecation guide, and `--runtime-config` of those releases.
+ * The built-in resources that some cluster from 1.30 on serves in two versions or groups, if only with a beta switched
+ * on. A group stands for all its resources. The sources are the API reference's deprecation guide, and
+ * `--runtime-config` of those releases.
  */
 const SEVERAL_VERSIONS: readonly string[] = [
   ...['admissionregistration.k8s.io', 'authentication.k8s.io', 'autoscaling', 'flowcontrol.apiserver.k8s.io'],
@@ -39,7 +42,10 @@ export function hasOneVersion(group: string, resource: string): boolean {
   );
 }
 
-/** Whether the API server converts a request for a webhook with only this rule as it does for the policy, and both see the same. */
+/**
+ * Whether the API server converts a request for a webhook with only this rule as it does for the policy, so that both
+ * see the same.
+ */
 export function convertsAlike(policy: BoundPolicy, rule: Rule): boolean {
   return (
     !rule.apiVersions.includes('*') &&
@@ -49,7 +55,10 @@ export function convertsAlike(policy: BoundPolicy, rule: Rule): boolean {
   );
 }
 
-/** Why a binding's filter can be true for a compliant request in another version. `sent` are all rules of its webhook. */
+/**
+ * Returns the reason why API versions can make a binding's filter true for a compliant request, or `undefined` if they
+ * cannot. `sent` has all rules of the binding's webhook.
+ */
 export function versionObstacle(
   { policy, binding, selectors }: Subject,
   sent: readonly Rule[],
@@ -71,10 +80,12 @@ export function versionObstacle(
       )
       .map(({ version }) => version)
       .filter((version) => apiVersions.includes('*') || apiVersions.includes(version));
+
   const [ofPolicy, ofBinding] = matchesOf(policy, binding);
   const exclusions = [ofPolicy, ofBinding].flatMap(({ matchPolicy, excludeResourceRules = [] }) =>
     matchPolicy === 'Exact' ? [] : excludeResourceRules.filter(({ apiVersions }) => !apiVersions?.includes('*')),
   );
+
   for (const { rule } of selectors.filter((one) => isConvertible(one.rule))) {
     if (overlapping(exclusions, rule).some(isConvertible))
       return obstacle('it excludes only some versions of a resource');
@@ -82,8 +93,10 @@ export function versionObstacle(
     if (ofPolicy.matchPolicy === 'Exact' || rule.apiVersions.includes('*')) continue;
     if (!convertsAlike(policy, rule))
       return obstacle('it can get an object in another API version than the webhook does');
+
     const others = overlapping(sent, rule);
-    // A rule for all of `batch/v1beta1` cannot tell a Job that another rule has sent in `v1` from one that it should get converted.
+    // A rule for all of `batch/v1beta1` cannot tell a Job that another rule has sent in `v1` from one that it should
+    // get converted.
     const isUnnamed = (version: string): boolean => !rule.apiVersions.includes(version);
     if (!others.filter(isConvertible).every(hasVersionsOf(rule)) || others.flatMap(sentVersions).some(isUnnamed))
       return obstacle('another policy matches its resources in other API versions');
@@ -103,8 +116,10 @@ function hasVersionsOf({ apiVersions }: Rule): (other: Rule) => boolean {
 }
 
 /**
- * k8s: after a conversion, `request.resource` has the new version in a policy's variables and validations, and the original one in all
- * match conditions. Its field `resource` is the same in both.
+ * Whether a policy may read `request.resource` outside of its match conditions, other than its field `resource`.
+ *
+ * k8s: after a conversion, `request.resource` has the new version in a policy's variables and validations, and the
+ * original one in all match conditions. Its field `resource` is the same in both.
  */
 function readsResource(policy: BoundPolicy): boolean {
   const conditions = policy.matchConditions.map(({ expression }) => expression);
@@ -113,7 +128,8 @@ function readsResource(policy: BoundPolicy): boolean {
     const paths = (result && 'parsed' in result ? partsOf(result.parsed.expr) : []).map(fieldPathOf);
     const count = (wanted: (path: readonly string[]) => boolean): number =>
       paths.filter((path) => path[0] === 'request' && wanted(path)).length;
-    // Each `request` must be the start of a harmless path: `request.name` is one, `request.resource.resource` the other.
+    // Each use of `request` must start a harmless path: `request.resource.resource`, or another field such as
+    // `request.name`.
     const harmless = count(
       ([, first, second, ...rest]) =>
         rest.length === 0 && (first === 'resource' ? second === 'resource' : first !== undefined && !second),

@@ -6,6 +6,7 @@ import { TooComplex } from '../tree/node.ts';
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
 import { constantOf, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
+/** Bounds the cost and the result of a call, from the extents of its arguments. */
 type Rule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
 
 /** cel-go's `StringTraversalCostFactor`: the cost of reading one character. */
@@ -26,7 +27,10 @@ const PER_DISTINCT_PAIR = 2.1;
 /** The loop that tree/text.ts writes around `distinct` costs 29 in 1.32 to 1.37. The rest is a margin. */
 const AROUND_DISTINCT = NEW_LIST + 62;
 
-/** A share of the size, rounded up. A value without a size, such as a number or an error, counts as 1. */
+/**
+ * Bounds the cost of reading a value: its size times `factor`, rounded up. A value without a size, such as a number or
+ * an error, counts as 1.
+ */
 function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
   if (!isConstant(size)) return plus(times(size, factor), 1);
 
@@ -34,7 +38,7 @@ function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
   return plus(Math.ceil(length * factor));
 }
 
-/** A regular expression costs by the string, with one more character, times the pattern. */
+/** Bounds the cost of a regular expression: that of the string, with one more character, times that of the pattern. */
 function search(of: Extent, pattern: Extent): Polynomial {
   const ofString = plus(times(of.size, PER_CHARACTER), 1);
   return times(ofString, scan(pattern, PER_PATTERN_CHARACTER));
@@ -46,7 +50,10 @@ function walk(of: Extent): Polynomial {
   return plus(byBytes(of), of.sum(byBytes));
 }
 
-/** A comparison costs by its shorter side, so either side is a bound. This takes a constant one, or the typically smaller. */
+/**
+ * Bounds the cost of a comparison. That depends on the shorter side, so either side gives a bound. This takes a
+ * constant side, or else the one that is typically smaller.
+ */
 function compared(left: Extent, right: Extent): Polynomial {
   const ofLeft = scan(left);
   const ofRight = scan(right);
@@ -58,7 +65,10 @@ function compared(left: Extent, right: Extent): Polynomial {
   return typical(ofLeft) <= typical(ofRight) ? ofLeft : ofRight;
 }
 
-/** Throws `TooComplex` for a list or a map, whose text has no bound in the sizes that a test measures. */
+/**
+ * Bounds the length of a value in the result of `format`. Throws `TooComplex` for a list or a map, whose text has no
+ * bound in the sizes that a test measures.
+ */
 function formattedSize(value: Extent): Polynomial {
   const hasItems = value.sum(() => plus(1)).size > 0;
   if (hasItems) throw new TooComplex();
@@ -95,6 +105,7 @@ function overPairs(passes: number): Rule {
   };
 }
 
+/** The rule of each function. A key lists several names, separated by spaces. */
 const ROWS: Readonly<Record<string, Rule>> = {
   '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
   dyn: (of) => [1, of],
@@ -132,7 +143,7 @@ const OTHER_CALL = 10;
 /** Escaping makes a string longer: `%2F` for `/`, or `\\n` for a line break. Four times the length is assumed. */
 const MOST_GROWTH = 4;
 
-/** The others parse or escape strings, or read a part of what was parsed. */
+/** The rule for all other functions. They parse or escape strings, or read a part of what was parsed. */
 const OTHER: Rule = (...args) => {
   const input = inRow(args);
   return [plus(scan(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scan(input, MOST_GROWTH))];

@@ -36,7 +36,7 @@ const MS_PER_COPIED_VARIABLE = 0.000_2;
 /** Most conditions are the same in all clusters. A routing has about twenty. */
 const estimates = memo<number>(128);
 
-/** In milliseconds of CPU time. */
+/** Estimates the time to compile an expression, in milliseconds of CPU time. */
 export function compileTime(expression: string): number {
   return estimates(expression, () => estimate(expression));
 }

@@ -1,4 +1,7 @@
-/** An upper bound on the CEL cost of a filter, for requests of any size. The costs of nodes are those of cel-go (interpreter/runtimecost.go). */
+/**
+ * Computes an upper bound on the CEL cost of a filter, for requests of any size. The costs of nodes are those of cel-go
+ * (interpreter/runtimecost.go).
+ */
 import { containerListsIn } from '../passes/share.ts';
 import type { Roots } from '../shapes.ts';
 import { AND, and, junctionOf, not } from '../tree/logic.ts';
@@ -11,38 +14,58 @@ import { costOfLiteral, LIST_COST, MAP_COST } from './literals.ts';
 import { rootPlace } from './place.ts';
 import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
 
+/** Upper bounds on the cost of a node, and on the size of its value. */
 interface Bound {
   readonly cost: Operand;
   readonly value: Extent;
-  /** Its static type is `dyn`. Such an operand leaves the overload of `in` and `+` open, and they then cost 1 for any size. */
+  /**
+   * Set if its static type is `dyn`. Such an operand leaves the overload of `in` and `+` open, and they then cost 1 for
+   * any size.
+   */
   readonly isDyn?: boolean | undefined;
 }
 
 interface Context extends Scope {
   /** The names whose static type is `dyn`. */
   readonly dynamic: ReadonlySet<string>;
-  /** Where this part is true, the whole filter is. So for a compliant request it is false, and no `||` in it ends early. */
+  /**
+   * Set if the whole filter is true where this part is. For a compliant request the part is then false, so no `||` in
+   * it ends early.
+   */
   readonly isDecisive: boolean;
 }
 
-/** Visits of nodes for one tree. A loop over a literal visits its body for each item, and nested ones multiply that. */
+/**
+ * The most visits of nodes for one tree. A loop over a literal visits its body for each item, and nested loops multiply
+ * that.
+ */
 const MOST_STEPS = 300_000;
 
-/** What one turn costs besides its body: `exists` reads and tests its result twice, and `map` builds a list and appends it. */
+/**
+ * What one iteration costs besides its body. `exists` reads and tests its result twice, and `map` builds a list and
+ * appends it.
+ */
 const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
 
-/** `guards` says which operands count only where the ones before them let them be evaluated. Throws `TooComplex`. */
+/**
+ * Bounds the cost of a tree by a polynomial in the sizes of the request. Throws `TooComplex`.
+ *
+ * Without `guards`, each operand of `&&` and `||` counts as evaluated. With them, an operand may count only where the
+ * operands before it let it be reached (guards.ts).
+ */
 export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomial {
   let steps = 0;
 
   const visit = (tree: Node, context: Context): Bound => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     const { kind, name, args } = tree;
+
     if (kind === 'const') return { cost: costOfLiteral(tree), value: extentOfValue(tree.value ?? null) };
     // The names without an extent are those of types.
     if (kind === 'ident') return { cost: 1, value: context.names.get(name) ?? EMPTY, isDyn: context.dynamic.has(name) };
     if (kind === 'loop') return visitLoop(tree, context);
     if (junctionOf(tree)) return { cost: costOfChain(tree, context), value: EMPTY };
+
     const inner = context.isDecisive ? { ...context, isDecisive: false } : context;
     if (isCall(tree, '_?_:_')) return visitChoice(tree, inner);
     const parts = args.map((part) => visit(part, inner));
@@ -50,7 +73,10 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return { cost: total([own.cost, ...parts.map(({ cost }) => cost)]), value: own.value, isDyn: own.isDyn };
   };
 
-  /** The cost of `&&` or `||`. It goes backwards, because all operands before one decide together whether that is evaluated. */
+  /**
+   * Bounds the cost of an `&&` or `||`. It tries guards from the last operand to the first, because all operands before
+   * one decide together whether that one is evaluated.
+   */
   const costOfChain = (tree: Node, context: Context): Operand => {
     const { args } = tree;
     const isAnd = junctionOf(tree) === AND;
@@ -59,6 +85,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
       return visit(operand, isDecisive === context.isDecisive ? context : { ...context, isDecisive }).cost;
     });
     if (!guards || (context.isDecisive && !isAnd)) return total(costs);
+
     const settled: Operand[] = [];
     for (let index = args.length - 1; index > 0; index--) {
       const before = args.slice(0, index);
@@ -78,7 +105,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return { cost: plus(test.cost, cost), value: anyOf([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
   };
 
-  /** A filter has only the loops `exists` and `map`, each with one variable. */
+  /** Bounds a loop. A filter has only `exists` and `map`, each with one variable. */
   const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: Context): Bound => {
     const [variable = ''] = variables;
     const range = visit(target as Node, { ...context, isDecisive: false });
@@ -91,10 +118,12 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
       dynamic,
       isDecisive: context.isDecisive && name === 'exists',
     });
+
     const turn = name === 'exists' ? TURN_COSTS.exists : TURN_COSTS.map;
     const turns = range.value.sum((item) => plus(turn, ...bodies.map((body) => visit(body, inner(item)).cost)));
     const cost = plus(range.cost, turns, 1);
     if (name === 'exists') return { cost, value: EMPTY };
+
     const made = (item: Extent): Extent => visit(bodies.at(-1) as Node, inner(item)).value;
     const sum: Extent['sum'] = (bound) => range.value.sum((item) => bound(made(item)));
     return { cost, value: { size: range.value.sum(() => plus(1)), sum, at: () => anyFor(range.value, made) } };
@@ -105,7 +134,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
   return plus(visit(whole, { names, turns: 1, dynamic, isDecisive: true }).cost);
 }
 
-/** Numbers stay numbers, since most nodes have a constant cost. */
+/** Adds up costs. A sum of numbers stays a number and not a polynomial, since most nodes have a constant cost. */
 function total(costs: readonly Operand[]): Operand {
   const constant = costs.reduce((sum: number, one) => (typeof one === 'number' ? sum + one : sum), 0);
   const others = costs.filter((one) => typeof one !== 'number');
@@ -114,18 +143,21 @@ function total(costs: readonly Operand[]): Operand {
 
 const STEPS = ['_[_]', '_[?_]', '_?._'];
 
-/** A chain of fields costs 1 for each, and 1 for its start. */
+/**
+ * Whether a selection on this node continues a chain of fields. A chain costs 1 for each field, and 1 for its start.
+ */
 function isChain(tree: Node): boolean {
   return tree.kind === 'ident' || tree.kind === 'select' || STEPS.some((name) => isCall(tree, name));
 }
 
-/** The cost of a node without that of its arguments, and its value. */
+/** Bounds the cost of a node without that of its arguments, and the size of its value. */
 function ownBound(tree: Node, parts: readonly Bound[]): Bound {
   const { kind, name } = tree;
   const values = parts.map(({ value }) => value);
   const [of = EMPTY, key] = values;
   const [first, second] = parts;
   const start = first && isChain(arg(tree)) ? 0 : 1;
+
   if (kind === 'has') return { cost: isName(name) ? start : 1, value: EMPTY };
   if (kind === 'select') return { cost: start + 1, value: of.at(extentOfValue(name)), isDyn: first?.isDyn };
   if (STEPS.includes(name)) return { cost: start + 1, value: of.at(key), isDyn: first?.isDyn };
@@ -135,6 +167,7 @@ function ownBound(tree: Node, parts: readonly Bound[]): Bound {
       cost: MAP_COST,
       value: literal(values.flatMap((one, at) => (at % 2 ? [] : [[one, values[at + 1] ?? EMPTY]]))),
     };
+
   if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };
   if (name === '_+_' && hasEachContainerOnce(tree)) return { cost: 1, value: of, isDyn: true };
   const [cost, value] = callBound(name, values);
@@ -147,13 +180,19 @@ function isConstantCost(cost: Operand): cost is Polynomial {
   return typeof cost !== 'number' && cost.size === Number(cost.has(''));
 }
 
-/** `in` finds a key of a literal map, or an item of a literal list, by its hash. A list with `dyn` in it is no literal to the API server. */
+/**
+ * Whether `in` searches this node by a hash, as it does a literal map or a literal list of scalars. A list with `dyn`
+ * in it is not a literal to the API server.
+ */
 function isLookUp({ value, text }: Node): boolean {
   if (!Array.isArray(value)) return typeof value === 'object';
   return !text.includes('dyn(') && value.every((item) => typeof item !== 'object');
 }
 
-/** The extent of each of a Pod's lists is already that of all its containers (place.ts). */
+/**
+ * Whether a `+` joins different container lists of one Pod. The extent of each such list is already that of all the
+ * Pod's containers (place.ts), so the extents need not be added.
+ */
 function hasEachContainerOnce(sum: Node): boolean {
   const lists = containerListsIn(sum) ?? [];
   return (

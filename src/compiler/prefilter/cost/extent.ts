@@ -1,4 +1,7 @@
-/** Upper bounds on the size of a value, and of the values in it. An optional counts as its content. */
+/**
+ * An *extent* is an upper bound on the size of a value, and on the sizes of the values in it. The cost estimate
+ * computes with extents in place of values. An optional counts as its content.
+ */
 
 import { entriesOf } from '#compiler/cel-text';
 import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
@@ -10,27 +13,29 @@ import { most, type Polynomial, plus, polynomialOf, sizeOf, summed, times, ZERO 
 
 export interface Extent {
   readonly size: Polynomial;
-  /** The sum of a bound over the items of a list, or the keys of a map. */
+  /** Sums `bound` over the items of a list, or the keys of a map. */
   sum(bound: (item: Extent) => Polynomial): Polynomial;
-  /** The value under a key; without one, any value. */
+  /** Returns the extent of the value under a key. Without a key, it holds for any of the values. */
   at(key?: Extent): Extent;
   readonly constant?: Value;
-  /** It is the value at this place, unless that is absent. */
+  /** Set if the value is the one at this place of the request, unless that is absent. */
   readonly place?: RequestPart | undefined;
 }
 
 export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
+/** The extent of a string of this length. */
 export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
 
-/** One of these values. */
+/** The extent of a value that is one of these. */
 export const anyOf = (all: readonly Extent[]): Extent => combined(all, most);
-/** These strings or lists in a row. */
+
+/** The extent of the concatenation of these strings or lists. */
 export const inRow = (all: readonly Extent[]): Extent => combined(all, (parts) => plus(...parts));
 
 function combined(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
   const parts = all.filter((one) => one.size.size > 0);
   const [first = EMPTY, second] = parts;
-  // It can also be the empty one, so it is no longer a known value.
+  // The value can also be an empty one that was filtered out, so `constant` and `place` no longer hold.
   if (!second) return { size: first.size, sum: first.sum, at: first.at };
   return {
     size: combine(parts.map(({ size }) => size)),
@@ -39,7 +44,7 @@ function combined(all: readonly Extent[], combine: (parts: readonly Polynomial[]
   };
 }
 
-/** Any of the values that a function gives for the items of a list. Their total bounds each of them. */
+/** Returns an extent that holds for `of(item)`, whichever item of the list that is. The sum over all bounds each. */
 export function anyFor(list: Pick<Extent, 'sum'>, of: (item: Extent) => Extent): Extent {
   return {
     size: list.sum((item) => of(item).size),
@@ -48,10 +53,10 @@ export function anyFor(list: Pick<Extent, 'sum'>, of: (item: Extent) => Extent):
   };
 }
 
-/** A longer literal counts as so many times its largest item, which saves the estimate a visit for each. */
+/** A literal with more items counts as that many times its largest item, which saves the estimate a visit for each. */
 const MOST_SUMMED = 8;
 
-/** A literal with these keys and values. A list has each item as both. */
+/** Returns the extent of a literal with these keys and values. For a list, each item is both key and value. */
 export function literal(entries: readonly (readonly [Extent, Extent])[]): Extent {
   const key = once(() => anyOf(entries.map(([one]) => one)));
   const value = once(() => anyOf(entries.map(([, one]) => one)));
@@ -79,10 +84,15 @@ function measured(value: Value): Extent {
   return { ...text(plus(typeof value === 'string' ? sizeOfValue(value) : 0)), constant: value };
 }
 
-/** The parts of a string, as of `split`. There is at most one for each character, and together they are not longer than the string. */
+/**
+ * Returns the extent of the parts of a string, as `split` and `findAll` give them. There is at most one more part than
+ * characters, and together they are not longer than the string.
+ */
 export function pieces({ size }: Extent): Extent {
   const count = plus(size, 1);
   const sum: Extent['sum'] = (bound) => {
+    // Bound one part of unknown size. A term without that size counts once for each part. In any other term, the size
+    // of the whole string takes its place.
     const piece = sizeOf(rootPlace(freshVariable().name, STRING));
     const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
       const others = factors.filter(({ key }) => !piece.has(key));
@@ -94,15 +104,18 @@ export function pieces({ size }: Extent): Extent {
   return { size: count, sum, at: () => text(size) };
 }
 
-/** The keys of the places whose items are being summed. A loop inside of another one over the same place needs a variable of its own. */
+/**
+ * The keys of the places whose items are being summed. A loop inside of another one over the same place needs its own
+ * variable.
+ */
 const visiting: string[] = [];
 
-/** At most so large is a value whose shape `isSmall`. */
+/** The largest size of a value whose shape has `isSmall`. */
 const SMALL = 253;
 
 const extents = memoFor<Extent>();
 
-/** A part of the request. */
+/** Returns the extent of a part of the request. Its size is a factor of the polynomial, unless the shape bounds it. */
 export function extentAt(place: RequestPart): Extent {
   return extents(place, '', () => newExtent(place));
 }
@@ -111,8 +124,10 @@ function newExtent(place: RequestPart): Extent {
   const { shape } = place;
   if (shape.constant !== undefined) return extentOfValue(shape.constant);
   if (shape.maxLength !== undefined) return text(plus(shape.maxLength));
+
   const [isMap, isList, isString] = ['map', 'list', 'string'].map((type) => shape.types.includes(type));
   if (!isMap && !isList && !isString) return { ...EMPTY, place };
+
   const overItems = (of: RequestPart): Pick<Extent, 'sum'> => ({ sum: (bound) => sumOver(of, bound) });
   const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
   const under = (key: RequestPart): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
@@ -129,6 +144,7 @@ function newExtent(place: RequestPart): Extent {
   };
 }
 
+/** Whether a place is the variable of some loop over `list`, at any depth of nesting. */
 function isItemOf({ key }: RequestPart, list: RequestPart): boolean {
   return key.replace(/\d+$/, '0') === itemOf(list).key;
 }

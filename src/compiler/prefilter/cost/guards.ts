@@ -1,7 +1,9 @@
 /**
- * Makes a bound tight. In `a && b`, most requests never pay for `b`: few rules of a role are for the core group, and few volumes have an
- * image. So a size test evaluates `a` too, and counts `b` only where that can be reached. That takes text and cost, so it is only done
- * where it pays. Leaving a guard out is always sound.
+ * Tightens a cost bound with *guards*: factors that are 1 where a condition holds, and 0 elsewhere.
+ *
+ * In `a && b`, most requests never pay for `b`: few rules of a role are for the core group, and few volumes have an
+ * image. So a size test can evaluate `a` too, and count `b` only where it is reached. That takes text and cost, so it
+ * is only done where it pays. Leaving a guard out is always sound.
  */
 import { memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -36,14 +38,14 @@ export interface Scope {
   readonly turns: number;
 }
 
-/** `rest` is only paid where `test` is not false. */
+/** A possible guard. Evaluating `test` costs `cost`, and `rest` is only paid where `test` is not false. */
 interface Candidate {
   readonly test: () => Node;
   readonly cost: Operand;
   readonly rest: Operand;
 }
 
-/** Gives `rest` with the guard as a factor; `undefined` if the guard is not worth it. */
+/** Returns `rest` with the guard as a factor, or `undefined` if the guard is not worth it. */
 export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
 
 // No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a change, run
@@ -58,11 +60,17 @@ const GAIN_SHARES = {
 };
 /** The size test evaluates a guard once more, so a guard breaks even at 1. The other 0.2 is a margin for the estimate. */
 const GAIN_PER_COST = 1.2;
-/** In characters: about two tests like `has(x0.image) && x0.image.reference != ''`. A longer guard must save more in proportion. */
+/**
+ * The length of a usual guard, in characters: about two tests like `has(x0.image) && x0.image.reference != ''`. A
+ * longer guard must save more in proportion.
+ */
 const USUAL_LENGTH = 80;
-/** In characters: five usual guards. Each is written a second time in the size test, and a condition has room for only 99,000. */
+/**
+ * The longest guard, in characters: five usual ones. Each is written a second time in the size test, and a condition
+ * has room for only 99,000.
+ */
 const MOST_LENGTH = 400;
-/** A test in front of nine tenths of the cost, like "this namespace is not exempt", is true for nearly all requests. */
+/** A test in front of this share of the cost, like "this namespace is not exempt", is true for nearly all requests. */
 const NEARLY_ALL = 0.9;
 
 export interface GuardOptions {
@@ -74,6 +82,10 @@ export interface GuardOptions {
   readonly isFixed: boolean;
 }
 
+/**
+ * Returns the function that `costBound` asks whether a test should become a guard. It relaxes the test to the terms
+ * that a size test can evaluate, and accepts it if it saves enough for a large object.
+ */
 export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): Guards {
   const totals = memo<Node>(1_000);
   const usual = linearCost(whole);
@@ -84,13 +96,17 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
       gain * turns >= least * Math.max(1, text.length / USUAL_LENGTH) &&
       gain >= GAIN_PER_COST * typical(cost);
     if (!isWorth(typical(rest), TRUE) || (isFixed && !isConstant(plus(cost)))) return undefined;
+
+    // The variables of the loops over the request around the test, with their places.
     const items = new Map(
       [...names].flatMap(([name, { place }]) => (place?.path.at(-1) === ITEM ? [[name, place] as const] : [])),
     );
     // Inside of a loop over pairs, a guard would make the size test walk the pairs too.
     if ([...items.values()].filter(({ path }) => path.indexOf(ITEM) === path.length - 1).length > 1) return undefined;
+
     const written = test();
-    // Outside of loops, the case and the exceptions say most. Other tests are mostly true, above all those around nearly everything.
+    // Outside of loops, the tests of the case and of exceptions save most. Other tests are mostly true, above all those
+    // in front of nearly all of the cost.
     const isByCase = turns === 1 && (isOfCase(written) || linearCost(plus(rest)) > usual * NEARLY_ALL);
     const isReadable = (term: Node): boolean =>
       term.reads.every((name) => roots.has(name) || items.has(name) || !names.has(name)) &&
@@ -99,6 +115,8 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
     const usable = joinChoices(mapTerms(written, (term) => (isReadable(term) ? term : TRUE)));
     const gain = gainOf(usable, plus(rest), names);
     if (usable.kind === 'const' || !isWorth(gain, usable)) return undefined;
+
+    // Rewrite the test for the size test's own loop variables, in a form that cannot fail.
     const named = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
     const shapes = [...items.values()].map(({ node, shape }) => [node.name, shape] as const);
     const total = totals(named.text, () => unlessFalse(named, new Map([...roots, ...shapes]), evaluator));
@@ -108,7 +126,10 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
 
 const isOfCase = (test: Node): boolean => readsAny(test, CASE.name, EXCEPTED.name);
 
-/** For a large object, without the products of lists. Those would dwarf all else, though a compliant object mostly does not get to them. */
+/**
+ * Evaluates a cost for a large object, without the products of list sizes. Those would dwarf all else, although a
+ * compliant object mostly does not reach them.
+ */
 function linearCost(cost: Polynomial): number {
   return valueAt(
     [...cost.values()].filter(({ factors }) => degreeOf(factors, true) < 2),
@@ -117,11 +138,12 @@ function linearCost(cost: Polynomial): number {
 }
 
 /**
- * A term of the cost is small if it is below this share of what a guard must save. Small terms are counted without the guard, where they
- * add up with equal terms and take no text. With a tenth, it takes ten of them to lose as much as one guard gains.
+ * A term of the cost is small if it is below this share of what a guard must save. Small terms are counted without the
+ * guard, where they add up with equal terms and take no text. It takes ten of them to lose as much as one guard gains.
  */
 const SMALL_TERM = 0.1;
 
+/** Multiplies the terms of `rest` by the guard `test`, except for small terms that have no guard yet. */
 function guarded(test: Node, rest: Polynomial, least: number): Polynomial {
   const terms = [...rest.values()];
   const large = terms.filter((term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= least * SMALL_TERM);
@@ -133,8 +155,11 @@ const hasGuard = (factor: Factor): boolean =>
   factor.kind === 'guard' || (factor.kind === 'sum' && factor.factors.some(hasGuard));
 
 /**
- * What a guard can save. One guard on an item is enough for a term. And `has(a.b)` saves nothing of what grows with `a.b`, whose size is 0
- * where it is absent.
+ * Estimates how much of `rest` a guard can save for a large object.
+ *
+ * Two kinds of terms do not count, unless the guard tests the case or the exceptions. One already has a guard on an
+ * item, which is enough. The other grows with `a.b` where the guard ends in `has(a.b)`: that size is 0 anyway where the
+ * field is absent.
  */
 function gainOf(test: Node, rest: Polynomial, names: Scope['names']): number {
   const last = operands(AND, test).at(-1) as Node;

@@ -1,4 +1,7 @@
-/** The cost of literals (cel-go: common/cost.go). `shareConstants` names the long ones after the size tests are made, so both forms count. */
+/**
+ * The cost of literals (cel-go: common/cost.go). `shareConstants` names the long ones only after the size tests are
+ * built, so the bounds cover both the literal and the named form.
+ */
 import { groupsOf } from '#engine/values';
 import { isLongConstant } from '../passes/share.ts';
 import type { Node } from '../tree/node.ts';
@@ -9,7 +12,10 @@ export const MAP_COST = 30;
 /** The cost of naming one value: its list, the call of `dyn`, and the one turn of its loop. */
 const BINDING_COST = LIST_COST + 10;
 
-/** A literal is built once, unless it has a call of `dyn`: then each evaluation builds its lists and maps. Reading a name costs 1. */
+/**
+ * Bounds the cost of evaluating a literal. The API server builds it only once, unless it has a call of `dyn`: then each
+ * evaluation builds its lists and maps. A long literal can get a name, and reading that costs 1.
+ */
 export function costOfLiteral(literal: Node): number {
   const { value, text } = literal;
   if (typeof value !== 'object' || !text.includes('dyn(')) return isLongConstant(literal) ? 1 : 0;
@@ -17,7 +23,9 @@ export function costOfLiteral(literal: Node): number {
   return count('dyn(') + count('[') * LIST_COST + count('{') * MAP_COST;
 }
 
-/** For naming the long constants of these trees. Every request pays that, whether it gets to them or not. */
+/**
+ * Bounds the cost of naming the long constants of these trees. Every request pays it, even one that never reads them.
+ */
 export function costOfNaming(trees: readonly Node[]): number {
   const longIn = (tree: Node): readonly Node[] => (isLongConstant(tree) ? [tree] : tree.args.flatMap(longIn));
   const distinct = (nodes: readonly Node[]): readonly Node[] => groupsOf(nodes, ({ text }) => text).map(([one]) => one);

@@ -15,7 +15,7 @@ export interface Numbers {
   count(int: Node): Node;
 }
 
-/** In tenths, which is what reading one character costs. */
+/** Both types count costs in tenths, since reading one character costs a tenth. */
 const INTS: Numbers = { zero: constant(0), cost: (value) => constant(roundedUp(value * 10)), count: (int) => int };
 const DOUBLES: Numbers = {
   zero: constant(double(0)),
@@ -26,7 +26,10 @@ const DOUBLES: Numbers = {
 /** More than any size in a request: the API server takes bodies of 3 MiB, and webhooks can add to them. */
 const MOST_SIZE = 2 ** 23;
 
-/** Ints are shorter, but an overflow is an error. The measures of a measure have no higher degree, and smaller weights. */
+/**
+ * Chooses ints for measuring a cost if they cannot overflow, and otherwise doubles. Ints are shorter, but an overflow
+ * is an error. The choice holds for all stages: the cost of measuring has no higher degree, and smaller weights.
+ */
 export function numbersFor(cost: Polynomial): Numbers {
   const highest = [...cost.values()].reduce(
     (sum, term) => sum + 10 * term.weight * MOST_SIZE ** degreeOf(term.factors),
@@ -35,16 +38,26 @@ export function numbersFor(cost: Polynomial): Numbers {
   return highest < 2 ** 61 ? INTS : DOUBLES;
 }
 
-/** To two digits, so that a small edit of a policy mostly leaves the text as it is. */
+/** Rounds up to two significant digits, so that a small edit of a policy mostly leaves the text as it is. */
 function roundedUp(value: number): number {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1);
   return Math.ceil(Number((value / unit).toPrecision(12))) * unit;
 }
 
+/**
+ * Writes the sum of terms as CEL, with weights in tenths. `6 × size(items) + 0.1 × Σ size(item)` becomes:
+ *
+ *   size(object.items) * 60 + object.items.map(x0, size(x0)).sum()
+ *
+ * Terms with a guard become `guard ? … : 0`.
+ */
 export function measureOf(all: readonly Term[], numbers: Numbers): Node {
   const { zero } = numbers;
 
-  /** `known` holds wherever the result is evaluated. `unit` writes the weights. */
+  /**
+   * Writes terms, with the most common guard factored out first. `known` holds wherever the result is evaluated. `unit`
+   * writes the weights.
+   */
   const written = (terms: readonly Term[], known: Node, unit: Numbers['cost']): Node => {
     const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
     if (!guard) return total(byLoop(terms).map((group) => unguarded(group, known, unit)));
@@ -54,7 +67,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
     return total([only(simplify(guard.test, known), value), written(others, known, unit)]);
   };
 
-  /** For one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
+  /** Writes one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
   const unguarded = (terms: Group<Term>, known: Node, unit: Numbers['cost']): Node => {
     const [first, ...others] = sumsOf(terms[0]);
     if (!first) return ofSizes(terms, unit);
@@ -67,7 +80,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
     return others.reduce((product, one) => call('_*_', product, plain(one)), sum);
   };
 
-  /** For terms that have only sizes: `2ab + 3a + 4` is `a × (2b + 3) + 4`. */
+  /** Writes terms that have only sizes, with common sizes factored out: `2ab + 3a + 4` becomes `a × (2b + 3) + 4`. */
   const ofSizes = (terms: readonly Term[], unit: Numbers['cost']): Node => {
     const size = commonest(terms, (factor) => factor.kind === 'size');
     if (!size) return terms.length === 0 ? zero : unit(terms.reduce((sum, { weight }) => sum + weight, 0));
@@ -80,12 +93,13 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
     return total([factor.value === 1 ? value : call('_*_', value, factor), ofSizes(others, unit)]);
   };
 
+  /** Writes `guard ? value : 0`, and joins nested guards with `&&`. */
   const only = (guard: Node, value: Node): Node => {
     if (guard.kind === 'const') return guard.value ? value : zero;
     return isCall(value, '_?_:_') ? only(and(guard, arg(value)), arg(value, 1)) : call('_?_:_', guard, value, zero);
   };
 
-  /** Balanced, because the parser limits nesting. */
+  /** Adds up nodes as a balanced tree, because the parser limits nesting. */
   const total = (sums: readonly Node[]): Node => {
     const parts = sums.flatMap(summands).filter((one) => one !== zero);
     const half = Math.ceil(parts.length / 2);
@@ -103,7 +117,7 @@ function byLoop(terms: readonly Term[]): readonly Group<Term>[] {
   });
 }
 
-/** The longest sum comes first: it has the guards, which only one loop should evaluate. */
+/** Returns a term's sums, the longest first. That one has the guards, which only one loop should evaluate. */
 function sumsOf({ factors }: Term): readonly Sum[] {
   return factors.filter((one) => one.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
 }

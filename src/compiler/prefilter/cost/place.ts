@@ -1,4 +1,7 @@
-/** Parts of a request, as CEL that can read them without failing. */
+/**
+ * A *place* (`RequestPart`) is a value in the request, such as the `env` of each container, together with the CEL that
+ * reads it and the guard that makes reading it safe.
+ */
 
 import { CONTAINER_LISTS } from '#engine/policy';
 import { memoFor } from '#engine/values';
@@ -21,12 +24,15 @@ export interface RequestPart {
   readonly shape: Shape;
 }
 
-/** Steps besides `.field`: to an item of a list or a key of a map; to the value under that key; from a Pod's spec to all its containers. */
+/**
+ * The steps of a path besides `.field`. `ITEM` leads to an item of a list or a key of a map, `VALUE` to the value under
+ * that key, and `CONTAINERS` from a Pod's spec to all its containers.
+ */
 export const ITEM = '#';
 export const VALUE = '@';
 const CONTAINERS = '*';
 
-/** By its parent, or for a root by its shape. An estimate asks for the same place at each of its uses. */
+/** Caches places by their parent, or for a root by its shape. An estimate asks for the same place at each use. */
 const places = memoFor<RequestPart>();
 
 export function rootPlace(name: string, shape: Shape): RequestPart {
@@ -37,7 +43,10 @@ export function fieldOf(parent: RequestPart, name: string): RequestPart {
   return places(parent, `.${name}`, () => newField(parent, name));
 }
 
-/** Policies treat a Pod's containers of all kinds alike, so one place stands for each of the three lists, and one loop measures them. */
+/**
+ * Builds the place of a field. Each of a Pod's three container lists gives the same place, that of all containers:
+ * policies treat them alike, so one loop can measure them.
+ */
 function newField(parent: RequestPart, name: string): RequestPart {
   const { path, key, node, isPresent, shape } = parent;
   if (CONTAINER_LISTS.includes(name) && TEMPLATE_NAMES.some(([, root]) => key === `${root}/.spec`))
@@ -61,7 +70,7 @@ function allContainers({ path, key, shape }: RequestPart): RequestPart {
   };
 }
 
-/** The same place, but absent unless it has this type. */
+/** Returns the same place, which counts as absent unless its value has this type. */
 export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
   const { key, node, isPresent, shape } = place;
   if (shape.types.join() === type) return place;
@@ -74,8 +83,9 @@ export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
 }
 
 /**
- * The variable of a loop over a place. `depth` counts the loops over the same place around it. Equal loops get equal variables, so that
- * their costs add up to one loop. The name has the form of `freshVariable`.
+ * Returns the place of the variable of a loop over `parent`. `depth` counts the loops over the same place around it.
+ *
+ * Equal loops get equal variables, so that their costs add up to one loop. The name has the form of `freshVariable`.
  */
 export function itemOf(parent: RequestPart, depth = 0): RequestPart {
   return places(parent, `${ITEM}${depth}`, () => {
@@ -107,12 +117,12 @@ export function holds({ node, isPresent, shape }: RequestPart, ...types: readonl
   return and(isPresent, hasType(node, shape, ...types));
 }
 
-/** The list or map at a place, and an empty list if there is none. */
+/** Builds CEL for the list or map at a place. It gives `[]` if there is none. */
 export function rangeAt(place: RequestPart): Node {
   return orElse(holds(place, 'list', 'map'), place.node, constant([]));
 }
 
-/** The size of the value at a place, and 0 if it has none. */
+/** Builds CEL for the size of the value at a place. It gives 0 if the value is absent or has no size. */
 export function sizeAt(place: RequestPart): Node {
   return call('size', orElse(holds(place, 'list', 'map', 'string'), place.node, constant('')));
 }

@@ -1,6 +1,8 @@
 /**
- * Upper bounds as polynomials in the sizes of a request. The loop `containers.exists(c, c.image.startsWith('a'))` costs at most
- * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. measure.ts writes a polynomial as CEL.
+ * Upper bounds on cost, as polynomials in the sizes of a request. measure.ts writes a polynomial as CEL.
+ *
+ * The loop `containers.exists(c, c.image.startsWith('a'))` costs at most
+ * `1 + 7 × size(containers) + 0.1 × Σ size(c.image)`. That has three *terms*, each a weight times some *factors*.
  */
 import { type Node, TooComplex } from '../tree/node.ts';
 import { ITEM, type RequestPart } from './place.ts';
@@ -15,7 +17,7 @@ interface Identity {
   readonly reads: readonly string[];
 }
 
-/** The size of a value. `isCount`: a loop visits that many items, so the value is a list or a map. */
+/** The size of a value. `isCount` says that it counts the items of a list or map, and not characters. */
 interface Size extends Identity {
   readonly kind: 'size';
   readonly place: RequestPart;
@@ -45,7 +47,7 @@ export interface Term {
 export type Polynomial = ReadonlyMap<string, Term>;
 export type Operand = Polynomial | number;
 
-/** It bounds the compiler's time. The shipped policies need fewer than 200. */
+/** The most terms of a polynomial, which bounds the compiler's time. The shipped policies need fewer than 200. */
 const MOST_TERMS = 2_000;
 
 export const ZERO: Polynomial = new Map();
@@ -57,7 +59,7 @@ function keyOf(factors: readonly Factor[]): string {
     .join(' ');
 }
 
-/** Throws `TooComplex`. */
+/** Adds up terms, merging those with the same factors. Throws `TooComplex`. */
 export function polynomialOf(terms: readonly Term[]): Polynomial {
   return merged([terms.map((term) => [keyOf(term.factors), term] as const)], (a, b) => a + b);
 }
@@ -72,6 +74,7 @@ export function whereTrue(test: Node): Polynomial {
   return only({ kind: 'guard', key: `[${test.text}]`, reads: test.reads, test });
 }
 
+/** Combines polynomials and numbers term by term. `merge` gives the weight where two terms have the same factors. */
 function merged(
   operands: readonly (number | Iterable<readonly [string, Term]>)[],
   merge: (a: number, b: number) => number,
@@ -91,7 +94,7 @@ function merged(
 
 export const plus = (...operands: readonly Operand[]): Polynomial => merged(operands, (a, b) => a + b);
 
-/** At least each of the operands. */
+/** An upper bound on the maximum of the operands: each term gets its highest weight. */
 export const most = (operands: readonly Operand[]): Polynomial => merged(operands, Math.max);
 
 export function times(left: Operand, right: Operand): Polynomial {
@@ -110,7 +113,10 @@ export function times(left: Operand, right: Operand): Polynomial {
   );
 }
 
-/** The sum of a polynomial over the items of a place. What does not depend on the item is paid for each of them. */
+/**
+ * Sums the polynomial `ofItem` over the items of a place. A factor that does not read the item moves out of the sum:
+ * `2 + 3 × size(c.image)` over `containers` gives `2 × size(containers) + 3 × Σ size(c.image)`.
+ */
 export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial): Polynomial {
   const variable = item.node.name;
   const terms = [...ofItem.values()].flatMap(({ weight, factors: all }) => {
@@ -124,9 +130,10 @@ export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial
   return polynomialOf(terms);
 }
 
+/** Whether a term depends on a size. A guard is at most 1, so it does not count. */
 export const grows = ({ factors }: Term): boolean => factors.some(({ kind }) => kind !== 'guard');
 
-/** The most that it is for a request without any sizes. */
+/** Adds up the terms that do not grow, as if every guard held. */
 export function constantOf(of: Polynomial): number {
   return [...of.values()].reduce((sum, term) => (grows(term) ? sum : sum + term.weight), 0);
 }
@@ -134,8 +141,8 @@ export function constantOf(of: Polynomial): number {
 export const isConstant = (of: Polynomial): boolean => ![...of.values()].some(grows);
 
 /**
- * How many sizes a product multiplies. A sum over the items of a list is one size: all its items have one object's room together.
- * `onlyCounts` leaves out the lengths of strings.
+ * Counts how many sizes a product multiplies. A sum of sizes over a list counts as one size, since all its items
+ * together must fit into one object. `onlyCounts` leaves out the lengths of strings.
  */
 export function degreeOf(factors: readonly Factor[], onlyCounts = false): number {
   const degrees = factors.map((factor) => {
@@ -148,7 +155,9 @@ export function degreeOf(factors: readonly Factor[], onlyCounts = false): number
 /** A size for each place. `isCount` tells a number of items from a number of characters. */
 export type Sizes = (place: RequestPart, isCount: boolean) => number;
 
-/** Its value where every guard holds, and all values at a path have the same size. */
+/**
+ * Evaluates terms for these sizes, assuming that every guard holds and that all values at a path have the same size.
+ */
 export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {
   const product = (factors: readonly Factor[]): number => factors.reduce((all, one) => all * factorAt(one), 1);
   const factorAt = (factor: Factor): number => {
@@ -159,7 +168,10 @@ export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {
   return [...terms].reduce((sum, { weight, factors }) => sum + weight * product(factors), 0);
 }
 
-/** Sizes of a large object, by which the compiler chooses between bounds that are all sound: a list, a list in its items, a string. */
+/**
+ * The sizes of a large object: 100 items in a list, 10 in a list inside of those, and 40 characters in a string. The
+ * compiler uses them only to choose between bounds that are all sound.
+ */
 export const TYPICAL: Sizes = ({ path }, isCount) => (isCount ? (path.includes(ITEM) ? 10 : 100) : 40);
 
 export const typical = (of: Operand): number => valueAt(plus(of).values(), TYPICAL);

@@ -1,6 +1,10 @@
 /**
- * The cheap question that comes before measuring. Each list and string that a cost depends on gets a threshold, such that the cost is
- * within its limit while none is exceeded. Asking only compares sizes, and computes no sum.
+ * Builds the *cheap question* that comes before measuring: is any list or string above its threshold? For example:
+ *
+ *   size(object.items) > 64 || object.items.exists(x0, size(x0) > 2048)
+ *
+ * Each list and string that a cost depends on gets a threshold, such that the cost is within its limit while none is
+ * exceeded. Asking only compares sizes, and computes no sum.
  */
 import { groupsOf } from '#engine/values';
 import { shorten } from '../passes/shorten.ts';
@@ -16,11 +20,14 @@ interface Threshold {
   size: number;
 }
 
-/** Where the thresholds start: for a list, a list in the items of another, and a string. Each then doubles in turn, as far as it can. */
+/** The starting thresholds for a list, for a list in the items of another, and for a string. */
 const FIRST = { outer: 2, inner: 8, string: 64 };
 const DOUBLINGS = 5;
 
-/** The share of the cost limit that the cheap question may take. It is small, because a large object must be measured afterwards anyway. */
+/**
+ * The share of the cost limit that the cheap question may take. It is small, because a large object must be measured
+ * afterwards anyway.
+ */
 const ASKING_SHARE = 0.01;
 
 export interface CheapQuestion {
@@ -30,7 +37,10 @@ export interface CheapQuestion {
   readonly cost: number;
 }
 
-/** `undefined` if the cost is too high even at the first thresholds. */
+/**
+ * Chooses the thresholds for a cost, and builds the question. Each threshold doubles in turn, up to `DOUBLINGS` times,
+ * while the cost still fits. Returns `undefined` if it is too high even at the starting thresholds.
+ */
 export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): CheapQuestion | undefined {
   const thresholds = new Map<string, Threshold>();
   const add = (factor: Factor): void => {
@@ -42,6 +52,7 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
     if (factor.kind === 'sum') factor.factors.forEach(add);
   };
   for (const { factors } of cost.values()) factors.forEach(add);
+
   const all = [...thresholds.values()];
   // The question has a threshold for each list that it walks, so its cost depends on no other size.
   const sizes: Sizes = ({ path }) => thresholds.get(keyOf(path))?.size ?? 0;
@@ -51,6 +62,7 @@ export function cheapQuestion(cost: Polynomial, roots: Roots, limit: number): Ch
     return own <= limit * ASKING_SHARE && own + valueAt(cost.values(), sizes) <= limit;
   };
   if (!fits()) return undefined;
+
   for (let round = 0; round < DOUBLINGS; round++)
     for (const threshold of all) {
       threshold.size *= 2;
@@ -69,7 +81,11 @@ function question(all: readonly Threshold[], roots: Roots): Node {
   return shorten(or(...byRoot));
 }
 
-/** Whether a size at a place or inside of it is above its threshold. INVARIANT: the size of a list is tested before a loop walks it. */
+/**
+ * Builds the condition that a size at a place, or inside of it, is above its threshold.
+ *
+ * INVARIANT: the size of a list is tested before a loop walks it.
+ */
 function exceeds(place: RequestPart, thresholds: readonly Threshold[]): Node {
   const depth = place.path.length;
   const steps = groupsOf(thresholds, ({ path }) => path[depth] ?? '');
@@ -78,12 +94,14 @@ function exceeds(place: RequestPart, thresholds: readonly Threshold[]): Node {
       const step = group[0].path[depth];
       return step !== undefined && isWanted(step) ? exceeds(placeAfter(place, step), group) : [];
     });
+
   const isItem = (step: string): boolean => step === ITEM || step === VALUE;
   const inItems = or(...inside(isItem));
   const own = thresholds.flatMap(({ path, size }) =>
     path.length === depth ? call('_>_', call('size', place.node), constant(size)) : [],
   );
   const walk = inItems.value === false ? [] : [exists(place.node, itemOf(place).node, inItems)];
+
   const hasSize = holds(place, 'list', 'map', 'string');
   const isRange = place.shape.types.includes('string') ? holds(place, 'list', 'map') : hasSize;
   const tests =

@@ -1,25 +1,32 @@
-/** An upper bound on the CEL cost of the look-up of exceptions (lookup.ts). The size tests leave that much of the limit to it. */
+/** Bounds the CEL cost of the look-up of exceptions (lookup.ts). The size tests leave that much of the limit to it. */
 import { regexOfNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
 
-/** A request beyond these has no exceptions in the closed webhook. k8s: a name has at most 253 characters. */
+/** A request beyond these limits has no exceptions in the closed webhook. k8s: a name has at most 253 characters. */
 export const NAME_LENGTH = 253;
 export const MOST_OWNERS = 100;
 /** The most characters that the cost bound allows for an owner's kind and name together. */
 export const OWNER_LENGTH = 512;
 
-/** For finding the owners of a request that has that many, and reading the table. And for each kind that the exceptions name. */
+/** The cost of finding the owners of a request at those limits, and of reading the table. */
 const BASE_COST = 20_000;
+/** The further cost for each kind that the exceptions name. */
 const KIND_COST = 200;
 
-/** The `<kind>/<name>` of the object itself, and for it and the old object: two controllers and three workloads above them. */
+/**
+ * The most ids (`<kind>/<name>`) of a request. They are the object's own, and for both the new and the old object two
+ * controllers and three workloads above them.
+ */
 const MOST_IDS = 12;
-/** For a test that is no search: of a namespace, or of one id. */
+/** The cost of testing a namespace or one id without a regular expression. */
 const TEST_COST = 12;
 /** k8s: a namespace has at most 63 characters. */
 const NAMESPACE_LENGTH = 63;
 
-/** Patterns may cost so much, or more if they need that for ids of `USUAL_CHARACTERS` in all. Long names of a Deployment's Pod have 200. */
+/**
+ * What searching for patterns may cost. They get more if they need it for ids with `USUAL_CHARACTERS` in all. The ids
+ * of a Deployment's Pod with long names have 200.
+ */
 const PATTERN_BUDGET = 50_000;
 const USUAL_CHARACTERS = 300;
 
@@ -29,7 +36,7 @@ export interface LookUpCost {
   readonly mostCharacters?: number;
 }
 
-/** `tested` are those of the exceptions that the table cannot hold. */
+/** Bounds the cost of looking up `all` exceptions. `tested` has those of them that the table cannot hold. */
 export function costOfLookUp(all: readonly CompiledException[], tested: readonly CompiledException[]): LookUpCost {
   const kinds = new Set(all.flatMap(({ objects = [] }) => objects.map(({ kind }) => kind)));
   const ofNamespaces = tested.reduce(
@@ -38,6 +45,7 @@ export function costOfLookUp(all: readonly CompiledException[], tested: readonly
   );
   const ofIds = inOneNamespace(tested, () => MOST_IDS * TEST_COST);
   const plain = BASE_COST + kinds.size * KIND_COST + ofNamespaces + ofIds;
+
   const weight = inOneNamespace(tested, weightOfNames);
   const worst = searchCost(weight, MOST_IDS * (OWNER_LENGTH + 1), MOST_IDS);
   const budget = Math.max(PATTERN_BUDGET, searchCost(weight, USUAL_CHARACTERS, MOST_IDS));
@@ -45,7 +53,10 @@ export function costOfLookUp(all: readonly CompiledException[], tested: readonly
   return { cost: plain + budget, mostCharacters: Math.floor((budget / weight - MOST_IDS) * 10) };
 }
 
-/** cel-go: a search costs a tenth of the text, rounded up, times the weight of the pattern. */
+/**
+ * Bounds the cost of searching some `texts` with so many `characters` in all. cel-go: a search costs a tenth of the
+ * text's length, rounded up, times the weight of the pattern.
+ */
 function searchCost(weight: number, characters: number, texts: number): number {
   return weight * (characters / 10 + texts);
 }
@@ -65,7 +76,10 @@ function weightOfNames(exception: CompiledException): number {
   return generated.reduce((sum, one) => sum + one, weightOf(objects.map(({ kind, name }) => `${kind}/${name}`)));
 }
 
-/** The highest sum for the exceptions that can hold in one namespace. Only those get as far as testing names. */
+/**
+ * Sums `of` over the exceptions that can hold in one namespace, and returns the highest such sum. Only the exceptions
+ * of a request's namespace get as far as testing names.
+ */
 function inOneNamespace(exceptions: readonly CompiledException[], of: (one: CompiledException) => number): number {
   const sums = new Map<string, number>();
   let everywhere = 0;

@@ -1,7 +1,10 @@
 /**
- * CEL that finds the marks (marks.ts) of a request's exceptions. Most exceptions name workloads in a namespace. They become rows of one
- * table, `{'shop': {'Deployment': {'web': 1}}}`, so that thousands fit and a request reads only its own. The rest is tested one by one,
- * as in native copies.
+ * Builds the CEL that finds the marks (marks.ts) of a request's exceptions.
+ *
+ * Most exceptions name workloads in a namespace. They go into one table by namespace, kind and name, such as
+ * `{'shop': {'Deployment': {'web': 1}}}`, so that thousands fit and a request reads only its own. The number is an
+ * index into a list of strings of marks, and 0 stands for none. The other exceptions are tested one by one, as in
+ * native copies.
  */
 import { conditionOf, withRequestNames } from '#compiler/native';
 import { type CompiledException, GENERATED_NAMES, isPattern } from '#engine/policy';
@@ -29,13 +32,16 @@ import { costOfLookUp, MOST_OWNERS, NAME_LENGTH, OWNER_LENGTH } from './lookup-c
 export interface Row {
   readonly exception: CompiledException;
   readonly marks: readonly string[];
-  /** Its policies can see a request that shows no owner, such as `exec` or the claim of a StatefulSet. Only a name tells then. */
+  /**
+   * Set if its policies can see a request that shows no owner, such as `exec` or the claim of a StatefulSet. Only the
+   * name then tells which workload it belongs to.
+   */
   readonly needsNames: boolean;
 }
 
 /** In the table: any namespace, kind or name. */
 const ANY = '';
-/** `{}` would have no type. */
+/** A table without exceptions. `{}` would have no type. */
 const EMPTY_TABLE = `{'${ANY}':{'${ANY}':{'${ANY}':0}}}`;
 
 export interface LookUp {
@@ -51,7 +57,10 @@ const REQUEST = ident('request');
 const TABLE = ident('table');
 /** The part of the table for the request's namespace. */
 const OWN = ident('own');
-/** `withRequestNames` binds these to the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an unknown controller. */
+/**
+ * `withRequestNames` binds these to the request's object and its workloads, as `<kind>/<name>`. `trusted` adds an
+ * unknown controller.
+ */
 const [IDS, TRUSTED] = [ident('ids'), ident('trusted')];
 
 const NONE = constant(0);
@@ -59,30 +68,37 @@ const size = (value: Node): Node => call('size', value);
 const exceeds = (value: Node, most: number): Node => call('_>_', value, constant(most));
 const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false ? no : call('_?_:_', test, yes, no));
 
-/** `ifOdd` is the result for a request that is too large to look up. */
+/** Builds the look-up for these exceptions. `ifOdd` is its result for a request that is too large to look up. */
 export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
   if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
+
   const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
   const sets = [''];
   const numberOf = (marks: readonly string[]): number => {
     const text = ` ${[...new Set(marks)].sort().join(' ')} `;
     return sets.includes(text) ? sets.indexOf(text) : sets.push(text) - 1;
   };
+
   const table = tableOf(listed);
   const literal = source(tableText(table, numberOf));
   const results = tested.map(({ exception, marks }) =>
     choice(source(conditionOf(exception)), constant(numberOf(marks)), NONE),
   );
   const numbers = [...listedNumbers(listed, table), ...(results.length > 0 ? [list(...results)] : [])];
+
   const exceptions = rows.map(({ exception }) => exception);
   const { cost, mostCharacters } = costOfLookUp(
     exceptions,
     tested.map(({ exception }) => exception),
   );
+
+  // The CEL is built from the inside out.
   const hasLongNames = mostCharacters === undefined ? FALSE : exceeds(size(method('join', TRUSTED)), mostCharacters);
   const found = choice(hasLongNames, constant(ifOdd), marksOf(numbers, sets));
   const named = source(withRequestNames(exceptions, found.text, 'any'));
   const guarded = choice(exceptions.some(({ objects }) => objects) ? isOdd() : FALSE, constant(ifOdd), named);
+
+  // If all exceptions are in the table under a namespace, a request in any other namespace skips the rest.
   const isIdle = tested.length > 0 || table.has(ANY) ? FALSE : call('_==_', size(OWN), NONE);
   const body = valueBinding(OWN.name, ownRows(), choice(isIdle, constant(''), guarded));
 
@@ -91,7 +107,10 @@ export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
   return { marks: withTable(literal), sample: withTable(source(EMPTY_TABLE)), cost };
 }
 
-/** More owners or longer names than real objects have. The look-up searches them with regular expressions, so this bounds its cost. */
+/**
+ * Builds the condition that a request has more owners or longer names than real objects do. The look-up searches them
+ * with regular expressions, so skipping such a request bounds its cost.
+ */
 function isOdd(): Node {
   const [object, owners, owner] = [freshVariable(), freshVariable(), freshVariable()];
   const isLong = exceeds(call('_+_', size(select(owner, 'name')), size(select(owner, 'kind'))), OWNER_LENGTH);
@@ -103,13 +122,17 @@ function isOdd(): Node {
   );
 }
 
+/** Builds the CEL for the table's part for the request's namespace. It gives `{}` if there is none. */
 function ownRows(): Node {
   const namespace = select(REQUEST, 'namespace');
   const hasNamespace = call('_!=_', fieldOr(REQUEST, ['namespace'], constant('')), constant(''));
   return choice(and(hasNamespace, call('@in', namespace, TABLE)), call('_[_]', TABLE, namespace), constant({}));
 }
 
-/** Lists with the numbers that the table has for a request: for its object and workloads, for its namespace, and for all requests. */
+/**
+ * Builds CEL lists of the numbers that the table has for a request: for its object and workloads, for its namespace,
+ * and for all requests.
+ */
 function listedNumbers(listed: readonly Row[], table: Table): readonly Node[] {
   const any = constant(ANY);
   const ofObjects = listed.filter(({ exception }) => exception.objects);
@@ -120,12 +143,14 @@ function listedNumbers(listed: readonly Row[], table: Table): readonly Node[] {
   ];
 }
 
+/** Builds the CEL that looks up each `<kind>/<name>` of `ids` in `rows`. */
 function numbersOf(ids: Node, rows: Node): Node {
   const [id, pair] = [freshVariable(), freshVariable()];
   const pairs = loop('map', ids, [id], method('split', id, constant('/'), constant(2)));
   return loop('map', pairs, [pair], numberAt(rows, ...[0, 1].map((index) => call('_[_]', pair, constant(index)))));
 }
 
+/** Builds `rows[?a][?b].orValue(0)` for the keys `a` and `b`. */
 function numberAt(rows: Node, ...keys: readonly Node[]): Node {
   const row = keys.reduce((parent, key) => call('_[?_]', parent, key), rows);
   return method('orValue', row, NONE);
@@ -138,6 +163,7 @@ function marksOf(numbers: readonly Node[], sets: readonly string[]): Node {
   return method('join', loop('map', all, [number], exceeds(number, 0), call('_[_]', constant(sets), number)));
 }
 
+/** Whether an exception fits into the table: it has no pattern, and need not be matched against generated names. */
 function isListed({ exception, needsNames }: Row): boolean {
   const { namespaces = [], objects = [] } = exception;
   if ([...namespaces, ...objects.map(({ name }) => name)].some(isPattern)) return false;
@@ -157,7 +183,7 @@ function tableOf(rows: readonly Row[]): Table {
   return table;
 }
 
-/** Without spaces, which would be a tenth of it. */
+/** Writes the table as a CEL literal. It has no spaces, which would take a tenth of its length. */
 function tableText(table: Table, numberOf: (marks: readonly string[]) => number): string {
   const text = <T>(map: ReadonlyMap<string, T>, written: (value: T) => string | number): string =>
     `{${[...map.keys()].sort().map((key) => `${constantText(key)}:${written(map.get(key) as T)}`)}}`;

@@ -1,9 +1,16 @@
 /**
- * Takes exceptions out of the closed condition. A look-up (lookup.ts) finds the exceptions of a request once, and binds `e` to a string of
- * marks such as ` 0 3 4/proxy `. A number stands for the checks that exceptions name together, and after a slash comes a container.
- * Each clause then tests for its own number. An exception with images or match conditions has marks such as `4?1/proxy`: the second number
- * stands for these values, which the clause tests too. Drafts name another repository for each workload, so those go into the
- * marks, `4?1/proxy=example.com/proxy`, and all share one test.
+ * Keeps requests with an exception out of the closed webhook. A look-up (lookup.ts) finds the exceptions of a request
+ * once, and binds `e` to a string of *marks*, such as ` 0 3 4/proxy `. Each clause then tests for its own marks, as in
+ * `!e.contains(' 3 ')`.
+ *
+ *   4                            the checks with the number 4 are excepted
+ *   4/proxy                      only for the container `proxy`
+ *   4?1/proxy                    only with the images, values or match conditions that have the number 1
+ *   4?1/proxy=example.com/proxy  only for that container with an image from that repository
+ *
+ * Checks that have the same exceptions share the first number. What the second number stands for is written into the
+ * clause. Repositories go into the marks where they can, because drafts name a different one for each workload: that
+ * way all of them share one test.
  */
 import {
   type CompiledException,
@@ -32,20 +39,30 @@ export const HAS_EXCEPTION: Node = call('_!=_', EXCEPTED, constant(''));
 export interface Marks {
   /** Whether some exception names the policy. */
   isExcepted(policy: string): boolean;
-  /** The clause without the excepted containers and values, and the condition that the request has no exception for all of them. */
+  /**
+   * Applies the exceptions to a clause. `objects` is the clause without the excepted containers and values.
+   * `unexcepted` is the condition that no exception covers the whole check.
+   */
   unlessExcepted(policy: BoundPolicy, clause: Clause, of: Case): { objects: Node; unexcepted: Node };
   /** The marks of an exception for some policies, each once. */
   of(exception: CompiledException, policies: ReadonlySet<string>): readonly string[];
-  /** The policies for which an exception of some containers or values had to count for all, because a filter cannot tell them apart. */
+  /**
+   * The policies for which an exception of some containers or values had to count for all, because a filter cannot tell
+   * them apart. It fills as `unlessExcepted` is called.
+   */
   readonly widened: ReadonlySet<string>;
 }
 
-/** One validation. With `check` absent, the errors that belong to none, or all of a mutating policy. */
+/**
+ * What an exception can cover: one check of a policy. Without `check`, the errors that belong to no check, or all of a
+ * mutating policy.
+ */
 interface Part {
   readonly policy: string;
   readonly check: string | undefined;
 }
 
+/** Numbers the checks that these exceptions cover, and returns the functions that write and test their marks. */
 export function marksFor(
   policies: readonly BoundPolicy[],
   exceptions: readonly CompiledException[],
@@ -56,16 +73,20 @@ export function marksFor(
   );
   const covering = new Map(parts.map((part) => [keyOf(part), exceptions.filter((one) => covers(one, part))]));
   const exceptionsOf = (part: Part): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
+
   // Parts with the same exceptions share a number, so that a policy that is only excepted whole needs one.
   const groups = [...groupBy(parts, (part) => String(exceptionsOf(part).map(({ name }) => name)))].flatMap(
     ([names, group]) => (names === '' ? [] : [group]),
   );
   const numbers = new Map(groups.flatMap((group, number) => group.map((part) => [keyOf(part), number] as const)));
   const excepted = new Set(groups.flat().map(({ policy }) => policy));
+
   const widened = new Set<string>();
   const values = [...new Set(exceptions.filter(namesValues).map(valuesOf))];
   const markOf = (number: number, exception: CompiledException): string =>
     namesValues(exception) ? `${number}?${values.indexOf(valuesOf(exception))}` : String(number);
+
+  // The CEL of an exception's match conditions. Where a filter cannot express them, they count as true.
   const holdsFor = (policy: string, exception: CompiledException, of: Case, root: Root): Node => {
     if (!exception.matchConditions) return TRUE;
     const holds = conditionsHold(exception.matchConditions, of, root, evaluator);
@@ -91,6 +112,7 @@ export function marksFor(
       const part = { policy: policy.name, check: failed && checkOf(failed) };
       const number = numbers.get(keyOf(part));
       if (number === undefined) return { objects, unexcepted: TRUE };
+
       const unexcepted = not(hasMark(constant(` ${number} `)));
       const variants = groupsOf(exceptionsOf(part), (one) => markOf(number, one)).map(
         (group): Variant => ({
@@ -105,6 +127,8 @@ export function marksFor(
           isForAll: namesValues(group[0]) && group.some(({ containers }) => !containers),
         }),
       );
+
+      // An exception with match conditions, but without containers, images or `allow`, covers the whole clause.
       const unmet = not(
         holdsForAll(
           variants.filter(({ lists }) => lists.length === 0),
@@ -117,6 +141,7 @@ export function marksFor(
       const narrowed = withoutParts(objects, forParts, of);
       if (narrowed) return { objects: and(narrowed, unmet), unexcepted };
 
+      // The clause cannot tell containers apart, so an exception for one container must count for the whole Pod.
       widened.add(policy.name);
       const forPod = forParts
         .filter((variant) => variant.isForAll && !variant.images)
@@ -131,7 +156,10 @@ function validationsOf(policy: BoundPolicy): readonly CompiledValidation[] {
   return 'validations' in policy ? policy.validations : [];
 }
 
-/** It names containers and repositories, without a pattern, a tag or a digest. */
+/**
+ * Whether an exception's images go into its marks: it names containers and repositories, without a pattern, a tag or a
+ * digest.
+ */
 function hasImagesInMarks({ containers, images }: CompiledException): boolean {
   if (!containers || !images) return false;
   return ![...containers, ...images].some(isPattern) && !images.some((image) => /[:@][^/]*$/.test(image));
@@ -144,6 +172,7 @@ function markedContainers(exception: CompiledException): readonly string[] | und
     : containers;
 }
 
+/** Returns a key for what the second number of a mark stands for. Images that go into the marks are not part of it. */
 function valuesOf(exception: CompiledException): string {
   const { images, containerValues, matchConditions } = exception;
   return JSON.stringify([

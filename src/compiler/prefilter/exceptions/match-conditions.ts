@@ -15,7 +15,10 @@ import type { Root } from './variant.ts';
 
 const forOldObject = (tree: Node): Node => replaced(tree, ident('object'), ident('oldObject'));
 
-/** CEL that never fails, and is true if each condition is true for a request of the case. `undefined` if a filter cannot say that exactly. */
+/**
+ * Translates an exception's match conditions into CEL that never fails, and is true if all of them are. With the root
+ * `old`, they read `oldObject` in place of `object`. Returns `undefined` if a filter cannot express them exactly.
+ */
 export function conditionsHold(
   conditions: readonly CompiledVariable[],
   of: Case,
@@ -27,7 +30,7 @@ export function conditionsHold(
   return translations(of, key, () => translated(sources, of, root, evaluator));
 }
 
-/** An add-on needs the same values from several policies, and in many clusters. */
+/** Caches the results. An add-on needs the same exception from several policies, and in many clusters. */
 const translations = memoFor<Node | undefined>(500);
 
 function translated(sources: readonly string[], of: Case, root: Root, evaluator: Evaluator): Node | undefined {

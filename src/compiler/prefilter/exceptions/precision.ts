@@ -1,4 +1,7 @@
-/** How exactly the two webhooks know the exceptions. Where they do not fit, they are widened, so that no excepted workload stops. */
+/**
+ * Sets how exactly the two webhooks know the exceptions. Exceptions that do not fit into the configuration are widened,
+ * never dropped, so that no excepted workload stops.
+ */
 import { type CompiledException, isPattern, namesValues } from '#engine/policy';
 import { groupsOf } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
@@ -7,12 +10,18 @@ import type { Test } from '../tests.ts';
 import { type LookUp, lookUp, type Row } from './lookup.ts';
 import { type Marks, marksFor } from './marks.ts';
 
-/** What an exception keeps: all of it; its workloads, but not their containers and values; only its namespaces; only its policies and checks. */
+/**
+ * How much of an exception is kept. `containers` keeps all of it. `workloads` drops its containers, images, values and
+ * match conditions. `namespaces` also drops its objects. `policies` keeps only its policies and checks.
+ */
 type Level = 'containers' | 'workloads' | 'namespaces' | 'policies';
 
 export interface Precision {
   readonly closed: Level;
-  /** A wider one only costs calls. It must not be narrower than `closed`, or nobody would ask the function for the requests between. */
+  /**
+   * A wider level here only costs calls. It must not be narrower than `closed`, or neither webhook would send the
+   * requests between the two.
+   */
   readonly open: Level;
 }
 
@@ -30,11 +39,14 @@ export interface Excepted {
   /** The look-ups for the tests of one condition. */
   closed(tests: readonly Test[]): LookUp;
   open(tests: readonly Test[]): LookUp;
-  /** The widest thing that the closed conditions so far count as excepted though it is not. */
+  /** How far the closed conditions built so far have widened exceptions. `undefined` if they are exact. */
   widened(): 'containers' | 'namespaces' | 'policies' | undefined;
 }
 
-/** `policies` are those that fail closed, and `all` the exceptions of their phase (`exceptionsInPhase`). */
+/**
+ * Prepares the marks and look-ups of exceptions at one precision. `policies` are those that fail closed, and `all` has
+ * the exceptions of their phase (`exceptionsInPhase`).
+ */
 export function exceptionsAt(
   precision: Precision,
   policies: readonly BoundPolicy[],
@@ -45,6 +57,7 @@ export function exceptionsAt(
   const own = all.filter((one) => distinct.some(({ name }) => one.policies.includes(name)));
   const exceptions = own.map((one) => widenedTo(precision.closed, one));
   const marks = marksFor(distinct, exceptions, evaluator);
+
   const rowsFor = (tests: readonly Test[]): readonly Row[] => {
     const policiesOf = (some: readonly Test[]): Set<string> => new Set(some.flatMap(({ excepts }) => excepts ?? []));
     const [wanted, byName] = [policiesOf(tests), policiesOf(tests.filter(({ of }) => of.mayLackOwner))];
@@ -75,10 +88,13 @@ export function exceptionsAt(
   };
 }
 
-/** The open webhook only asks whether there is any. */
+/** The only mark of the open webhook, which just asks whether a request has any exception. */
 const ANY_MARK = '*';
 
-/** An overrun would skip this webhook, so it runs no regular expression on names: such a row counts for its whole namespaces. */
+/**
+ * Widens a row for the open webhook. A cost overrun would skip that webhook, so it runs no regular expression on the
+ * names of objects. A row that would need one counts for its whole namespaces.
+ */
 function forOpen(row: Row, level: Level): Row {
   const { needsNames, exception } = row;
   const hasPattern = exception.objects?.some(({ name }) => isPattern(name));

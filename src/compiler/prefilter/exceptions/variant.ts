@@ -1,5 +1,6 @@
 /**
- * The exceptions of one check that have the same images, values and match conditions, and the CEL of what they cover.
+ * A *variant* stands for the exceptions of one check that have the same images, values and match conditions. This file
+ * builds the CEL for what a variant covers.
  */
 import { CONTAINER_LISTS, type CompiledException, imageRegex, isPattern, regexOfName } from '#engine/policy';
 import type { AllowedList } from '#engine/policy/matching/allowed-lists.ts';
@@ -17,30 +18,31 @@ export interface Variant {
   /** The containers that any of these exceptions names. */
   readonly containers: readonly string[];
   readonly images: readonly string[] | undefined;
-  /** Then its exceptions can differ in their images, and `images` are only those of the first. */
+  /** If set, its exceptions can differ in their images, and `images` has only those of the first. */
   readonly hasImagesInMarks: boolean;
   readonly values: CompiledException['containerValues'];
   /** The lists of its `allow`. */
   readonly lists: readonly AllowedList[];
   readonly hasConditions: boolean;
-  /** Its match conditions. */
+  /** Builds the CEL of its match conditions, for the new or the old object. */
   holds(root: Root): Node;
   /** It has images or match conditions, and one of the exceptions names no containers. */
   readonly isForAll: boolean;
 }
 
+/** Builds `e.contains(text)`. */
 export const hasMark = (text: Node): Node => method('contains', EXCEPTED, text);
 
 export const namesContainers = ({ containers, images }: Variant): boolean =>
   containers.length > 0 || images !== undefined;
 
-/** The request has one of these exceptions that names neither containers nor images. */
+/** Builds the condition that the request has one of these exceptions that names neither containers nor images. */
 export function holdsForAll(variants: readonly Variant[], root: Root): Node {
   const forAll = variants.filter(({ isForAll, images }) => isForAll && !images);
   return or(...forAll.map(({ mark, holds }) => and(hasMark(constant(` ${mark} `)), holds(root))));
 }
 
-/** The request has one of these exceptions that names some containers or images. */
+/** Builds the condition that the request has one of these exceptions that names some containers or images. */
 export function holdsForSome({ mark, images, isForAll, holds }: Variant, root: Root): Node {
   const marks = [` ${mark}/`, ...(isForAll && images ? [` ${mark} `] : [])];
   return and(or(...marks.map((text) => hasMark(constant(text)))), holds(root));
@@ -49,7 +51,9 @@ export function holdsForSome({ mark, images, isForAll, holds }: Variant, root: R
 export const allContainers = (root: Root): Node => containersOf(CONTAINER_LISTS.map((list) => ({ root, list })));
 
 /**
- * For a clause that cannot tell containers apart. It keeps an exception by image from opening Pods without that image.
+ * Builds the condition that the request has such an exception and, if it has a Pod template, a container that the
+ * exception covers. It is for a clause that cannot tell containers apart. The second part keeps an exception by image
+ * from opening Pods without that image.
  */
 export function hasExceptedContainer(variant: Variant, { template, operation }: Case): Node {
   const container = freshVariable();
@@ -60,10 +64,13 @@ export function hasExceptedContainer(variant: Variant, { template, operation }: 
   );
 }
 
-/** An image up to its tag or digest, which come after the last slash. */
+/** Matches an image up to its tag or digest, which come after the last slash. */
 const REPOSITORY = '(?s)^(.*/)?[^:@]*';
 
-/** What `exceptsContainer` of the engine says. The match conditions are not part of it. */
+/**
+ * Builds the condition that the variant covers the container `item`, as the engine's `exceptsContainer` decides it. The
+ * match conditions are not part of it. For the mark `4` and plain names, it is `e.contains(' 4/' + item.name + ' ')`.
+ */
 export function isExceptedContainer(item: Node, variant: Variant): Node {
   const { mark, containers, images, values, isForAll } = variant;
   const name = select(item, 'name');
@@ -83,6 +90,7 @@ export function isExceptedContainer(item: Node, variant: Variant): Node {
   return and(isNamed, hasImage, hasOnly(item, values));
 }
 
+/** Builds the condition that a container adds only these capabilities and uses only these host ports, where given. */
 function hasOnly(container: Node, { capabilities, hostPorts }: Variant['values'] = {}): Node {
   const item = freshVariable();
   const allAre = (path: readonly string[], value: Node, allowed: readonly (string | number)[]): Node =>

@@ -52,7 +52,7 @@ interface Origin {
   readonly container?: Node;
 }
 
-/** Whether a true term makes the clause true (1) or false (-1). Inside of a value, it can do either (0). */
+/** Whether a true term helps to make the clause true (1) or false (-1). Inside of a value, it can do either (0). */
 type Sign = number;
 
 interface Rewriting {
@@ -69,11 +69,11 @@ interface Rewriting {
 }
 
 /**
- * `undefined` for a clause that reads containers other than by a loop, such as their number, or outside of a Pod
- * template.
+ * Rewrites a clause so that it ignores the containers and values that the variants except. Returns `undefined` for a
+ * clause that reads containers other than by a loop, such as their number, or outside of a Pod template.
  */
 export function withoutParts(clause: Node, variants: readonly Variant[], of: Case): Node | undefined {
-  // Match conditions are translated for each case.
+  // Match conditions are translated for each case, so the result cannot be cached by the template.
   if (variants.some(({ hasConditions }) => hasConditions)) return rewritten(clause, variants, of);
 
   return clauses(clause, JSON.stringify([of.template, variants]), () => rewritten(clause, variants, of));
@@ -96,6 +96,7 @@ function rewritten(clause: Node, variants: readonly Variant[], { template }: Cas
   return isMonotone ? tree : and(rewrite('old').tree, tree);
 }
 
+/** Hides the excepted parts in a tree. It clears `state.isExact` where it meets a container list outside of a loop. */
 function narrowed(tree: Node, sign: Sign, state: Rewriting): Node {
   if (junctionOf(tree)) return mapTerms(tree, (term) => narrowed(term, sign, state));
   if (isCall(tree, '!_')) return not(narrowed(arg(tree), -sign, state));
@@ -113,6 +114,7 @@ function narrowed(tree: Node, sign: Sign, state: Rewriting): Node {
   return filtered(inner, item, isKept(isHiddenItem(tree, item, origin, state), origin, 0, state));
 }
 
+/** Makes a loop over containers, volumes or mounts skip the excepted items, and rewrites its body. */
 function narrowedLoop(tree: Node, sign: Sign, state: Rewriting): Node {
   const range = arg(tree);
   const variables = (tree.variables ?? []).map(freshVariable);
@@ -143,13 +145,17 @@ function originOf(tree: Node, { origins }: Rewriting): Origin {
   return ofLoop ?? { root: readsAny(tree, 'old', 'oldObject') ? 'old' : 'pod' };
 }
 
+/** Builds the condition that a part stays visible, and notes in `state` if hiding it could make the clause true. */
 function isKept(isHidden: Node, { root }: Origin, sign: Sign, state: Rewriting): Node {
   if (isHidden.value === false || !state.roots.includes(root)) return TRUE;
   if (root === 'pod' && sign <= 0) state.isMonotone = false;
   return not(isHidden);
 }
 
-/** For `has(x.field)`. */
+/**
+ * Builds the condition that an exception hides the field of `has(x.field)`. Only `sysctls`, `capabilities.add` and
+ * `hostPort` can be hidden.
+ */
 function isHiddenField(test: Node, origin: Origin, state: Rewriting): Node {
   const isAdded = test.name === 'add' && arg(test).name === 'capabilities';
   if (test.name === 'sysctls') return isAllowedInPod('sysctls', () => TRUE, origin, state);
@@ -159,7 +165,7 @@ function isHiddenField(test: Node, origin: Origin, state: Rewriting): Node {
   return or(flagFor(holdsForAll(variants, origin.root), state), isNamedBy(variants, origin, state));
 }
 
-/** For an item of a list of volumes, of mounts or of containers. */
+/** Builds the condition that an exception hides an item of a list of volumes, of mounts or of containers. */
 function isHiddenItem(range: Node, item: Node, origin: Origin, state: Rewriting): Node {
   const hasNamesake = (holder: Node, path: readonly string[], test: (other: Node) => Node): Node => {
     const other = freshVariable();
@@ -188,6 +194,7 @@ function variantsWith(allowed: AllowedList, { variants }: Rewriting): readonly V
   return variants.filter(({ lists }) => lists.includes(allowed));
 }
 
+/** Builds the condition that one of the variants covers the container that a value belongs to. */
 function isNamedBy(variants: readonly Variant[], { root, container }: Origin, state: Rewriting): Node {
   if (!container) return FALSE;
 
@@ -201,7 +208,10 @@ function isNamedBy(variants: readonly Variant[], { root, container }: Origin, st
   );
 }
 
-/** A value of the Pod is left out if an exception names each container that it affects. */
+/**
+ * Builds the condition that a value of the whole Pod is hidden: an exception allows it for all containers, or names
+ * each container that it affects.
+ */
 function isAllowedInPod(
   allowed: AllowedList,
   affects: (container: Node) => Node,
@@ -223,6 +233,7 @@ function isAllowedInPod(
   return or(flagFor(holdsForAll(variants, root), state), ...byName);
 }
 
+/** Returns a variable that stands for a condition on the whole Pod. `withFlags` binds it outside of the loops. */
 function flagFor(value: Node, { flags }: Rewriting): Node {
   if (value.kind === 'const') return value;
 

@@ -1,12 +1,16 @@
-/** Orders the operands of `&&`, so that a compliant object mostly gets away without the expensive ones. */
+/** Orders the operands of `&&`, so that the expensive ones are mostly not evaluated for a compliant object. */
 import { AND, isExists, joined, junctionOf, not } from '../tree/logic.ts';
 import { arg, isCall, mapArgs, type Node } from '../tree/node.ts';
 
 /**
- * Many policies let pass what the old object had too: "an image is new, and not allowed". The first test compares each container with
- * each old one. With the second one in front, only a violator pays for that.
+ * Sorts the operands of each `&&` by how deep their loops nest. `!old.exists(o, o == a) && a != 'ok'` becomes
+ * `a != 'ok' && !old.exists(o, o == a)`.
  *
- * The sort is stable, so a guard stays in front of what it guards, unless it has a loop. CEL then absorbs the error (logic.ts).
+ * Many policies allow what the old object had too: they object if "an image is new, and not allowed". The first test
+ * compares each container with each old one. With the second test in front, only a violator pays for that.
+ *
+ * The sort is stable, so a guard stays in front of what it guards, unless the guard has a loop. CEL's `&&` then absorbs
+ * the error (logic.ts).
  */
 export function cheapFirst(tree: Node): Node {
   if (tree.height === 0 && !junctionOf(tree)) return tree;
@@ -18,7 +22,10 @@ export function cheapFirst(tree: Node): Node {
   return joined(junction, junction === AND ? terms.toSorted((a, b) => depthOf(a) - depthOf(b)) : terms);
 }
 
-/** How many walks through lists of the request are nested. A constant list counts half, and `[value].exists(…)` only names a value. */
+/**
+ * Counts the nested walks through lists of the request. A constant list counts half. `[value].exists(…)` does not
+ * count, since it only names a value.
+ */
 function depthOf(tree: Node): number {
   const inner = tree.args.reduce((most, part) => Math.max(most, depthOf(part)), 0);
   if (isCall(tree, '@in')) return inner + (isListOfRequest(arg(tree, 1)) ? 1 : 0);
@@ -26,7 +33,10 @@ function depthOf(tree: Node): number {
   return inner + (arg(tree).kind === 'const' ? 0.5 : 1);
 }
 
-/** `'a' in labels` is a guard, and costs the same for any size. The lists of `in` that matter come from the old object. */
+/**
+ * Whether an `in` on this collection counts as a walk. The lists that matter come from the old object. Other uses, such
+ * as `'a' in labels`, are guards and cost the same for any size.
+ */
 function isListOfRequest({ reads }: Node): boolean {
   return reads.includes('old') || reads.includes('oldObject');
 }

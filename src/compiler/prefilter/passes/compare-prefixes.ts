@@ -1,11 +1,14 @@
 /**
- * `startsWith` costs by the length of its text, so a size test must add up the lengths of all strings in a list. For short strings, such as
- * the verbs of a role, that costs twice as much as the test itself. A comparison costs by its shorter side, and needs no measuring.
+ * Replaces `startsWith` with two comparisons, which makes the size test cheaper.
+ *
+ * `startsWith` costs by the length of its text, so a size test must add up the lengths of all strings in a list. For
+ * short strings, such as the verbs of a role, that costs twice as much as the test itself. A comparison costs by its
+ * shorter side, and needs no measuring.
  */
 import { and, isExists, mapTerms, not } from '../tree/logic.ts';
 import { arg, call, constant, isCall, isOpen, mapArgs, type Node } from '../tree/node.ts';
 
-/** Short, and the successor of its last character is ASCII too. */
+/** Up to ten printable characters other than `~`, so that the successor of the last one is printable ASCII too. */
 const SHORT_PREFIX = /^[ -}]{1,10}$/;
 
 /** For an item of a list, `x.startsWith('ab')` becomes `x >= 'ab' && x < 'ac'`. */
@@ -14,6 +17,7 @@ export function comparePrefixes(tree: Node): Node {
   return mapTerms(tree, (term) => {
     if (isCall(term, '!_')) return not(comparePrefixes(arg(term)));
     if (isExists(term)) return mapArgs(term, comparePrefixes);
+
     const [item, { value: prefix } = term] = term.name === 'startsWith' ? term.args : [];
     if (item?.kind !== 'ident' || !isOpen(item) || typeof prefix !== 'string' || !SHORT_PREFIX.test(prefix))
       return term;

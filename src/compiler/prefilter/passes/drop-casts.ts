@@ -25,12 +25,19 @@ function withoutCasts(tree: Node, dynamic: Dynamic): Node {
   return node({ ...tree, args });
 }
 
-/** The fallback for a dynamic field, and the number of the case in a list of such numbers. */
+/**
+ * Whether an argument needs no `dyn` whatever its type is. That holds for the fallback of `orValue` on a dynamic field,
+ * and for `c` in `dyn(c) in [1, 2]`.
+ */
 function takesAnyType(parent: Node, index: number, dynamic: Dynamic): boolean {
   if (isCall(parent, '@in')) return index === 0 && arg(arg(parent)).text === CASE.text;
   return index === 1 && isOrValue(parent) && isDynamic(parent, dynamic);
 }
 
+/**
+ * Returns the dynamic names in a loop's body. Its variables hide outer names, and are dynamic if its range, or the
+ * value that it binds, is.
+ */
 function insideOfLoop(loop: Node, outside: Dynamic): Dynamic {
   const range = arg(loop);
   const isBinding = range.kind === 'list' && range.args.length === 1;
@@ -40,7 +47,7 @@ function insideOfLoop(loop: Node, outside: Dynamic): Dynamic {
   return new Set(isDynamic(isBinding ? arg(range) : range, outside) ? [...others, ...variables] : others);
 }
 
-/** False where that is not sure. */
+/** Whether a value surely has the static type `dyn`. */
 function isDynamic(value: Node, dynamic: Dynamic): boolean {
   if (value.kind === 'ident') return dynamic.has(value.name);
   if (value.kind === 'select') return isDynamic(arg(value), dynamic);
@@ -52,7 +59,7 @@ function isDynamic(value: Node, dynamic: Dynamic): boolean {
 
 const isOrValue = ({ kind, name }: Node): boolean => kind === 'method' && name === 'orValue';
 
-/** Such as `object.?a.b`, which has the type `optional(dyn)`. */
+/** Whether a path has the type `optional(dyn)`, as `object.?a.b` does. */
 function isOptionalField(path: Node, dynamic: Dynamic): boolean {
   if (isCall(path, '_?._')) return isDynamic(arg(path), dynamic) || isOptionalField(arg(path), dynamic);
   return path.kind === 'select' && isOptionalField(arg(path), dynamic);

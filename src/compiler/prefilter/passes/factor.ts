@@ -1,9 +1,18 @@
-/** Writes and evaluates once what several alternatives share. Guards stay in front of what they guard, so no error is built in vain. */
+/**
+ * Factors out what several alternatives share, so that it is written and evaluated once. Guards stay in front of what
+ * they guard, so the API server builds no error only to drop it.
+ */
 import { type Group, groupsOf } from '#engine/values';
 import { AND, and, exists, isExists, junctionOf, not, OR, operands, or } from '../tree/logic.ts';
 import { arg, bodiesOf, freshVariable, isCall, type Node } from '../tree/node.ts';
 
-/** `a && b || a && c` becomes `a && (b || c)`, `a && c || b && c` becomes `(a || b) && c`, and loops over one list become one loop. */
+/**
+ * Factors common operands and loops out of a condition. An `&&` is handled as the negation of an `||`.
+ *
+ *   a && b || a && c                      becomes  a && (b || c)
+ *   a && long || b && long                becomes  (a || b) && long
+ *   l.exists(x, x.b) || l.exists(x, x.c)  becomes  l.exists(x, x.b || x.c)
+ */
 export function factor(tree: Node): Node {
   if (junctionOf(tree) === AND) return not(factor(not(tree)));
   if (isCall(tree, '!_')) return not(factor(arg(tree)));
@@ -13,11 +22,12 @@ export function factor(tree: Node): Node {
   return or(...alternatives.map(factor));
 }
 
+/** Returns a key that alternatives share if they loop over the same list, or have the same first operand. */
 function startOf(alternative: Node): string {
   return isExists(alternative) ? `in ${arg(alternative).text}` : (operands(AND, alternative)[0] as Node).text;
 }
 
-/** One alternative for a group that begins alike. */
+/** Joins alternatives with the same `startOf` into one. */
 function withFirstOperand(group: Group<Node>): Node {
   const [first, second] = group;
   if (!second) return first;
@@ -26,24 +36,29 @@ function withFirstOperand(group: Group<Node>): Node {
   return and(operands(AND, first)[0] as Node, or(...rests));
 }
 
-/** The range, a variable and one body for loops over the same list. */
+/** Joins the bodies of loops over the same list with `||`, and returns the arguments for `exists`. */
 function openLoops(loops: Group<Node>, change: (body: Node) => Node): [range: Node, item: Node, body: Node] {
   const item = freshVariable();
   return [arg(loops[0]), item, change(or(...loops.flatMap((one) => bodiesOf(one, [item]))))];
 }
 
-/** In characters. Less is not worth the parentheses, and the second evaluation of what stands before the shared operand. */
+/**
+ * The fewest characters that sharing a later operand must save. Less is not worth the parentheses, and the second
+ * evaluation of what stands before that operand.
+ */
 const LEAST_GAIN = 30;
 
 /**
- * Joins the alternatives that share a later operand, the most rewarding ones first. `a && x && b || c && x && d` becomes
- * `(a || c) && x && (a && b || c && d)`, which is shorter where `x` is long, as the exemptions of a policy are.
+ * Joins the alternatives that share an operand at any position, starting with the one that saves the most text.
+ * `a && x && b || c && x && d` becomes `(a || c) && x && (a && b || c && d)`. That is shorter where `x` is long, as the
+ * exemptions of a policy are.
  */
 function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
   const uses = alternatives.flatMap((whole) => {
     const all = operands(AND, whole);
     return all.map((shared, at) => ({ whole, shared, before: all.slice(0, at), after: all.slice(at + 1) }));
   });
+
   const lengthOf = (nodes: readonly Node[]): number => nodes.reduce((sum, { text }) => sum + text.length, 0);
   const candidates = groupsOf(uses, ({ shared }) => shared.text).map((group) => {
     const repeated = group.some(({ after }) => after.length > 0) ? lengthOf(group.flatMap(({ before }) => before)) : 0;
@@ -51,6 +66,7 @@ function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
   });
   const [best] = candidates.filter(({ gain }) => gain >= LEAST_GAIN).sort((a, b) => b.gain - a.gain);
   if (!best) return alternatives;
+
   const { group } = best;
   const joined = and(
     or(...group.map(({ before }) => and(...before))),

@@ -1,6 +1,9 @@
 /**
- * The API server stops a condition that exceeds its cost limit, and no `||` absorbs that. The webhook that fails open is then skipped,
- * and the one that fails closed refuses the request. So a size test comes first, and sends a large object to the function unseen.
+ * Puts a size test in front of a condition, so that no object can make it exceed the API server's cost limit.
+ *
+ * The API server stops a condition at that limit, and no `||` absorbs that. The webhook that fails open is then
+ * skipped, and the one that fails closed refuses the request. So a large object is sent to the function without running
+ * the expensive tests.
  */
 import { once } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
@@ -24,16 +27,21 @@ export interface SizeContext {
   /** What the tree may cost, with its size test. */
   readonly limit: number;
   readonly evaluator: Evaluator;
-  /** Leaves out the measuring where the cheap question can stand alone. That saves text, and sends more objects. */
+  /** Uses `cheapQuestion` alone where there is one, without measuring. That saves text, and sends more objects. */
   readonly isTerse?: boolean | undefined;
 }
 
-/** The share of the cost limit for what does not grow with the object. It is ten times what 400 small policies need. */
+/** The share of the cost limit for what does not grow with the object: ten times what 400 small policies need. */
 const FIXED_SHARE = 0.25;
 
 /**
- * Gives `cheap || (isLarge ? mayHold : rest)`, where `cheap` are the alternatives with a constant cost. Throws `TooComplex` if the tree is
- * too expensive for objects of any size.
+ * Rewrites a condition as `cheap || (isLarge ? mayHold : rest)`, where `cheap` has the alternatives with a constant
+ * cost. Where `mayHold` is just `true`, the form is `cheap || isLarge || rest`. `object.items.exists(i, i == 'b')`
+ * becomes:
+ *
+ *   size(object.items) * 60 > 9900000 || object.items.exists(x0, x0 == 'b')
+ *
+ * A condition with a constant cost stays as it is. Throws `TooComplex` if even a small object would cost too much.
  */
 export function guardSizes(tree: Node, context: SizeContext): Node {
   const { roots, limit } = context;
@@ -41,18 +49,23 @@ export function guardSizes(tree: Node, context: SizeContext): Node {
   const alternatives = operands(OR, tree);
   const cheap = alternatives.filter(isCheap);
   const rest = or(...alternatives.filter((one) => !cheap.includes(one)));
+
   const whole = costBound(rest, roots);
   const whenLarge = isConstant(whole) ? TRUE : mayHold(rest, context);
   const reserved = constantOf(costBound(or(...cheap), roots)) + constantOf(costBound(whenLarge, roots));
   if (reserved + constantOf(whole) > limit * FIXED_SHARE) throw new TooComplex();
   if (isConstant(whole)) return tree;
+
   const isLarge = sizeTest(rest, whole, { ...context, limit: limit - reserved });
   return whenLarge.value === true ? or(...cheap, isLarge, rest) : or(...cheap, call('_?_:_', isLarge, whenLarge, rest));
 }
 
 /**
- * What is left of a condition without the tests whose cost grows with the object. It is true wherever the condition is. So an object of
- * any size passes if an exception covers it, if its namespace is exempt, or if an update leaves its Pod template as it was.
+ * Builds the condition for large objects, by replacing each test whose cost grows with `true`. The result is true
+ * wherever `tree` is.
+ *
+ * So an object of any size passes if an exception covers it, if its namespace is exempt, or if an update leaves its Pod
+ * template as it was.
  */
 function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
   const growing = new Map([...roots].filter(([name]) => name !== EXCEPTED.name));
@@ -62,24 +75,33 @@ function mayHold(tree: Node, { roots, evaluator }: SizeContext): Node {
       if (isExists(term)) return relaxed(bodiesOf(term, [freshVariable()])[0] as Node);
       return isCheap(term) ? term : TRUE;
     });
+
   const total = unlessFalse(joinChoices(simplify(relaxed(tree))), roots, evaluator);
   // A new guard can have a cost that grows. Without it, its neighbours could fail.
   return isConstant(costBound(total, growing)) ? joinChoices(total) : TRUE;
 }
 
-/** The most stages of a size test. Each has one level of loops less than the next, so this also bounds how deep a filter's loops nest. */
+/**
+ * The most stages of a size test. Each has one level of loops less than the next, so this also bounds how deep a
+ * filter's loops nest.
+ */
 const MOST_STAGES = 8;
 const SPENT = ident('spent');
 
 /**
- * True if the cost of a tree can exceed the limit, together with the cost of this test. `whole` is its bound without guards. Measuring has
- * a cost too: adding up the variables of all containers walks the containers. So there are stages, and each measures what the next one
- * costs. The first has a constant cost.
+ * Builds the condition that `tree` and this test together can cost more than the limit. `whole` is the tree's cost
+ * bound without guards.
+ *
+ * Measuring has a cost too: adding up the environment variables of all containers walks the containers. So the test
+ * runs in stages. The last stage measures what the tree costs, and each earlier one what the next stage costs. The
+ * first has a constant cost.
  */
 function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTerse }: SizeContext): Node {
   const question = once(() => cheapQuestion(whole, roots, limit));
   const alone = isTerse && question();
   if (alone) return alone.isBig;
+
+  // The stages are built from last to first, until one has a constant cost.
   const guards = (isFixed: boolean): Guards => guardsFor({ roots, evaluator, whole, isFixed });
   const numbers = numbersFor(whole);
   const stages: Node[] = [];
@@ -92,15 +114,21 @@ function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTe
     next = costBound(stage, roots, guards(true));
     reserved += constantOf(next) + STAGE_COST;
   }
+
+  // With several stages, a cheap question in front spares small objects the measuring.
   const first = stages.length > 1 ? question() : undefined;
   const left = limit - reserved - (first?.cost ?? 0);
   if (left < limit / 2) throw new TooComplex();
   return and(first?.isBig ?? TRUE, exceeding(stages, numbers.cost(Math.floor(left / 10_000) * 10_000)));
 }
 
-/** For binding and comparing the result of a stage. */
+/** The cost of binding and comparing the result of a stage. */
 const STAGE_COST = 30;
 
+/**
+ * Builds the condition that the sum of the stages exceeds `most`. It stops at the first stage that does so. For two
+ * stages, that is `[first].exists(spent, spent > most || spent + second > most)`.
+ */
 function exceeding([stage = SPENT, ...later]: readonly Node[], most: Node, before?: Node): Node {
   const spent = before ? call('_+_', before, stage) : stage;
   if (later.length === 0) return call('_>_', spent, most);

@@ -1,4 +1,4 @@
-/** Computes a value once before a loop, instead of in each turn. Inlining a policy's variables has put such values into loops. */
+/** Moves loop-invariant values out of loops. Inlining a policy's variables has put such values there. */
 import { groupsOf } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
 import { oneOf, type Roots, type Shape } from '../shapes.ts';
@@ -33,22 +33,28 @@ export interface HoistContext {
 const TEXT_FUNCTIONS = ['replace', 'substring', 'lowerAscii', 'upperAscii', 'trim', 'find'];
 
 /**
- * `a.exists(x, x in b.map(y, y.name))` becomes `[b.map(y, y.name)].exists(names, a.exists(x, x in names))`. It moves the lists that `in`
+ * Computes a value once before an `exists`, if it is the same in each iteration. It moves the computed lists that `in`
  * searches, and the strings that a function builds.
+ *
+ * `a.exists(x, x in b.map(y, y.name))` becomes `[b.map(y, y.name)].exists(names, a.exists(x, x in names))`.
  */
 export function hoist(tree: Node, context: HoistContext): Node {
   if (tree.height === 0 || !hasCandidate(tree)) return tree;
   if (tree.kind !== 'loop') return mapArgs(tree, (part) => hoist(part, context));
+
   const { roots, evaluator } = context;
   const [range, item] = [arg(tree), freshVariable()];
   const bodies = bodiesOf(tree, [item]);
   const values = isExists(tree) && range.kind !== 'list' ? invariantsOf(bodies, context) : [];
+
+  // With the shape of the item known, an inner loop can hoist a value that reads the item.
   const shape =
     range.reads.every((name) => isKnown(name, roots)) && itemShape(translatedAgain(range, roots, evaluator).value);
   const inside = { roots: shape ? new Map([...roots, [item.name, shape]]) : roots, evaluator };
   const named = (body: Node): Node =>
     values.reduce((rest, { value, variable }) => replaced(rest, value, variable), body);
   const inner = loop(tree.name, range, [item], ...bodies.map((body) => hoist(named(body), inside)));
+
   return values.reduce(
     (whole, { total, variable }) =>
       isOpen(whole, variable) ? loop('exists', list(hoist(total, context)), [variable], whole) : whole,
@@ -58,12 +64,15 @@ export function hoist(tree: Node, context: HoistContext): Node {
 
 interface Invariant {
   readonly value: Node;
-  /** The value with guards of its own, since it leaves those in the loop behind. Where they are false, no turn has used it. */
+  /**
+   * The value with its own guards, since those in the loop no longer protect it: `has(a.b) ? a.b.map(…) : []`. Where
+   * they are false, no iteration uses the value.
+   */
   readonly total: Node;
   readonly variable: Node;
 }
 
-/** The longest come first, since they can contain the others. */
+/** Finds the values to move out of a loop. The longest come first, since they can contain the others. */
 function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContext): readonly Invariant[] {
   const found = bodies
     .flatMap((body) => candidatesIn(body, roots))
@@ -91,14 +100,14 @@ function candidateAt(tree: Node): Candidate | undefined {
 
 const hasCandidate = (tree: Node): boolean => candidateAt(tree) !== undefined || tree.args.some(hasCandidate);
 
-/** The outermost ones that read only these names. */
+/** Finds the outermost candidates that read only the names in `roots`. */
 function candidatesIn(tree: Node, roots: Roots): readonly Candidate[] {
   const own = candidateAt(tree);
   const isInvariant = own?.value.reads.every((name) => isKnown(name, roots));
   return own && isInvariant ? [own] : tree.args.flatMap((part) => candidatesIn(part, roots));
 }
 
-/** `undefined` unless each item is a plain value of a known shape. */
+/** Returns the shape of a range's items, or `undefined` unless each is a computed value with a shape. */
 function itemShape(range: Symbolic): Shape | undefined {
   const items = segmentsOf(range).map(({ item }) => item);
   const shapes = items.flatMap((item) => (item.kind === 'computed' ? item.shape : []));

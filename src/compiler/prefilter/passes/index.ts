@@ -1,6 +1,6 @@
 /**
- * The passes of the prefilter's compiler, in their order. Each takes a condition and gives one that is true for at least the same
- * requests. test/compiler/prefilter/passes.test.ts shows the CEL before and after each.
+ * The passes of the prefilter's compiler, in their order. Each takes a condition and returns one that is true for at
+ * least the same requests. test/compiler/prefilter/passes.test.ts shows the CEL before and after each.
  */
 import type { Case } from '../cases.ts';
 import type { Node } from '../tree/node.ts';
@@ -20,7 +20,7 @@ import { splitConstants } from './split-constants.ts';
 
 type Passes<Context> = Readonly<Record<string, (tree: Node, context: Context) => Node>>;
 
-/** For what one expression of a policy objects to, in one case. They follow the translation (`../translate`). */
+/** These run on one clause of one case, right after the translation (`../translate`). */
 export const CLAUSE_PASSES: Passes<Pick<Case, 'template'>> = {
   simplify: (tree) => simplify(tree),
   sendInDoubt,
@@ -28,7 +28,7 @@ export const CLAUSE_PASSES: Passes<Pick<Case, 'template'>> = {
   cheapFirst,
 };
 
-/** For the clauses of all bindings for one family of cases, joined by `||`. */
+/** These run on the clauses of all bindings for one family of cases, joined by `||`. */
 export const FAMILY_PASSES: Passes<SizeContext> = {
   factor,
   splitConstants,
@@ -41,7 +41,7 @@ export const FAMILY_PASSES: Passes<SizeContext> = {
   shareContainers,
 };
 
-/** For one whole match condition. */
+/** These run on one whole match condition. */
 export const CONDITION_PASSES: Passes<undefined> = { shareConstants, dropCasts };
 
 export function runPasses<Context>(passes: Passes<Context>, tree: Node, context: Context): Node {

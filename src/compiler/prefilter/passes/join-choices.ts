@@ -1,4 +1,4 @@
-/** Tests a value once against all its constants. The API server finds an item of a literal list by a hash. */
+/** Joins comparisons of one value with constants into one `in`. The API server searches a literal list by a hash. */
 import { type Choice, choiceOf } from '#compiler/cel-logic';
 import { groupsOf } from '#engine/values';
 import { isExists, joined, junctionOf, NODES, not, OR } from '../tree/logic.ts';
@@ -26,7 +26,10 @@ export function joinChoices(tree: Node): Node {
   );
 }
 
-/** k8s: the items of a literal list must have one type. */
+/**
+ * Returns a key that comparisons share if they can be joined, or `undefined` if the constants have mixed types. k8s:
+ * the items of a literal list must have one type.
+ */
 function keyOf({ subject, values }: Choice<Node>): string | undefined {
   const [type, other] = new Set(values.map((value) => typeof value));
   return other ? undefined : `${type}: ${subject.text}`;

@@ -2,7 +2,10 @@
 import { type Case, TEMPLATE_NAMES } from '../cases.ts';
 import { ident, type Node, replaced, select } from '../tree/node.ts';
 
-/** For a Deployment, `object.spec.template.spec.hostPID` becomes `pod.spec.hostPID`, as `object.spec.hostPID` does for a Pod. */
+/**
+ * Replaces the path to the Pod template with `pod` or `old`. For a Deployment, `object.spec.template.spec.hostPID`
+ * becomes `pod.spec.hostPID`, as `object.spec.hostPID` does for a Pod.
+ */
 export function nameTemplates(tree: Node, { template }: Pick<Case, 'template'>): Node {
   if (!template) return tree;
   return TEMPLATE_NAMES.reduce(

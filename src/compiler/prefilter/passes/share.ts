@@ -5,13 +5,18 @@ import { TEMPLATE_NAMES } from '../cases.ts';
 import { arg, binding, call, constant, dyn, fieldOr, ident, isCall, mapArgs, type Node, select } from '../tree/node.ts';
 import { withoutOptionals } from './shorten.ts';
 
-/** In characters. `in` finds an item of a literal list by a hash, and of a named one by a search, so short lists stay literals. */
+/**
+ * The shortest constant that gets a name, in characters. `in` searches a literal list by a hash and a named one item by
+ * item, so short lists stay literals.
+ */
 const SHORTEST_SHARED = 300;
 
 /**
- * `[['a/', 'b/', …]].exists(k0, …)` for a list or map that stands in several places, as the prefixes of a param do. Strings stay where
- * they are: the API server compiles a regular expression in advance only if it is a literal. With the type `dyn`, `in` costs
- * 1 for a named list too, as the size test assumes.
+ * Names each long list or map that occurs several times, as the prefixes of a param do. `a in <list> || b in <list>`
+ * becomes `[dyn(<list>)].exists(k0, a in k0 || b in k0)`.
+ *
+ * Strings stay where they are: the API server compiles a regular expression in advance only if it is a literal. With
+ * the type `dyn`, `in` costs 1 for a named list too, as the size test assumes.
  */
 export function shareConstants(tree: Node): Node {
   return shared(tree, 'k', isLongConstant, dyn);
@@ -22,15 +27,18 @@ export function isLongConstant({ value, text }: Node): boolean {
 }
 
 /**
- * `[pod.?spec.containers.orValue([]) + …].exists(l0, …)` for the sum of a Pod's lists of containers, which most Pod policies walk. The
- * named value is computed before any guard, so it is written in a form that cannot fail, also where `pod` or `old` is null.
+ * Names a repeated concatenation of a Pod's container lists, which most Pod policies walk:
+ * `[pod.?spec.containers.orValue([]) + …].exists(l0, …)`.
+ *
+ * The named value is computed before any guard. So it is written in a form that cannot fail, even where `pod` or `old`
+ * is null.
  */
 export function shareContainers(tree: Node): Node {
   const total = (sum: Node): Node => containersOf(containerListsIn(sum) ?? []);
   return shared(tree, 'l', (part) => isCall(part, '_+_') && containerListsIn(part) !== undefined, total);
 }
 
-/** The sum of these lists. It never fails. */
+/** Builds the concatenation of these lists, in a form that never fails. */
 export function containersOf(lists: readonly ContainerList[]): Node {
   return lists
     .map(({ root, list }) => fieldOr(ident(root), ['spec', list], NO_ITEMS))
@@ -44,7 +52,10 @@ export interface ContainerList {
   readonly list: string;
 }
 
-/** The lists in a sum such as `pod.spec.containers + pod.spec.?initContainers.orValue([])`; `undefined` for any other tree. */
+/**
+ * Returns the lists in a concatenation such as `pod.spec.containers + pod.spec.?initContainers.orValue([])`, or
+ * `undefined` for any other tree.
+ */
 export function containerListsIn(tree: Node): readonly ContainerList[] | undefined {
   if (isCall(tree, 'dyn')) return containerListsIn(arg(tree));
   if (isCall(tree, '_+_')) {
@@ -61,13 +72,16 @@ export function containerListsIn(tree: Node): readonly ContainerList[] | undefin
   return root && [{ root, list: tree.name }];
 }
 
-/** For `has(pod.spec.initContainers) ? pod.spec.initContainers : []`. */
+/** Recognises the list in `has(pod.spec.initContainers) ? pod.spec.initContainers : []`. */
 function presentList(choice: Node): readonly ContainerList[] | undefined {
   const [test, yes] = [arg(choice), arg(choice, 1)];
   return select(arg(test), test.name).text === yes.text ? containerListsIn(yes) : undefined;
 }
 
-/** Binds each part that passes the test and occurs more than once. A part inside of another one does not count. */
+/**
+ * Binds each candidate that occurs more than once to a variable named `prefix` and a number. `definition` gives the CEL
+ * that is bound. A candidate inside of another one does not count.
+ */
 function shared(
   tree: Node,
   prefix: string,
@@ -77,6 +91,7 @@ function shared(
   const outermost = (part: Node): readonly Node[] => (isCandidate(part) ? [part] : part.args.flatMap(outermost));
   const repeated = groupsOf(outermost(tree), (part) => definition(part).text).filter((group) => group.length > 1);
   if (repeated.length === 0) return tree;
+
   const names = new Map(
     repeated.flatMap((group, index) => group.map(({ text }) => [text, ident(`${prefix}${index}`)])),
   );

@@ -1,4 +1,4 @@
-/** Writes optional selections in the place of chains of `has`. They are shorter, and the API server runs them in one step. */
+/** Replaces chains of `has` with optional selections. Those are shorter, and the API server runs them in one step. */
 import { AND, joined, junctionOf, not } from '../tree/logic.ts';
 import { arg, call, constant, has, isCall, mapArgs, method, type Node, select } from '../tree/node.ts';
 import { isName } from '../tree/text.ts';
@@ -14,6 +14,7 @@ export function shorten(tree: Node): Node {
       chained(tree.args.map(signed)).map((term) => shorten(signed(term))),
     );
   }
+
   const inner = mapArgs(tree, shorten);
   const [test, yes, no] = isCall(inner, '_?_:_') ? inner.args : [];
   if (test?.kind !== 'has' || !isName(test.name) || !no) return inner;

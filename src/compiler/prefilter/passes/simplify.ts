@@ -1,18 +1,28 @@
-/** Removes the tests whose result their neighbours decide: `a && (!a || b)` becomes `a && b`. The rules are in `#compiler/cel-logic`. */
+/**
+ * Removes the tests whose result their neighbours decide: `a && (!a || b)` becomes `a && b`. The rules are in
+ * `#compiler/cel-logic`.
+ */
 import { type Simplifier, simplifierFor } from '#compiler/cel-logic';
 import { BUILDER, exists, isExists, junctionOf, NODES, not } from '../tree/logic.ts';
 import { arg, bodiesOf, call, dyn, freshVariable, isCall, mapArgs, type Node } from '../tree/node.ts';
 
-/** The translation repeats each guard at each use, so this removes most of its text. */
+/**
+ * Simplifies a condition, assuming the fact in its second argument if there is one. The translation repeats each guard
+ * at each use, so this removes most of its text.
+ */
 export const simplify: Simplifier<Node> = simplifierFor(NODES, BUILDER, {
   descend,
   // Plain tests go first, since loops repeat them.
   goesFirst: (term) => term.height === 0 && !junctionOf(term),
 });
 
-/** For the finished filter. A guard stays in front of what it guards, because the API server is slow to build an error and drop it. */
+/**
+ * Like `simplify`, but a guard stays in front of what it guards. It is for the finished filter, because the API server
+ * is slow to build an error and drop it.
+ */
 export const simplifyInOrder: Simplifier<Node> = simplifierFor(NODES, BUILDER, { descend });
 
+/** Simplifies inside of a node that is not `&&` or `||`: a negation, an `exists`, or anything with a `? :`. */
 function descend(tree: Node, inner: Simplifier<Node>): Node {
   if (isCall(tree, '!_')) return not(inner(arg(tree)));
   if (isExists(tree)) return simplifyLoop(tree, inner);
@@ -21,7 +31,7 @@ function descend(tree: Node, inner: Simplifier<Node>): Node {
   return isCall(result, '_?_:_') && arg(result).kind === 'const' ? arg(result, arg(result).value ? 1 : 2) : result;
 }
 
-/** The key of a turn is in its map, so `m[k]` needs no guard in `m.exists(k, …)`. */
+/** Simplifies the body of `m.exists(k, …)`, assuming `k in m`. So `m[k]` needs no guard there. */
 function simplifyLoop(tree: Node, inner: Simplifier<Node>): Node {
   const key = freshVariable();
   const [body] = bodiesOf(tree, [key]) as readonly [Node];

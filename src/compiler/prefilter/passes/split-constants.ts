@@ -1,16 +1,21 @@
-/** Decides at compile time what a loop over a long constant asks about the items alone. A short constant is unrolled instead. */
+/**
+ * In a loop over a long constant list, evaluates at compile time the tests that read only the item. The translation has
+ * already unrolled the loops over short lists.
+ */
 import { groupsOf, memo } from '#engine/values';
 import type { Evaluator } from '../constants.ts';
 import { exists, isExists, mapTerms, not, or } from '../tree/logic.ts';
 import { arg, bodiesOf, constant, freshVariable, isCall, loop, type Node, replaced } from '../tree/node.ts';
 import { simplify } from './simplify.ts';
 
-/** Each group repeats the body of the loop. */
+/** The most loops that one loop is split into. Each repeats the body. */
 const MOST_GROUPS = 3;
 
 /**
- * `prefixes.exists(p, image.startsWith(p) && (p.endsWith('/') || more))` becomes one loop over the prefixes that end with a slash, and
- * one over the others. Mostly one of the two is empty.
+ * Groups the items of a constant list by their results for those tests, and writes one simpler loop for each group.
+ *
+ * `prefixes.exists(p, image.startsWith(p) && (p.endsWith('/') || more))` becomes one loop over the prefixes that end
+ * with a slash, and one over the others. Mostly one of the two is empty.
  */
 export function splitConstants(whole: Node, { evaluator }: { readonly evaluator: Evaluator }): Node {
   const results = memo<unknown>(10_000);
@@ -18,6 +23,7 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
     mapTerms(tree, (term) => {
       if (isCall(term, '!_')) return not(split(arg(term)));
       if (!isExists(term) || (term.height === 1 && arg(term).kind !== 'const')) return term;
+
       const [range, item] = [arg(term), freshVariable()];
       const body = split(bodiesOf(term, [item])[0] as Node);
       const tests = Array.isArray(range.value) ? testsOf(item, body) : [];
@@ -26,11 +32,13 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
           const closed = replaced(test, item, value);
           return results(closed.text, () => evaluator.folded(closed).value);
         });
+
       const items = tests.length > 0 && Array.isArray(range.value) ? range.value : [];
       const rows = items.map((value) => ({ value, answers: answersFor(constant(value)) }));
       const groups = groupsOf(rows, ({ answers }) => String(answers));
       const isDecided = rows.every(({ answers }) => answers.every((one) => typeof one === 'boolean'));
       if (groups.length === 0 || groups.length > MOST_GROUPS || !isDecided) return loop('exists', range, [item], body);
+
       const loops = groups.map((group) => {
         const decided = tests.reduce(
           (inner, test, at) => replaced(inner, test, constant(group[0].answers[at] === true)),

@@ -1,4 +1,4 @@
-/** Fields and indexes, each with the guard that makes it safe. */
+/** Translates access to fields and indexes, each with the guard that makes it safe. */
 import { hasType, PLAIN, type Shape } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
 import { call, constant, dyn, FALSE, has, type Node, select, TRUE, unknown } from '../tree/node.ts';
@@ -21,9 +21,10 @@ import {
   type Translated,
 } from './values.ts';
 
+/** `optional.none()` */
 export const ABSENT: Translated = sure(optionalOf(FALSE, NONE));
 
-/** `of[key]` and `of.key`. An optional gives an optional. */
+/** Translates `of[key]` and `of.key`. A missing key is an error, unless `of` is an optional: then so is the result. */
 export function index(of: Translated, key: Translated): Translated {
   return apply(of, (value) => {
     const found = optionalIndex(sure(value), key);
@@ -52,6 +53,9 @@ export function hasValue(optional: Translated): Translated {
   return apply(optional, (one) => (one.kind === 'optional' ? condition(TRUE, one.isPresent) : ERROR));
 }
 
+/**
+ * Looks up a constant key at compile time, and returns an optional. Returns `undefined` if that depends on the request.
+ */
 function knownItem(value: Symbolic, key: unknown): Translated | undefined {
   const found = (item: Symbolic | undefined): Translated => (item ? present(TRUE, item) : ABSENT);
   if (value.kind === 'record' && typeof key === 'string') return found(value.fields.get(key));
@@ -62,12 +66,19 @@ function knownItem(value: Symbolic, key: unknown): Translated | undefined {
   return found(value.segments[key]?.item);
 }
 
-/** `optional.of(value)` where a condition holds. Versions of cel-go differ on an optional in an optional, so that is left to the function. */
+/**
+ * Builds an optional that holds `value` where `isPresent` is true. An optional in an optional is left to the function,
+ * because versions of cel-go differ on it.
+ */
 export function present(isPresent: Node, value: Symbolic): Translated {
   const nested = { ok: unknown('it has an optional in an optional'), value: NONE };
   return apply(sure(value), (one) => (one.kind === 'optional' ? nested : sure(optionalOf(isPresent, one))));
 }
 
+/**
+ * Translates `of[?key]` for values that the API server computes. The optional is present where the index is in range,
+ * or the map has the key.
+ */
 function itemOf(of: Computed, key: Computed): Translated {
   const isList = hasType(of.node, of.shape, 'list');
   const item = (isPresent: Node, node: Node, shape: Shape): Translated =>
@@ -76,6 +87,7 @@ function itemOf(of: Computed, key: Computed): Translated {
   // A scalar or null has no fields; for a list, a field is an error.
   if (typeof name === 'string')
     return guarded(not(isList), item(hasField(of, name), select(of.node, name), of.shape.field(name).shape));
+
   const node = call('_[_]', dyn(of.node), key.node);
   const isInside = and(
     typeof name === 'number' ? constant(name >= 0) : call('_>=_', key.node, constant(0)),
@@ -95,7 +107,10 @@ function itemOf(of: Computed, key: Computed): Translated {
   );
 }
 
-/** `''.split('/')` is `['']`. Only an empty separator, or a limit of 0, gives an empty list. */
+/**
+ * Whether a node is a `split` that always has a first item. `''.split('/')` is `['']`: only an empty separator, or a
+ * limit of 0, gives an empty list.
+ */
 function isNeverEmpty({ kind, name, args: [, separator, limit] }: Node): boolean {
   return (
     kind === 'method' && name === 'split' && !limit && typeof separator?.value === 'string' && separator.value !== ''

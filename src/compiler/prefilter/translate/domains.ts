@@ -1,8 +1,9 @@
 /**
- * The functions that a filter may call, each with the condition under which it succeeds for arguments of the right types.
+ * The functions that a filter may call, each with its *domain*: the condition under which it succeeds for arguments of
+ * the right types. That of `s.substring(i)`, for example, is `0 <= i && i <= size(s)`.
  *
- * INVARIANT: a condition is exact, or it is marked by `roughly`. Where it is false the filter counts the policy as failed, and the webhook
- * that fails closed would refuse the request in an outage.
+ * INVARIANT: a domain is exact, or it is marked by `roughly`. Where it is false the filter counts the policy as failed,
+ * and the webhook that fails closed would refuse the request in an outage.
  */
 import { isValidPattern } from '#engine/cel';
 import { DIFFERENCES } from '#engine/kubernetes';
@@ -11,7 +12,7 @@ import { and, not, or } from '../tree/logic.ts';
 import { arg, call, constant, isCall, method, type Node, TRUE, unknown } from '../tree/node.ts';
 import { type Computed, Unsupported } from './values.ts';
 
-/** `minor` is that of the cluster's version. */
+/** Builds a domain for these arguments. `minor` is the minor number of the cluster's Kubernetes version. */
 type Domain = (args: Arguments, minor: number) => Node;
 type Arguments = readonly [Computed, Computed, ...Computed[]];
 
@@ -23,7 +24,10 @@ const TOTAL =
   sets.equivalent distinct reverse add_list add_string string_to_string int64_to_string bool_to_string double_to_string int64_to_int64
   int64_to_double double_to_double bool_to_bool cidr_contains_ip_ip cidr_ip`.split(/\s+/);
 
-/** The call succeeds if `guard` holds, and maybe elsewhere too. That keeps the binding from being filtered. */
+/**
+ * Marks a domain as inexact: the call succeeds if `guard` holds, and maybe elsewhere too. That keeps the binding from
+ * being filtered.
+ */
 function roughly(name: string, guard: Node): Node {
   return or(guard, unknown(`no exact guard tells when \`${name}\` fails`));
 }
@@ -31,24 +35,29 @@ function roughly(name: string, guard: Node): Node {
 const matches = (text: Computed, pattern: string): Node => method('matches', text.node, constant(pattern));
 const int = (value: bigint): Node => constant(normalizeInt(value));
 const [MIN, MAX, ZERO] = [int(MIN_INT64), int(MAX_INT64), constant(0)];
+/** The domain of a function that has a matching test, as `isIP(s)` is for `ip(s)`. */
 const passes =
   (test: string): Domain =>
   (args) =>
     call(test, ...args.map((one) => one.node));
 
+/** Builds `a <= b && b <= c`, and so on. */
 function ascending(...nodes: readonly Node[]): Node {
   return and(...nodes.slice(1).map((one, index) => atMost(nodes[index] as Node, one)));
 }
 
-/** For `size(a) - 2`, the size and the 2. */
+/** Takes an offset such as `size(a) - 2` apart into `size(a)` and 2. Returns `undefined` for any other form. */
 function fromEnd(offset: Node): { readonly size: Node; readonly back: number } | undefined {
   const [size, { value: back } = offset] = isCall(offset, '_-_') ? offset.args : [];
   return size && isCall(size, 'size') && typeof back === 'number' && back > 0 ? { size, back } : undefined;
 }
 
 /**
- * A size is not negative, and what `find` finds is not longer than its string. For an offset from the end, the guard is written as
- * policies test it, `size(a) > 1`, so that their own test makes it vanish.
+ * Builds `low <= high`, or `true` where that always holds: a size is not negative, and what `find` finds is not longer
+ * than its string.
+ *
+ * `0 <= size(a) - 2` is written as policies test it, `size(a) > 1`, so that the simplifier can drop it after their own
+ * test.
  */
 function atMost(low: Node, high: Node): Node {
   if (fromEnd(low)?.size.text === high.text) return TRUE;
@@ -59,15 +68,18 @@ function atMost(low: Node, high: Node): Node {
   return isCall(high, 'size') && (low.value === 0 || isPart) ? TRUE : call('_<=_', low, high);
 }
 
+/** The domain of `substring`, `charAt` and `slice`: the offsets are in order, from 0 to the size. */
 const inside: Domain = ([of, ...offsets]) => ascending(ZERO, ...offsets.map((one) => one.node), call('size', of.node));
 
-/** No sum, difference or product of two ints of 32 bits overflows. */
+/** Drops an overflow check for small operands. No sum, difference or product of two ints of 32 bits overflows. */
 const unlessSmall =
   (domain: Domain): Domain =>
   (args, minor) =>
     args.every(({ shape }) => shape.isSmall) ? TRUE : domain(args, minor);
 
-/** Each limit is computed only for the sign of `b` for which that cannot overflow itself. */
+/**
+ * Chooses a guard by the sign of `b`. So a limit such as `MAX - b` is computed only where it cannot overflow itself.
+ */
 function bySign(b: Computed, ifPositive: Node, ifNegative: Node): Node {
   const isNegative = call('_<_', b.node, ZERO);
   return or(and(not(isNegative), ifPositive), and(isNegative, ifNegative));
@@ -88,7 +100,10 @@ const product: Domain = ([a, b]) => {
   return roughly('*', and(...[a, b].map(({ node }) => ascending(constant(-(2 ** 31)), node, constant(2 ** 31)))));
 };
 
-/** Arithmetic on doubles never fails, but comparing NaN does. NaN needs an infinite operand, as in `Inf × 0` and `Inf - Inf`. */
+/**
+ * The domain of arithmetic on doubles. That never fails, but comparing NaN does, so a result that can be NaN is
+ * unknown. NaN needs an infinite operand, as in `Inf × 0` and `Inf - Inf`.
+ */
 const neverNaN: Domain = (args) => {
   const isHarmless = ({ node: { value } }: Computed): boolean =>
     value !== undefined && (value instanceof Double ? value.value : value) !== 0;
@@ -96,11 +111,14 @@ const neverNaN: Domain = (args) => {
   return unknown('it computes with doubles that can be infinite');
 };
 
-/** cel-go: common/types/overflow.go excludes both ends. */
+/** The domain of `int(double)`. cel-go: common/types/overflow.go excludes both ends. */
 const fitsInt: Domain = ([value]) =>
   and(call('_>_', value.node, constant(double(-(2 ** 63)))), call('_<_', value.node, constant(double(2 ** 63))));
 
-/** Up to 18 digits always fit. With 19, comparing the digits as strings gives the order of the numbers. */
+/**
+ * The domain of `int(string)`. Up to 18 digits always fit. With 19, comparing the digits as strings gives the order of
+ * the numbers.
+ */
 const isIntText: Domain = ([text]) => {
   const digits = method('find', text.node, constant('[0-9]{19}$'));
   const fits = (sign: string, most: bigint): Node =>
@@ -108,13 +126,16 @@ const isIntText: Domain = ([text]) => {
   return or(matches(text, '^[+-]?0*[0-9]{1,18}$'), fits('[+]?', MAX_INT64), fits('-', -MIN_INT64));
 };
 
-/** k8s: in old versions, a search for something in an empty string is an error. */
+/**
+ * The domain of `indexOf` and `lastIndexOf` on strings. k8s: before the minor version `errorsBefore`, searching an
+ * empty string for a non-empty one is an error.
+ */
 const searchable =
   (errorsBefore: number): Domain =>
   ([text, needle], minor) =>
     minor >= errorsBefore ? TRUE : or(call('_!=_', text.node, constant('')), call('_==_', needle.node, constant('')));
 
-/** Versions of Go differ on hosts with brackets or several colons. */
+/** Rules out hosts with brackets or several colons, on which versions of Go differ. */
 const isUsualUrl = (text: Computed): Node => not(matches(text, '\\[|//[^/]*:[^/]*:'));
 
 /** The replacements, innermost first, by which `import` turns a text with `*` and `?` into the inside of `\Q…\E`. */
@@ -124,7 +145,10 @@ const QUOTING = [
   ['?', '\\E.\\Q'],
 ];
 
-/** Whether a pattern is `'(?s)^\Q' + text.replace(…) + '\E$'`. That compiles for any text, since all of the text is quoted. */
+/**
+ * Whether a pattern is `'(?s)^\Q' + text.replace(…) + '\E$'`. That compiles for any text, since all of the text is
+ * quoted.
+ */
 function isQuotedWildcard(pattern: Node): boolean {
   const [front, end] = isCall(pattern, '_+_') ? pattern.args : [];
   const [start, quoted] = front && isCall(front, '_+_') ? front.args : [];
@@ -134,13 +158,17 @@ function isQuotedWildcard(pattern: Node): boolean {
   return start?.value === '(?s)^\\Q' && end?.value === '\\E$' && text !== undefined;
 }
 
-/** The cost of searching a list grows with all that is in its items, which a size test knows for scalars only. */
+/**
+ * The domain of `indexOf` and `lastIndexOf` on lists, which must hold scalars. The cost of the search grows with all
+ * that is in the items, and a size test knows that only for scalars.
+ */
 const searchableList: Domain = ([{ shape }]) => {
   const { types } = shape.item();
   if (types.includes('list') || types.includes('map')) throw new Unsupported('it calls `indexOf` on a list of objects');
   return TRUE;
 };
 
+/** The domain of functions that take a regular expression. It must be a constant, or pass `isQuotedWildcard`. */
 const constantPattern: Domain = ([, { node }]) => {
   const { value } = node;
   if (isQuotedWildcard(node)) return TRUE;
@@ -150,8 +178,10 @@ const constantPattern: Domain = ([, { node }]) => {
 };
 
 /**
- * The one guard that is not exact and still counts as such. No pattern tells where Go's `ParseFloat` overflows, so a filter takes
- * `1e100` for a failure, and also `0x1p3`, `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/guides/fail-modes.md says so.
+ * The domain of `double(string)`. It is the only one that is inexact and still counts as exact.
+ *
+ * No pattern tells where Go's `ParseFloat` overflows, so a filter takes `1e100` for a failure, and also `0x1p3`,
+ * `1_000`, `Inf` and `NaN`. Only an outage shows that: docs/guides/fail-modes.md says so.
  */
 const DECIMAL = '^[-+]?([0-9]{1,99}([.][0-9]*)?|[.][0-9]+)([eE](-[0-9]+|[+]?[0-9]{1,2}))?$';
 const DURATION = '^(0|([0-9]{1,5}([.][0-9]{1,6})?h|[0-9]{1,7}([.][0-9]{1,6})?(m|[mun]?s)){1,6})$';

@@ -1,4 +1,7 @@
-/** `format` with a constant text. Policies mostly build messages with it and then only count them, so the filter needs just its guard. */
+/**
+ * Translates `format` with a constant text. Policies mostly build messages with it and then only count them, so the
+ * filter needs just its guard.
+ */
 import { formatParts, type Verb } from '#engine/cel/library/string-format.ts';
 import { STRING } from '../shapes.ts';
 import { and } from '../tree/logic.ts';
@@ -13,7 +16,10 @@ const VERB_TYPES: Readonly<Partial<Record<Verb, readonly string[]>>> = {
   d: ['int'],
 };
 
-/** Throws `Unsupported`. */
+/**
+ * Translates `format.format(values)`. The guard says that each value has a type that its verb accepts, such as an int
+ * for `%d`. Throws `Unsupported`.
+ */
 export function formatted(format: Symbolic, values: Symbolic): Translated {
   const text = constantOf(format);
   const segments = isOfType(values, 'list').value === true ? segmentsOf(values) : undefined;

@@ -1,4 +1,7 @@
-/** Calls of functions. Their signatures give the guards for types, and domains.ts what else each one needs to succeed. */
+/**
+ * Translates calls of functions. The guard of a call has two parts: the types of the arguments, from the function's
+ * signature, and whatever else it needs to succeed, from domains.ts.
+ */
 import { lowestVersionOfExpression } from '#compiler/compile';
 import { wholeLanguage } from '#compiler/compile/versions/language-features.ts';
 import { type CelType, types } from '#engine/cel';
@@ -13,10 +16,14 @@ import { every, isOfType, segmentsOf } from './lists.ts';
 import { isJson } from './materialize.ts';
 import { type Computed, computed, ERROR, guarded, literal, sure, type Translated, Unsupported } from './values.ts';
 
-/** A call of the policy with these arguments. Throws `Unsupported`. */
+/**
+ * Translates the call `written` with these arguments. A call with constant arguments is evaluated. Throws `Unsupported`
+ * if no guard is known, or if the cluster's version lacks the function.
+ */
 export function called(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
   const { kind, name, overload } = written;
   const plain = node({ kind, name, args: args.map((one) => one.node) });
+
   // An operator picks its overload at run time, whatever the checker chose.
   const candidates = (wholeLanguage().functions.get(name) ?? [])
     .filter(({ id }) => overload === undefined || id === overload || name.endsWith('_'))
@@ -28,6 +35,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
     }))
     .filter(({ guard }) => guard.value !== false);
   if (candidates.length === 0) return ERROR;
+
   const value = evaluator.call(plain);
   if (value instanceof CelError) return ERROR;
   if (value !== undefined && hasLiteral(value)) return sure(literal(value));
@@ -45,10 +53,14 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   // Where the arguments can also choose an overload without a domain, the result is not known for those.
   const others = all.flatMap(({ guard, domain }) => (domain ? [] : and(guard, unknown(reason))));
   const ok = placed(or(...usable.map((one) => one.ok), ...others), written.place);
+
   const { minor } = lowestVersionOfExpression(node({ kind, name, args: args.map(() => ident('object')) }).text);
   if (minor > evaluator.minor) throw new Unsupported(`\`${name}\` needs Kubernetes 1.${minor}`);
+
+  // A conversion to the type that the value already has, such as `string(s)`, is dropped.
   const [first] = args;
   if (first?.shape.types.join() === name && name !== 'type') return sure(first);
+
   const isScalar = ({ types: [type, other] }: Shape): boolean => !other && type !== 'list' && type !== 'map';
   const result = node({ kind, name, args: args.map((one) => (isScalar(one.shape) ? one.node : dyn(one.node))) });
   return guarded(ok, sure(computed(result, oneOf(usable.map(({ shape }) => shape)))));
@@ -62,6 +74,7 @@ function placed(guard: Node, place: Node['place']): Node {
     : mapArgs(guard, (part) => placed(part, place));
 }
 
+/** Builds the condition that an argument has the type of a parameter. For a list, that includes its items. */
 function fits(value: Computed, type: CelType): Node {
   if (type.kind === 'dyn' || type.kind === 'param') return TRUE;
   const [item] = type.params;

@@ -1,12 +1,14 @@
 /**
- * A filter has no index of a loop. But `import` only uses one to ask about the last item of a list, because Kyverno's `foreach` ignores
- * the errors of all others. That can be asked without a loop.
+ * Rewrites a loop that only tests the last item of a list, so that it needs no index.
+ *
+ * A filter cannot read the index of a loop. `import` uses one only to ask about the last item, because Kyverno's
+ * `foreach` ignores the errors of all others.
  */
 import { arg, bodiesOf, call, constant, freshVariable, isCall, isOpen, list, loop, type Node } from '../tree/node.ts';
 
 /**
- * For `l.all(i, x, i != size(l) - 1 || test)` it gives `size(l) == 0 || [l[size(l) - 1]].all(x, test)`, which is the same where `l` is a
- * list. `undefined` for any other loop.
+ * Rewrites `l.all(i, x, i != size(l) - 1 || test)` as `size(l) == 0 || [l[size(l) - 1]].all(x, test)`. The two are
+ * equal where `l` is a list. Returns `undefined` for any other loop.
  */
 export function ofLastItem(tree: Node): Node | undefined {
   if (tree.name !== 'all' || tree.variables?.length !== 2) return undefined;

@@ -1,4 +1,8 @@
-/** Lists as segments. A chain of `filter`, `map` and `+` that ends in a test becomes one loop for each list of the request. */
+/**
+ * Works with lists as segments (see `Segment`), so that a filter need not build them. A chain of `filter`, `map` and
+ * `+` that ends in a test becomes one loop for each list of the request. Apart from guards,
+ * `l.filter(x, x.on).map(x, x.name).exists(n, n == 'a')` becomes `l.exists(x, x.on && x.name == 'a')`.
+ */
 
 import { entriesOf } from '#compiler/cel-text';
 import { hasType, keyShape } from '../shapes.ts';
@@ -27,7 +31,10 @@ import {
   type Translated,
 } from './values.ts';
 
-/** A loop over a short constant is unrolled, so that each turn can be folded. With more items, the text would outgrow the gain. */
+/**
+ * A loop over a constant with up to this many items is unrolled, so that each iteration can be folded. With more items,
+ * the text would outgrow the gain.
+ */
 const MOST_UNROLLED = 24;
 
 /** The condition that a value has one of these types. */
@@ -37,7 +44,10 @@ export function isOfType(value: Symbolic, ...types: readonly string[]): Node {
   return constant(value.kind === 'none' || types.includes(value.kind === 'record' ? 'map' : value.kind));
 }
 
-/** The items of a list or the keys of a map. Each call has fresh variables, so that loops over one list can nest. */
+/**
+ * Returns the items of a list, or the keys of a map, as segments. Each call gives fresh variables, so that loops over
+ * one list can nest.
+ */
 export function segmentsOf(value: Symbolic): readonly Segment[] {
   switch (value.kind) {
     case 'list':
@@ -61,16 +71,18 @@ function segmentsOfComputed({ node, shape }: Computed): readonly Segment[] {
   return item.types.length === 0 ? [] : [{ steps: [{ variable, range: node }], item: computed(variable, item) }];
 }
 
+/** Puts a guard in front of each segment, so that its items exist only where the guard holds. */
 export function onlyIf(guard: Node, segments: readonly Segment[]): readonly Segment[] {
   if (guard.kind === 'const') return guard.value === true ? segments : [];
   return segments.map(({ steps, item }) => ({ steps: [{ guard }, ...steps], item }));
 }
 
-/** The segments, once for each item of `outer`. */
+/** Nests segments inside the steps of `outer`, so that they occur once for each of its items. */
 export function within(outer: Segment, segments: readonly Segment[]): readonly Segment[] {
   return segments.map(({ steps, item }) => ({ steps: [...outer.steps, ...steps], item }));
 }
 
+/** Copies a segment with fresh loop variables. */
 function refreshed(segment: Segment): Segment {
   return segment.steps.reduce((result, step) => {
     if ('guard' in step) return result;
@@ -122,7 +134,10 @@ export function every<S extends Segment>(segments: readonly S[], test: (segment:
   return not(some(segments, (segment) => not(test(segment))));
 }
 
-/** Binds an item that takes calls to compute, if the body reads it several times. */
+/**
+ * Binds an item to a variable, `[item].exists(x, …)`, if it takes a method call to compute and the body reads it
+ * several times.
+ */
 function computedOnce(item: Symbolic, body: Node): Node {
   if (body.kind === 'const' || item.kind !== 'computed' || !findNode(item.node, ({ kind }) => kind === 'method'))
     return body;
@@ -136,6 +151,7 @@ export function isEmpty(result: Translated): Node {
   return result.isEmpty ?? and(result.ok, hasNoItems(result.value));
 }
 
+/** Builds the condition that a value is an empty list, map or string. */
 export function hasNoItems(value: Symbolic): Node {
   if (value.kind === 'choice') return either(value.test, hasNoItems(value.yes), hasNoItems(value.no));
   const isSized = isOfType(value, 'list', 'map', 'string');

@@ -1,4 +1,7 @@
-/** The macros. `all` and `exists` absorb the errors of other items; `map`, `filter` and `exists_one` fail with any item. */
+/**
+ * Translates CEL's macros. `all` and `exists` absorb an item's error if another item decides the result. `map`,
+ * `filter` and `exists_one` fail if any item does.
+ */
 import { simplify } from '../passes/simplify.ts';
 import { BOOL } from '../shapes.ts';
 import { and, or } from '../tree/logic.ts';
@@ -23,14 +26,15 @@ import {
   Unsupported,
 } from './values.ts';
 
-/** A body of the macro, for values of its variables. */
+/** Translates a body of the macro, for these values of its variables. */
 type Body = (variables: readonly Translated[]) => Translated;
 
+/** The iterations of a loop over one segment, with the values of the loop's variables. */
 interface Turn extends Segment {
   readonly variables: readonly Translated[];
 }
 
-/** Throws `Unsupported`. */
+/** Translates the macro `written`, whose range is already translated. Throws `Unsupported`. */
 export function macro(written: Node, range: Translated, bodies: readonly Body[]): Translated {
   const [first, second] = bodies as readonly [Body, Body?];
   const { name } = written;
@@ -59,6 +63,10 @@ export function macro(written: Node, range: Translated, bodies: readonly Body[])
   }
 }
 
+/**
+ * Lists the iterations of a loop. With two variables, they are the index and the item of a list, or the key and the
+ * value of a map. The index is known only if the list is fully unrolled.
+ */
 function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly Turn[] {
   if (variables.length === 1) return segmentsOf(value).map((one) => ({ ...one, variables: [sure(one.item)] }));
   const [items = [], keys = []] = ['list', 'map'].map((type) => onlyIf(isOfType(value, type), segmentsOf(value)));
@@ -72,6 +80,7 @@ function turnsOf({ variables = [], place }: Node, { value }: Translated): readon
   ];
 }
 
+/** Translates `exists`. It has no error if the range has none (`ok`), and either no item fails or some item is true. */
 function anyOf(ok: Node, turns: readonly Turn[], body: Body): Condition {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
@@ -92,6 +101,7 @@ function anyOf(ok: Node, turns: readonly Turn[], body: Body): Condition {
   };
 }
 
+/** Translates `range.map(x, filter, transform)`, of which `filter` and the plain `map` are special cases. */
 function collected(ok: Node, turns: readonly Turn[], filter: Body, transform: Body): Translated {
   const made = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));
@@ -111,6 +121,7 @@ function collected(ok: Node, turns: readonly Turn[], filter: Body, transform: Bo
   };
 }
 
+/** Translates `optMap`, which `wraps` the body's result in an optional, and `optFlatMap`, which does not. */
 function optionalMap(target: Translated, body: Body, wraps: boolean): Translated {
   return apply(target, (one) => {
     if (one.kind !== 'optional') return ERROR;

@@ -4,7 +4,7 @@ import { and } from '../tree/logic.ts';
 import { call, constant, dyn, list, loop, type Node, node } from '../tree/node.ts';
 import { type Computed, computed, literal, type Segment, type Symbolic, Unsupported } from './values.ts';
 
-/** Throws `Unsupported`. */
+/** Writes a symbolic value as CEL. Throws `Unsupported`, for example for an optional. */
 export function materialized(value: Symbolic): Computed {
   switch (value.kind) {
     case 'computed':
@@ -28,7 +28,10 @@ export function materialized(value: Symbolic): Computed {
   }
 }
 
-/** A guard cannot test for the types of libraries, so these never mix with others. */
+/**
+ * Returns the union of the values' shapes. Throws `Unsupported` if that mixes a library's type, such as a quantity,
+ * with another type, because a guard cannot test for library types.
+ */
 function commonShape(values: readonly Computed[]): Shape {
   const shape = oneOf(values.map((one) => one.shape));
   if (shape.types.length > 1 && !isJson(shape)) throw new Unsupported('it mixes values of different types');
@@ -39,7 +42,12 @@ export function isJson({ types }: Shape): boolean {
   return types.every((type) => /^(null_type|bool|int|double|string|list|map)$/.test(type));
 }
 
-/** INVARIANT: a node has the static type `dyn`, or one that holds at run time. The checker would infer a wrong one from a neighbour. */
+/**
+ * Wraps one side of a `? :` in `dyn`, unless the result is surely a string, an int or a bool.
+ *
+ * INVARIANT: a node has the static type `dyn`, or one that holds at run time. The checker would infer a wrong one from
+ * a neighbour.
+ */
 function typed(value: Node, { types }: Shape): Node {
   return ['string', 'int', 'bool'].includes(types.join()) ? value : dyn(value);
 }
@@ -59,6 +67,10 @@ function materializedList(segments: readonly Segment[]): Computed {
   );
 }
 
+/**
+ * Writes one segment as a list: `[item]` without steps, `guard ? … : []` for a leading guard, and
+ * `range.map(x, guards, item)` for a loop. Throws `Unsupported` for nested loops.
+ */
 function listNode([first, ...rest]: Segment['steps'], item: Node): Node {
   if (!first) return list(item);
   if ('guard' in first) return call('_?_:_', first.guard, dyn(listNode(rest, item)), dyn(constant([])));

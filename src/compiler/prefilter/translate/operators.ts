@@ -1,4 +1,4 @@
-/** The operators and functions that look into symbolic values. */
+/** Translates the operators and functions that work on symbolic values directly, such as `size`, `==`, `in` and `+`. */
 import { compare, equal, sizeOf } from '#engine/cel/runtime.ts';
 import { unbounded } from '#engine/values';
 import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
@@ -28,8 +28,10 @@ import {
 } from './values.ts';
 
 /**
- * An operation that fails with any of its operands. A choice is decided outside if that makes all operands constant on one
- * side: `f(x.?a.orValue(1))` becomes `has(x.a) ? f(x.a) : f(1)`, and the latter is folded.
+ * Applies an operation that fails if any of its operands does.
+ *
+ * A choice moves outside of the operation if that makes all operands constant on one side: `f(x.?a.orValue(1))` becomes
+ * `has(x.a) ? f(x.a) : f(1)`, and `f(1)` is then folded.
  */
 export function strict(
   operands: readonly Translated[],
@@ -38,6 +40,7 @@ export function strict(
   const ok = and(...operands.map((one) => one.ok));
   const values = operands.map(({ value }) => value);
   if (values.some(({ kind }) => kind === 'none')) return { ok, value: NONE };
+
   const first = values.find((value) => constantOf(value) === undefined);
   const test = first?.kind === 'choice' ? first.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
@@ -67,7 +70,10 @@ function sizeNode(value: Symbolic): Node {
   return node.kind === 'const' ? constant(sizeOf(node.value)) : call('size', node);
 }
 
-/** Without computing the items. The lists of a `flatten` are counted one by one. */
+/**
+ * Builds the CEL that counts a list's items without computing them. The inner lists of a `flatten` are counted one by
+ * one, and summed.
+ */
 function itemCount(segments: readonly Segment[]): Node {
   const loopsOf = ({ steps }: Pick<Segment, 'steps'>): number => steps.filter((step) => 'range' in step).length;
   const nested = (steps: Segment['steps']): Node => {
@@ -88,15 +94,20 @@ export function emptiness(of: Translated): Translated {
   return { ...condition(ok, hasNoItems(of.value)), isTrue: isEmpty(of) };
 }
 
+/** For each operator, the results of `compare` for which it is true. */
 const ORDERS: Readonly<Record<string, readonly number[]>> = {
   '_<_': [-1],
   '_<=_': [-1, 0],
   '_>_': [1],
   '_>=_': [0, 1],
 };
+/** The groups of types whose values can be ordered against each other. */
 const ORDERED = [['int', 'double'], ['string'], ['bool'], ['google.protobuf.Duration'], ['google.protobuf.Timestamp']];
 
-/** `mayDiffer` is the condition that comparing a list or map with another type is false, and not an error (`areComparable`). */
+/**
+ * Translates `==`, `!=`, `<`, `<=`, `>` and `>=`. `mayDiffer` is the condition that comparing a list or map with
+ * another type gives false, and not an error (`areComparable`).
+ */
 export function comparison(operator: string, left: Translated, right: Translated, mayDiffer: Node): Translated {
   if (operator === '_==_' || operator === '_!=_') {
     const isEqual = binary(left, right, (a, b) => equality(a, b, mayDiffer));
@@ -124,6 +135,7 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
     return branch(left.isPresent, ifPresent, condition(TRUE, not(right.isPresent)));
   }
   if (left.kind === 'list' && right.kind === 'computed' && right.node.text === '[]') return emptiness(sure(left));
+
   const [a, b] = [materialized(left), materialized(right)];
   const [types = '', others = ''] = [a, b].map(({ shape }) => shape.types.join());
   if (a.node.value !== undefined && b.node.value !== undefined)
@@ -132,14 +144,17 @@ function equality(left: Symbolic, right: Symbolic, mayDiffer: Node): Translated 
   if (b.node.value === null) return condition(TRUE, isOfType(a, 'null_type'));
   if (types === 'bool' && typeof b.node.value === 'boolean')
     return condition(TRUE, b.node.value ? a.node : not(a.node));
+
   const isTyped = types === others && !/,|list|map|type/.test(types);
   const comparable = areComparable(a, b);
   return condition(or(comparable, mayDiffer), and(comparable, call('_==_', isTyped ? a.node : dyn(a.node), b.node)));
 }
 
 /**
- * k8s 1.37: a list or map of a built-in object is only comparable with its like, or with null. The filter of an older cluster has this
- * guard too, so that it does not fail between an upgrade and the next sync.
+ * Builds the condition that `a == b` does not fail.
+ *
+ * k8s 1.37: a list or map of a built-in object is only comparable with a value of its own type, or with null. The
+ * filter of an older cluster has this guard too, so that it does not fail between an upgrade and the next sync.
  */
 function areComparable(a: Computed, b: Computed): Node {
   if (a.shape.isPlain) return TRUE;
@@ -148,14 +163,17 @@ function areComparable(a: Computed, b: Computed): Node {
   return and(...['list', 'map'].map((type) => or(not(isOfType(a, type)), isOfType(b, type, 'null_type'))));
 }
 
-/** `strict` without deciding a choice outside. */
+/** Like `strict`, but it never moves a choice outside of the operation. */
 const undivided: typeof strict = (operands, operation) => {
   const ok = and(...operands.map((one) => one.ok));
   const values = operands.map(({ value }) => value);
   return values.includes(NONE) ? { ok, value: NONE } : guarded(ok, operation(values));
 };
 
-/** A list of the request. Nothing is folded by looking for a constant in it, so one search for `a.?b.orValue('')` is better than two. */
+/**
+ * Whether a collection can be a list that takes a loop to search, as a list of the request does. Looking for a constant
+ * in it folds nothing, so one search for `a.?b.orValue('')` is better than two.
+ */
 function isSearched(values: Symbolic): boolean {
   return (
     isOfType(values, 'list').value !== false &&
@@ -163,12 +181,16 @@ function isSearched(values: Symbolic): boolean {
   );
 }
 
-/** `item in collection` */
+/**
+ * Translates `item in collection`. The result is a test for a key where the collection is no list, an `in` where the
+ * API server has the list, and otherwise a comparison with each item.
+ */
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
   return apply(collection, (values) =>
     (isSearched(values) ? undivided : strict)([item], ([value = NONE]) => {
       const wanted = materialized(value);
       if (!isJson(wanted.shape)) throw new Unsupported('it searches a list for a value of a library');
+
       const isString = isOfType(wanted, 'string');
       // k8s: a map just lacks a key that is not a string. Since 1.37, that of a built-in object or param fails instead.
       const takesAnyKey = mayDiffer.value === true || (values.kind === 'computed' && values.shape === PLAIN);
@@ -179,6 +201,7 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
           takesAnyKey ? sure(literal(false)) : ERROR,
         );
       if (isOfType(values, 'list').value === false) return guarded(isOfType(values, 'map'), inMap());
+
       const known = constantOf(values);
       const isFolded = Array.isArray(known) && (known.length < 2 || wanted.node.kind === 'const');
       const whole = values.kind === 'computed' ? values : searchedList(wanted, values);
@@ -191,6 +214,7 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
         const isIn = call('@in', isTyped ? wanted.node : dyn(wanted.node), isOnce ? dyn(whole.node) : whole.node);
         return condition(ok, and(or(isList, isString), isIn));
       }
+
       const tested = segmentsOf(values).map((one) => ({
         ...one,
         test: asCondition(comparison('_==_', sure(wanted), sure(one.item), mayDiffer)),
@@ -204,8 +228,11 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
 }
 
 /**
- * The list itself, where a loop searches it for each of its items: `hoist` then builds it once, and `in` costs 1 for each item, where a
- * loop with `==` costs about 10. `undefined` where one search is all, since that is cheaper than building the list.
+ * Writes a symbolic list as CEL, if it is searched in each iteration of a loop. `hoist` then builds it once, and `in`
+ * costs 1 for each item, where a loop with `==` costs about 10.
+ *
+ * Returns `undefined` for a single search, which is cheaper than building the list, and for a list that cannot be built
+ * before the loop.
  */
 function searchedList(wanted: Computed, values: Symbolic): Computed | undefined {
   if (values.kind !== 'list' || !isOpen(wanted.node)) return undefined;
@@ -221,7 +248,7 @@ function searchedList(wanted: Computed, values: Symbolic): Computed | undefined 
   }
 }
 
-/** `left + right` if one of them can only be a list; otherwise `undefined`. */
+/** Translates `left + right` if one side can only be a list or null. Otherwise it returns `undefined`. */
 export function concatenation(left: Translated, right: Translated): Translated | undefined {
   const values = [left.value, right.value];
   if (!values.some((one) => isOfType(one, 'list', 'null_type').value === true) || values.includes(NONE))
@@ -235,7 +262,10 @@ export function concatenation(left: Translated, right: Translated): Translated |
   });
 }
 
-/** Lists of the request are really joined, so that a loop over them has its body once. */
+/**
+ * Concatenates lists. Lists of the request are joined with a real `+`, so that a loop over them has its body once. Any
+ * other list keeps its segments.
+ */
 function joinedLists(parts: readonly Symbolic[]): Symbolic {
   const isComputed = (value: Symbolic): boolean =>
     value.kind === 'choice' ? isComputed(value.yes) && isComputed(value.no) : value.kind === 'computed';

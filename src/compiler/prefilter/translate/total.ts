@@ -1,6 +1,6 @@
 /**
- * A filter never fails, but its parts can: `a.b == 1` relies on a `has(a.b)` next to it. A pass that moves or copies a part translates it
- * again, which gives it guards of its own.
+ * Gives a part of a filter its own guards, by translating it again. A pass needs that when it moves or copies the part.
+ * A filter never fails, but its parts can: `a.b == 1` relies on a `has(a.b)` next to it.
  */
 import type { Evaluator } from '../constants.ts';
 import { sendInDoubt } from '../passes/send-in-doubt.ts';
@@ -12,7 +12,7 @@ import type { Node } from '../tree/node.ts';
 import { translator } from './translate.ts';
 import { asCondition, type Translated } from './values.ts';
 
-/** `roots` have the shapes of all names that the part reads. Throws `TooComplex`. */
+/** Translates a part of a filter by itself. `roots` must have all names that it reads. Throws `TooComplex`. */
 export function translatedAgain(part: Node, roots: Roots, evaluator: Evaluator): Translated {
   return translator(roots, new Map(), evaluator)(part);
 }

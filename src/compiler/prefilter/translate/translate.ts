@@ -1,4 +1,10 @@
-/** Evaluates the tree of a policy's expression symbolically, for requests of known shapes. */
+/**
+ * Translates a policy's expression into conditions that cannot fail, by evaluating it symbolically for requests of
+ * known shapes.
+ *
+ * If `items` is an optional list, `size(object.items) > 1` has no error where `has(object.items)` holds, and is true
+ * where `has(object.items) && size(object.items) > 1` does. See `Translated` in values.ts.
+ */
 
 import { DIFFERENCES } from '#engine/kubernetes';
 import { isExtension } from '#engine/policy';
@@ -40,7 +46,7 @@ import {
 
 type Scope = ReadonlyMap<string, Translated>;
 
-/** Nodes that one policy may take for one kind of request. Unrolled loops multiply them. */
+/** The most nodes that the translation of one policy may visit for one case. Unrolled loops multiply them. */
 const MOST_STEPS = 30_000;
 
 export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string', 'bytes', 'list', 'map'];
@@ -48,8 +54,11 @@ export const TYPE_NAMES = ['null_type', 'bool', 'int', 'uint', 'double', 'string
 const TYPES = TYPE_NAMES.map((name) => [name, sure(computed(ident(name), scalar('type')))] as const);
 
 /**
- * `roots` are `object`, `oldObject` and `request`; `variables` are the policy's, by their whole names. `earlier` has the translations for
- * other roots, and gets the new ones. It throws `TooComplex`.
+ * Returns a function that translates a policy's expressions for one case. That function throws `TooComplex`. An
+ * operation that a filter cannot express gives an unknown `ok`.
+ *
+ * `roots` has the shapes of `object`, `oldObject` and `request`. `variables` has the policy's variables, by their whole
+ * names (`variables.x`). `earlier` has the translations for other roots, and the new ones are added to it.
  */
 export function translator(
   roots: ReadonlyMap<string, Shape>,
@@ -60,15 +69,17 @@ export function translator(
   const known = new Map([...roots].map(([name, shape]) => [name, sure(computed(ident(name), shape))]));
   for (const [name, type] of TYPES) known.set(name, type);
   let steps = 0;
-  /** What the expression has read and taken that is being translated now. */
+  /** The names that the current expression has read, and the steps that it has taken. reuse.ts needs both. */
   let current = { reads: new Map<string, Translated | undefined>(), steps: 0 };
 
+  // Looks up a name. A variable of the policy is translated at its first use.
   const valueFor = (name: string): Translated | undefined => {
     const definition = variables.get(name);
     if (definition && !known.has(name)) known.set(name, expression(definition));
     return known.get(name);
   };
 
+  // Translates a whole expression, or reuses an earlier translation that read the same values.
   const expression = (tree: Node): Translated => {
     const same = earlier.get(tree)?.find((one) => isReusable(one, valueFor));
     if (same) {
@@ -76,6 +87,7 @@ export function translator(
       if (steps > MOST_STEPS) throw new TooComplex();
       return same.result;
     }
+
     const outer = current;
     current = { reads: new Map(), steps: 0 };
     const result = translate(tree, new Map());
@@ -101,6 +113,7 @@ export function translator(
     try {
       if (tree.kind === 'ident') return scope.get(tree.name) ?? named(tree.name);
       if (tree.kind !== 'loop') return operation(tree, inner, evaluator);
+
       const range = inner(arg(tree));
       const ofLast = ofLastItem(tree);
       // No key of a map is the last index, so there the loop is true.
@@ -109,13 +122,15 @@ export function translator(
           range.ok,
           branch(isOfType(range.value, 'list'), inner(ofLast), condition(isOfType(range.value, 'map'), TRUE)),
         );
+
       const bodies = tree.args.slice(1).map((body) => (values: readonly Translated[]) => {
         const bound = values.map((value, at) => [tree.variables?.[at] ?? '', value] as const);
         return translate(body, new Map([...scope, ...bound]));
       });
       const result = macro(tree, range, bodies);
       if (!['exists', 'all'].includes(tree.name) || !mayPanic(arg(tree, 1))) return result;
-      // `map` fails with any item.
+      // `exists` and `all` absorb the error of an item, but not a panic. `map` fails if any item does, so its `ok` says
+      // that no item fails.
       return guarded(unlessPanicked(macro({ ...tree, name: 'map' }, range, bodies).ok, tree), result);
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
@@ -127,7 +142,9 @@ export function translator(
 
 type Operation = (...operands: readonly Translated[]) => Translated | undefined;
 
-/** By name. `undefined` leaves a call to functions.ts. */
+/**
+ * The operations that work on symbolic values, by name. One that returns `undefined` leaves the call to functions.ts.
+ */
 const OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
   ['!_', (value) => negation(asCondition(value))],
   ['_[_]', index],
@@ -161,6 +178,7 @@ const fieldNames = memo<Translated>(1_000);
 
 const fieldName = (name: string): Translated => fieldNames(name, () => sure(literal(name)));
 
+/** Translates any node but a name or a loop. `inner` translates an argument. */
 function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
   const { kind, name, args } = tree;
   const test = (part: Node, holds = true): Condition => signed(inner(part), holds);
@@ -173,6 +191,8 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
     const [ok, values] = [and(...items.map((one) => one.ok)), items.map(({ value }) => value)];
     return guarded(ok, values.includes(NONE) ? sure(NONE) : (kind === 'list' ? listLiteral : mapLiteral)(args, values));
   }
+
+  // `a && b` is translated as `!(!a || !b)`.
   if (name === '_||_' || name === '_&&_') {
     const isOr = name === '_||_';
     const joined = (left: Condition, right: Node, at: number): Condition => {
@@ -182,6 +202,7 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
     };
     return signed(args.slice(1).reduce(joined, test(arg(tree), isOr)), isOr);
   }
+
   if (name === '_?_:_') {
     const { ok, value, isTrue, isFalse } = test(arg(tree));
     if (value.node.kind === 'const') return guarded(ok, inner(arg(tree, value.node.value ? 1 : 2)));
@@ -196,10 +217,12 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
       isFalse: byBranch((one) => asCondition(one).isFalse),
     };
   }
+
   const saysEmpty = args[1]?.kind === 'const' ? SIZE_TESTS[`${name} ${args[1].text}`] : undefined;
   if (saysEmpty !== undefined && arg(tree).name === 'size' && ['call', 'method'].includes(arg(tree).kind))
     return signed(emptiness(inner(arg(arg(tree)))), saysEmpty);
-  // Before the operands, since this is the reason to name if those cannot be translated either.
+
+  // This comes before the operands, since it is the reason to report if they cannot be translated either.
   if (isExtension(name)) throw new Unsupported(`it calls \`${name}\``);
   const operands = args.map(inner);
   if (name === 'or' || name === 'orValue') return fallback(name, operands, evaluator);
@@ -215,7 +238,10 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
   );
 }
 
-/** k8s: before 1.37, a value that is not an optional is the result. */
+/**
+ * Translates `optional.or(other)` and `optional.orValue(other)`. k8s: before 1.37, a target that is not an optional is
+ * itself the result.
+ */
 function fallback(
   name: string,
   [optional = ERROR, other = ERROR]: readonly Translated[],
@@ -227,6 +253,7 @@ function fallback(
   });
 }
 
+/** Returns an expression as a condition, negated unless `holds`. */
 function signed(result: Translated, holds: boolean): Condition {
   return holds ? asCondition(result) : negation(asCondition(result));
 }

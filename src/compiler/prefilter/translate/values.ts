@@ -1,12 +1,19 @@
 /**
- * Symbolic values. Optionals, choices, map literals and the results of macros stay apart as long as possible, so that the filter
- * builds none of them: it only tests the fields that they came from.
+ * The values that the translation computes with. They are *symbolic*: each describes what an expression gives for any
+ * request.
+ *
+ * Optionals, choices, map literals and the results of macros are not turned into CEL until that is needed. So a filter
+ * mostly builds none of them, and only tests the fields that they came from.
  */
 import type { Value } from '#engine/cel/runtime.ts';
 import { BOOL, hasType, type Shape, shapeOfValue } from '../shapes.ts';
 import { and, either, not, OR, operands, or } from '../tree/logic.ts';
 import { constant, FALSE, type Node, TRUE } from '../tree/node.ts';
 
+/**
+ * A symbolic value. `none` is the lack of one, as after an error. `record` is a map literal with fixed keys, and
+ * `choice` is `test ? yes : no`.
+ */
 export type Symbolic =
   | Computed
   | { readonly kind: 'none' }
@@ -22,7 +29,11 @@ export interface Computed {
   readonly shape: Shape;
 }
 
-/** A part of a list: one item for each way through the steps, which nest from left to right. */
+/**
+ * A part of a list, written as nested loops and guards with the outermost step first.
+ * `l.filter(x, x.on).map(x, x.name)` has the steps "for each `x` in `l`" and "if `x.on`", and the item `x.name`. A
+ * single item of a list literal has no steps.
+ */
 export interface Segment {
   readonly steps: readonly Step[];
   readonly item: Symbolic;
@@ -30,12 +41,17 @@ export interface Segment {
 
 export type Step = { readonly guard: Node } | { readonly variable: Node; readonly range: Node };
 
-/** An expression of a policy. INVARIANT: its conditions never fail, and are false in doubt. */
+/**
+ * An expression of a policy, split into its value and the condition under which it has one. For an optional field,
+ * `object.a` has the value `object.a`, and `ok` is `has(object.a)`.
+ *
+ * INVARIANT: its conditions never fail, and are false in doubt.
+ */
 export interface Translated {
-  /** The expression has no error, and its result is `value`. Without it, the nodes of `value` can fail. */
+  /** The expression has no error, and its result is `value`. Where this is false, the nodes of `value` can fail. */
   readonly ok: Node;
   readonly value: Symbolic;
-  /** Shorter forms of `ok` together with: it is true, it is false, its size is 0. */
+  /** Shorter forms of `ok && value`, `ok && !value` and `ok && size(value) == 0`. */
   readonly isTrue?: Node | undefined;
   readonly isFalse?: Node | undefined;
   readonly isEmpty?: Node | undefined;
@@ -47,12 +63,13 @@ export interface Condition extends Translated {
   readonly isFalse: Node;
 }
 
-/** A filter cannot express an operation. The message completes "it is not filtered, because …". */
+/** Thrown for an operation that a filter cannot express. The message completes "it is not filtered, because …". */
 export class Unsupported extends Error {}
 
 export const NONE: Symbolic = { kind: 'none' };
 export const ERROR: Translated = { ok: FALSE, value: NONE };
 
+/** Wraps a value as an expression that never fails. */
 export const sure = (value: Symbolic): Translated => ({ ok: TRUE, value });
 export const literal = (value: Value): Computed => constantFrom(constant(value));
 export const constantFrom = (node: Node): Computed => ({
@@ -61,6 +78,7 @@ export const constantFrom = (node: Node): Computed => ({
   shape: shapeOfValue(node.value ?? null),
 });
 
+/** Pairs a node with its shape. If either says that the value is constant, the node is that constant. */
 export function computed(node: Node, shape: Shape): Computed {
   if (node.value !== undefined) return constantFrom(node);
   return { kind: 'computed', node: shape.constant === undefined ? node : constant(shape.constant), shape };
@@ -74,6 +92,7 @@ export function optionalOf(isPresent: Node, value: Symbolic): Symbolic {
   return { kind: 'optional', isPresent, value: isPresent.value === false ? NONE : value };
 }
 
+/** Builds the value `test ? yes : no`. Two optionals merge into one optional, and two bools into one condition. */
 export function choice(test: Node, yes: Symbolic, no: Symbolic): Symbolic {
   if (test.kind === 'const') return test.value === true ? yes : no;
   if (yes.kind === 'none' || no.kind === 'none') return yes.kind === 'none' ? no : yes;
@@ -91,7 +110,7 @@ function isBool(value: Symbolic): value is Computed {
   return value.kind === 'computed' && value.shape.types.join() === 'bool';
 }
 
-/** `test ? yes : no` */
+/** Translates `test ? yes : no`, for a test that cannot fail. Only the errors of the chosen side count. */
 export function branch(test: Node, yes: Translated, no: Translated): Translated {
   const value = choice(test, yes.value, no.value);
   const ok = either(test, yes.ok, no.ok);
@@ -101,7 +120,7 @@ export function branch(test: Node, yes: Translated, no: Translated): Translated 
   return { ok, value, isTrue, isFalse: either(test, one.isFalse, other.isFalse) };
 }
 
-/** The result, if `guard` holds. */
+/** Makes an expression fail unless `guard` holds, by adding the guard to each of its conditions. */
 export function guarded(guard: Node, result: Translated): Translated {
   if (guard.kind === 'const') return guard.value === true ? result : ERROR;
   const { ok, value, isTrue, isFalse, isEmpty } = result;
@@ -116,7 +135,10 @@ export function guarded(guard: Node, result: Translated): Translated {
 
 type Definite = Exclude<Symbolic, { readonly kind: 'choice' | 'none' }>;
 
-/** Applies an operation to each alternative of its operand. */
+/**
+ * Applies an operation to a value, or to each side of a choice: `f(t ? a : b)` becomes `t ? f(a) : f(b)`. An error of
+ * the operand is an error of the result.
+ */
 export function apply({ ok, value }: Translated, operation: (operand: Definite) => Translated): Translated {
   if (value.kind === 'none') return { ok, value };
   if (value.kind !== 'choice') return guarded(ok, operation(value));
@@ -127,7 +149,7 @@ export function condition(ok: Node, value: Node): Condition {
   return { ok, value: computed(value, BOOL), isTrue: and(ok, value), isFalse: and(ok, not(value)) };
 }
 
-/** Where CEL needs a bool, any other value is an error. */
+/** Converts an expression for a place where CEL needs a bool. A value of any other type becomes an error. */
 export function asCondition(result: Translated): Condition {
   const { ok, value, isTrue, isFalse } = result;
   if (value.kind === 'none') return { ok, value: computed(ok, BOOL), isTrue: ok, isFalse: ok };
@@ -145,7 +167,7 @@ export function negation({ ok, value, isTrue, isFalse }: Condition): Condition {
   return { ok, value: computed(not(value.node), BOOL), isTrue: isFalse, isFalse: isTrue };
 }
 
-/** `left || right`: a true side absorbs the error of the other. */
+/** Translates `left || right`. As in CEL, a true side absorbs an error of the other side. */
 export function disjunction(left: Condition, right: Condition): Condition {
   return {
     ok: or(and(left.ok, or(left.value.node, right.ok)), left.ok.value === true ? FALSE : right.isTrue),

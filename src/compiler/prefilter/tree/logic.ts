@@ -15,7 +15,10 @@ export const NODES: Nodes<Node> = {
   isOpaque: ({ hasUnknown }) => hasUnknown,
 };
 
-/** A filter has hundreds of thousands of short-lived nodes. In a `WeakMap`, they would slow down each garbage collection. */
+/**
+ * Caches a negation in the node itself. A filter has hundreds of thousands of short-lived nodes, and in a `WeakMap`
+ * they would slow down each garbage collection.
+ */
 const NEGATIONS: Negations<Node> = {
   get: ({ negation }) => negation,
   set(condition, negation) {
@@ -26,7 +29,7 @@ const NEGATIONS: Negations<Node> = {
 export const BUILDER = builderFor(NODES, NEGATIONS);
 export const { and, or, not, either, joined, junctionOf, operands } = BUILDER;
 
-/** The condition with each operand of its `&&` and `||` changed that is not such a chain itself. */
+/** Applies `change` to each leaf of a condition's `&&` and `||`: in `a && (b || !c)`, to `a`, `b` and `!c`. */
 export function mapTerms(condition: Node, change: (term: Node) => Node): Node {
   const junction = junctionOf(condition);
   if (!junction) return change(condition);
@@ -40,7 +43,10 @@ export function isExists({ kind, name }: Node): boolean {
   return kind === 'loop' && name === 'exists';
 }
 
-/** `range.exists(variable, body)`. What does not depend on the variable is tested before the loop. */
+/**
+ * Builds `range.exists(variable, body)`, and moves the operands that do not read the variable in front of the loop:
+ * `l.exists(x, a && x.b)` becomes `a && l.exists(x, x.b)`.
+ */
 export function exists(range: Node, variable: Node, body: Node): Node {
   const terms = operands(AND, body);
   const inner = terms.filter((term) => isOpen(term, variable));

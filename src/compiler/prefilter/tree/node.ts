@@ -1,30 +1,33 @@
 /**
- * Expression trees for rewriting. Unlike the parser's, they keep macros such as `exists` as one node.
+ * Expression trees for rewriting. Unlike the parser's trees, they keep a macro such as `exists` as one node.
  *
- * Each node has its CEL text, and two trees are equal if their texts are. For that, a loop names its variable by how many loops it
- * holds: `a.exists(c, c.b)` and `a.exists(d, d.b)` both become `a.exists(x0, x0.b)`. While a pass works inside of a loop, the variable
- * has a fresh name that no other loop uses (`bodiesOf`), so moving a tree into another loop never captures a variable.
+ * Each node has its CEL text, and two trees are equal if their texts are. To make that work, a loop names its variable
+ * by how deep the loops inside of it nest: `a.exists(c, c.b)` and `a.exists(d, d.b)` both become `a.exists(x0, x0.b)`.
+ *
+ * While a pass works inside of a loop, the variable has a *fresh* name that no other loop uses. `bodiesOf` opens a loop
+ * in that way, and `loop` closes it again. So moving a tree into another loop never captures a variable.
  */
 import type { Value } from '#engine/cel/runtime.ts';
 import { constantText, textOf } from './text.ts';
 
 export interface Node extends Parts {
   readonly text: string;
-  /** The deepest nesting of loops. */
+  /** How deep its loops nest: 0 without a loop, and 2 for a loop in a loop. */
   readonly height: number;
   /** The names that it reads and does not bind itself, such as `object` or the variable of a loop around it. */
   readonly reads: readonly string[];
   readonly hasUnknown: boolean;
   /** Whether it has a `? :`. */
   readonly hasChoice: boolean;
-  /** `not` keeps its result here. */
+  /** The cached result of `not` for this node. */
   negation: Node | undefined;
 }
 
+/** What a node is built from. `node` computes the other fields. */
 export interface Parts {
   /**
-   * `unknown` stands for what a webhook cannot evaluate. It becomes `false` when the filter is written. `source` is CEL that was written
-   * elsewhere, and that no pass looks into.
+   * `unknown` stands for what a webhook cannot evaluate, and `sendInDoubt` replaces it with `false`. `source` is CEL
+   * that was written elsewhere, and that no pass looks into.
    */
   readonly kind:
     | 'const'
@@ -38,7 +41,10 @@ export interface Parts {
     | 'loop'
     | 'unknown'
     | 'source';
-  /** Of the variable, field, function or macro. Operators have cel-go's names; `?_` marks an optional element or key. */
+  /**
+   * The name of the variable, field, function or macro. Operators have cel-go's names, such as `_==_`. `?_` marks an
+   * optional element or key.
+   */
   readonly name: string;
   /** A target or a range comes first. In a map, keys and values alternate. `&&` and `||` take any number. */
   readonly args: readonly Node[];
@@ -58,13 +64,17 @@ export interface PolicyLocation {
 /** A filter has outgrown a bound of the compiler. */
 export class TooComplex extends Error {}
 
-/** In characters: ten times what the API server takes. It bounds the compiler's memory where inlined variables multiply. */
+/**
+ * The longest text of a node, in characters: ten times what the API server takes. It bounds the compiler's memory where
+ * inlined variables multiply.
+ */
 const MOST_TEXT = 1_000_000;
 
-/** Throws `TooComplex`. */
+/** Builds a node, with its text and what is known of its arguments. Throws `TooComplex` if the text is too long. */
 export function node(parts: Parts): Node {
   const text = textOf(parts);
   if (text.length > MOST_TEXT) throw new TooComplex();
+
   const { kind, name, args, value, variables, overload, place } = parts;
   let height = 0;
   let hasUnknown = kind === 'unknown';
@@ -91,7 +101,10 @@ export function node(parts: Parts): Node {
   };
 }
 
-/** `bound` are the variables of a loop. They hold in all arguments but the first, which is its range. */
+/**
+ * Collects the free names of a node's arguments. `bound` has the variables of a loop, which are in scope in all
+ * arguments but the first, its range.
+ */
 function namesRead(args: readonly Node[], bound: readonly string[] = []): readonly string[] {
   let names = args[0]?.reads ?? [];
   for (let index = 1; index < args.length; index++)
@@ -118,7 +131,11 @@ export const source = (text: string): Node => node({ kind: 'source', name: text,
 export const unknown = (reason: string, place?: PolicyLocation): Node =>
   node({ kind: 'unknown', name: reason, args: [], place });
 
-/** A condition that no pass changes any more, as a body or an operand of `||`. It needs far less memory than its tree. */
+/**
+ * Collapses a condition that no pass will change again into one `source` node, which needs far less memory than the
+ * tree. `edit` can change its text. Use the result only as the body of a loop or as an operand of `||`: it has no
+ * parentheses that would protect it elsewhere.
+ */
 export function finished(tree: Node, edit = (text: string): string => text): Node {
   if (tree.kind === 'const') return tree;
   const text = edit(isCall(tree, '_?_:_') ? `(${tree.text})` : tree.text);
@@ -129,14 +146,14 @@ export const TRUE: Node = constant(true);
 export const FALSE: Node = constant(false);
 export const NULL: Node = constant(null);
 
-/** `value in [a, b]`, or the shorter form for one item or none. */
+/** Builds `value in [a, b]`. For one item it is `value == a`, and for none `false`. */
 export function among(value: Node, all: readonly (string | number)[]): Node {
   const [first, second] = all;
   if (first === undefined) return FALSE;
   return second === undefined ? call('_==_', value, constant(first)) : call('@in', value, constant(all));
 }
 
-/** An argument that the kind of node always has. */
+/** Returns an argument without checking that it exists. Use it only where the kind of node always has it. */
 export function arg({ args }: Parts, index = 0): Node {
   return args[index] as Node;
 }
@@ -145,7 +162,7 @@ export function isCall({ kind, name }: Node, called: string): boolean {
   return kind === 'call' && name === called;
 }
 
-/** Hides the static type of a value from the checker. */
+/** Wraps a value in `dyn(…)`, which hides its static type from the checker, unless it is known to have that type. */
 export function dyn(value: Node): Node {
   return isDyn(value) ? value : call('dyn', value);
 }
@@ -162,9 +179,11 @@ function isDyn(value: Node): boolean {
 let lastVariable = 0;
 
 /**
- * A variable for a loop that is being built. Its name is not valid CEL, so no policy has it. The passes choose by the length of a text,
- * so the names have one length: otherwise a filter would depend on what the process has compiled before. Four digits of base 36 last for
- * 1.6 million variables, and all shipped policies take about 11,000.
+ * Creates a unique variable for a loop that is being built. Its name is not valid CEL, so no policy has it.
+ *
+ * All names have the same length, because the passes choose by the length of a text. Otherwise a filter would depend on
+ * what the process has compiled before. Four digits of base 36 last for 1.6 million variables, and all shipped policies
+ * take about 11,000.
  */
 export function freshVariable(): Node {
   return ident(`«${(++lastVariable).toString(36).padStart(4, '0')}»`);
@@ -174,7 +193,7 @@ function isFresh(name: string): boolean {
   return name[0] === '«';
 }
 
-/** Whether a tree reads a fresh variable, or this one. */
+/** Whether a tree reads `variable`. Without that argument: whether it reads any fresh variable. */
 export function isOpen({ reads }: Node, variable?: Node): boolean {
   return variable ? reads.includes(variable.name) : reads.some(isFresh);
 }
@@ -183,14 +202,14 @@ export function readsAny({ reads }: Node, ...names: readonly string[]): boolean 
   return names.some((name) => reads.includes(name));
 }
 
-/** `range.name(variables, bodies)`, for bodies that were built with fresh variables. */
+/** Builds `range.name(variables, bodies)`, and renames the bodies' `fresh` variables to `x0`, `y0`, `x1` and so on. */
 export function loop(name: string, range: Node, fresh: readonly Node[], ...bodies: readonly Node[]): Node {
   const variables = fresh.map((_, index) => `${'xy'[index]}${heightOf(bodies)}`);
   const names = fresh.map((one) => one.name);
   return node({ kind: 'loop', name, variables, args: [range, ...renamed(bodies, names, variables.map(ident))] });
 }
 
-/** The bodies of a loop, with fresh variables in the place of its own. */
+/** Returns the bodies of a loop, with the `fresh` variables in place of its own. */
 export function bodiesOf({ args, variables = [] }: Node, fresh: readonly Node[]): readonly Node[] {
   return renamed(args.slice(1), variables, fresh);
 }
@@ -207,7 +226,10 @@ function withArgs({ kind, name, value, variables, overload, place }: Node, args:
   return node({ kind, name, args, value, variables, overload, place });
 }
 
-/** The node with each argument changed. */
+/**
+ * Applies `change` to each argument of a node, and returns the same node if nothing changes. `change` sees the bodies
+ * of a loop with fresh variables, unless `binding` or `valueBinding` made the loop.
+ */
 export function mapArgs(tree: Node, change: (part: Node) => Node): Node {
   if (tree.variables && !isBinding(tree)) {
     const fresh = tree.variables.map(freshVariable);
@@ -225,7 +247,10 @@ function areSame(nodes: readonly Node[], others: readonly Node[]): boolean {
   return nodes.every((one, index) => one === others[index]);
 }
 
-/** What `binding` has made keeps its name, which the reader of a webhook configuration sees. */
+/**
+ * Whether a loop has a chosen variable name, as `binding` gives it. Such a name is kept, since the reader of a webhook
+ * configuration sees it.
+ */
 function isBinding({ variables = [], args }: Node): boolean {
   return variables[0] !== `x${heightOf(args.slice(1))}`;
 }
@@ -263,18 +288,21 @@ export function findNode(tree: Node, test: (part: Node) => boolean): Node | unde
   return undefined;
 }
 
-/** `[value].exists(name, body)`, if the body reads the name. Match conditions have no other way to name a value. */
+/**
+ * Names a value for use in a condition: `[value].exists(name, body)`. Match conditions have no other way to do that.
+ * Returns `body` alone if it does not read the name.
+ */
 export function binding(name: string, value: Node, body: Node): Node {
   if (!readsAny(body, name)) return body;
   return node({ kind: 'loop', name: 'exists', variables: [name], args: [list(value), body] });
 }
 
-/** `[value].map(name, body)[0]`: the same for a body that is no condition. */
+/** Like `binding`, for a body that is not a condition: `[value].map(name, body)[0]`. */
 export function valueBinding(name: string, value: Node, body: Node): Node {
   return call('_[_]', node({ kind: 'loop', name: 'map', variables: [name], args: [list(value), body] }), constant(0));
 }
 
-/** `of.?a.b.orValue(fallback)` */
+/** Builds `of.?a.b.orValue(fallback)` for the path `['a', 'b']`. */
 export function fieldOr(of: Node, [first = '', ...rest]: readonly string[], fallback: Node): Node {
   return method('orValue', select(call('_?._', of, constant(first)), ...rest), fallback);
 }

@@ -1,4 +1,4 @@
-/** From the source of an expression to its tree, with the names and overloads that the checker resolved. */
+/** Reads the source of an expression into a tree, with the names and overloads that the checker resolved. */
 
 import { parseExpression } from '#compiler/compile/expressions/parse-expression.ts';
 import { type CelType, check, type Env, type Expr, partsOf, unparse } from '#engine/cel';
@@ -17,8 +17,10 @@ import {
 import { hasLiteral } from './text.ts';
 
 /**
- * `undefined` for an expression that does not compile. A variable of the policy is one name, `variables.x`; so is a literal that is
- * not JSON, such as `1u`.
+ * Parses and checks an expression, and converts it to a tree. Returns `undefined` if it does not compile.
+ *
+ * A variable of the policy becomes a single `ident` named `variables.x`. A literal that is not JSON, such as `1u`,
+ * becomes an `ident` too.
  */
 export function readTree(
   source: string,
@@ -28,6 +30,7 @@ export function readTree(
   const parsing = parseExpression(source, env.dialect);
   if ('issues' in parsing) return undefined;
   const { parsed } = parsing;
+
   const checking = check(parsed, env);
   if ('issues' in checking) return undefined;
   const { checked } = checking;
@@ -40,6 +43,7 @@ export function readTree(
     const marked = (part: Expr, isOptional: boolean): Node => (isOptional ? call('?_', inner(part)) : inner(part));
     const made = (kind: Parts['kind'], name: string, args: readonly Node[] = [], overload?: string): Node =>
       node({ kind, name, args, overload, place });
+
     const macro = parsed.macros.get(id);
     if (macro?.kind === 'call' && macro.target) {
       const count = expr.kind === 'comprehension' && expr.variable2 !== undefined ? 2 : 1;
@@ -48,6 +52,7 @@ export function readTree(
       const bodies = macro.args.slice(count).map((body) => read(body, new Map([...scope, ...bound])));
       return { ...loop(macro.name, inner(macro.target), [...bound.values()], ...bodies), place };
     }
+
     switch (expr.kind) {
       case 'const':
         return hasLiteral(expr.value) ? constant(expr.value) : made('ident', unparse({ ...parsed, expr }));

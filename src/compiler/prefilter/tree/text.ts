@@ -39,16 +39,20 @@ const INFIX_NAMES = new Map(
   [...OPERATORS].flatMap(([name, symbol]) => (name === `_${symbol}_` ? [[symbol, name]] : [])),
 );
 
-/** cel-go's name of an operator. It comes from the table where it can, because V8 hashes each new string again to look it up. */
+/**
+ * Returns cel-go's name for an operator, such as `_==_` for `==`. It takes the string from the table where it can,
+ * because V8 hashes each new string again to look it up.
+ */
 export function operatorName(symbol: string, operands: number): string {
   return operands === 1 ? `${symbol}_` : (INFIX_NAMES.get(symbol) ?? `_${symbol}_`);
 }
 
-/** `undefined` for a node that is not an operator. */
+/** Returns an operator's symbol, such as `==`, or `undefined` for any other node. */
 export function symbolOf({ kind, name }: Written): string | undefined {
   return kind === 'call' ? OPERATORS.get(name) : undefined;
 }
 
+/** Returns the precedence of a node. A negative number binds like a unary minus. */
 function levelOf(written: Written): number {
   const { kind, name, args } = written;
   const symbol = symbolOf(written);
@@ -62,12 +66,14 @@ export function textOf(written: Written): string {
 }
 
 function docOf({ kind, name, args, variables = [] }: Written): Doc {
+  // An argument, in parentheses if its precedence is below `level`.
   const at = (index: number, level = 0): Doc => {
     const part = args[index] as Written['args'][number];
     return level > 0 && levelOf(part) < level ? parenthesisedDoc(part.text) : part.text;
   };
   const target = (): Doc => at(0, LEVELS.member);
   const from = (start: number): string[] => args.slice(start).map(({ text }) => text);
+
   if (kind === 'source') return parenthesisedDoc(name);
   if (kind === 'unknown') return callDoc('¿', [name]);
   if (kind === 'select') return isName(name) ? fieldDoc(target(), name) : indexDoc(target(), constantText(name));
@@ -83,6 +89,7 @@ function docOf({ kind, name, args, variables = [] }: Written): Doc {
   const field = name === '_?._' ? (args[1]?.text.slice(1, -1) ?? '') : '';
   if (field !== '' && isName(field)) return fieldDoc(target(), field, true);
   if (['_[_]', '_[?_]', '_?._'].includes(name)) return indexDoc(target(), at(1), name !== '_[_]');
+
   const symbol = OPERATORS.get(name);
   if (symbol === undefined) return callDoc(name, from(0));
   if (symbol === '?') return operatorDoc(symbol, [at(0, LEVELS.or), at(1, LEVELS.or), at(2)]);
@@ -95,8 +102,11 @@ function docOf({ kind, name, args, variables = [] }: Written): Doc {
 }
 
 /**
- * k8s: the cost tracker panics when `distinct` gets an error or a value that is not a list, and no `||` absorbs a panic. A filter relies
- * on that absorption, as in `a.distinct() == b || !has(a)`. This form gives an ordinary error instead: `[d][1]` is out of range.
+ * Writes `list.distinct()` in a form that cannot panic.
+ *
+ * k8s: the cost tracker panics when `distinct` gets an error or a value that is not a list, and no `||` absorbs a
+ * panic. A filter relies on that absorption, as in `a.distinct() == b || !has(a)`. This form gives an ordinary error
+ * instead: `[d][1]` is out of range.
  */
 function distinctText(list: string): string {
   return `[${list}].map(d, type(d) == list ? d.distinct() : [d][1])[0]`;
