@@ -1,4 +1,7 @@
-/** Lets the API server answer access checks: a webhook becomes one for each combination of their answers. */
+/**
+ * Lets the API server answer a policy's access checks. A webhook is installed once for each combination of answers, and
+ * its URL tells the function which combination holds.
+ */
 import type { MatchCondition } from '#engine/kubernetes';
 import {
   type AccessArgument,
@@ -11,7 +14,10 @@ import {
 } from '#engine/webhook';
 import type { Bound, EntryPlan } from './entries.ts';
 
-/** A check costs 350,000. All conditions of a webhook may cost 2,500,000, of which a prefilter can take 1,000,000. */
+/**
+ * The most access checks in one webhook. A check costs 350,000. All conditions of a webhook may cost 2,500,000, of
+ * which a prefilter can take 1,000,000.
+ */
 const MOST_CHECKS = 4;
 
 /** Plans entries of their own for policies with access checks, after those of the other policies. */
@@ -44,8 +50,11 @@ export interface AccessVariant {
 }
 
 /**
- * The conditions of exactly one variant hold for a request. "No" comes first: the API server asks again for each
- * condition, and caches a "yes" but not an error. So an authorizer that fails for a moment cannot make all false.
+ * Lists the variants of a webhook, such that the conditions of exactly one hold for a request. The checks `a` and `b`
+ * give `!a, !b`, then `a, !b`, then `!a, b`, then `a, b`.
+ *
+ * "No" comes first: the API server asks again for each condition, and caches a "yes" but not an error. So an authorizer
+ * that fails for a moment cannot make all variants false.
  */
 export function accessVariants(expressions: readonly string[] = []): readonly AccessVariant[] {
   if (expressions.length === 0) return [{ word: '', conditions: [] }];
@@ -60,7 +69,10 @@ export function accessVariants(expressions: readonly string[] = []): readonly Ac
   });
 }
 
-/** CEL that says whether a check is allowed, and never fails. */
+/**
+ * Writes an access check as CEL that never fails, such as
+ * `authorizer.group("").resource("pods").check("get").allowed()`.
+ */
 function accessExpression(check: AccessCheck): string {
   const calls = check.map(({ method, args }) =>
     args.length === 0 ? method : `${method}(${args.map(argumentText).join(', ')})`,
@@ -68,7 +80,10 @@ function accessExpression(check: AccessCheck): string {
   return ['authorizer', ...calls, 'allowed()'].join('.');
 }
 
-/** A field that is absent, or is not a string, counts as empty. cel-go's `has` fails only for the field of a list. */
+/**
+ * Writes an argument of a check: a literal, or a field as in `has(request.name) ? request.name : ""`. A field that is
+ * absent, or is not a string, counts as empty. cel-go's `has` fails only for the field of a list.
+ */
 function argumentText(argument: AccessArgument): string {
   if (typeof argument === 'string') return JSON.stringify(argument);
 

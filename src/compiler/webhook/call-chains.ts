@@ -28,7 +28,10 @@ export interface CallChain<Call> {
 /** The search among selectors can take exponential time. After so many steps it keeps the best chain so far. */
 const MAX_STEPS = 20_000;
 
-/** For each kind of request, the chain with the largest weight. The heaviest comes first. */
+/**
+ * Finds, for each kind of request, the calls with the largest total weight that one request can make. The heaviest of
+ * these chains comes first.
+ */
 export function heaviestChains<Call extends PossibleCall>(calls: readonly Call[]): readonly CallChain<Call>[] {
   const chains = distinctRequests(calls.map(({ rules }) => rules)).map(({ request, matches }) => {
     const possible = withoutAlternatives(calls.filter((_, index) => matches[index]));
@@ -59,7 +62,10 @@ function distinctRequests(webhooks: readonly (readonly Rule[])[]): readonly Matc
   });
 }
 
-/** Rules with one operation, group, resource and scope. Pods come first, because they make the best example. */
+/**
+ * Lists the kinds of requests that the rules match, each as a rule with one operation, group, resource and scope. Pods
+ * come first, because they make the best example.
+ */
 function kindsOfRequests(rules: readonly Rule[]): readonly Rule[] {
   const distinct = (some: readonly Rule[]): readonly Rule[] =>
     groupsOf(some, (rule) => JSON.stringify(rule)).map(([rule]) => rule);
@@ -73,12 +79,15 @@ function kindsOfRequests(rules: readonly Rule[]): readonly Rule[] {
   return distinct([...singles, ...crossed].flatMap(inEachScope)).toSorted((a, b) => isForPods(b) - isForPods(a));
 }
 
-/** A rule can name a scope that its resource does not have. No request comes from that. */
+/**
+ * Splits a rule by the scopes that its resource can have. It may name another scope, but no request comes from that.
+ */
 function inEachScope(rule: Rule): readonly Rule[] {
   const possible = mayMatchClusterScoped({ ...rule, scope: '*' }) ? ['Namespaced', 'Cluster'] : ['Namespaced'];
   return possible.filter((scope) => [scope, '*'].includes(rule.scope)).map((scope) => ({ ...rule, scope }));
 }
 
+/** Keeps only the heaviest of the calls that have the same key and selector, since a request meets at most one. */
 function withoutAlternatives<Call extends PossibleCall>(calls: readonly Call[]): readonly Call[] {
   return groupsOf(calls, ({ key, namespaces }) => JSON.stringify([key, namespaces])).map((alternatives) =>
     alternatives.reduce((heaviest, call) => (call.weight > heaviest.weight ? call : heaviest)),

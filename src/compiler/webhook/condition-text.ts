@@ -1,12 +1,21 @@
 /**
- * What webhook rules and selectors cannot say, as CEL for `matchConditions`. No such expression can fail: an error would
- * refuse the request, or skip the webhook. All cost the same for objects of any size.
+ * Writes CEL for `matchConditions`, for what a webhook's rules and selectors cannot say.
+ *
+ * No such expression may fail: an error would refuse the request, or skip the webhook. All of them cost the same for
+ * objects of any size.
  */
 import { singleQuoted } from '#compiler/cel-text';
 import { type LabelSelectorRequirement, type MatchCondition, type NamedRule, splitResource } from '#engine/kubernetes';
 import { EVENT_GROUPS } from '#engine/webhook';
 
-/** Whether a rule covers the request, `exactly` or also under other names of the resource. */
+/**
+ * Writes the condition that a rule covers the request. For creating Pods, that is:
+ *
+ *   request.operation == 'CREATE' && request.resource.group == '' &&
+ *     request.resource.resource == 'pods' && !has(request.subResource)
+ *
+ * With `exactly`, it also tests the API version. Without it, any version matches, and so do Events of either group.
+ */
 export function ruleText(rule: NamedRule, exactly: boolean): string {
   const { operations = [], apiGroups = [], apiVersions = [], resources = [], resourceNames = [], scope = '*' } = rule;
   const isEvents = resources.includes('events') && apiGroups.some((group) => EVENT_GROUPS.includes(group));
@@ -21,7 +30,7 @@ export function ruleText(rule: NamedRule, exactly: boolean): string {
   ]);
 }
 
-/** For namespaces themselves, `request.namespace` is their own name. */
+/** The object is in a namespace. A Namespace is not, although `request.namespace` is then its own name. */
 const IS_NAMESPACED =
   "has(request.namespace) && !(request.resource.group == '' && request.resource.resource == 'namespaces')";
 
@@ -43,13 +52,19 @@ function subresourceText(subresource: string): readonly string[] {
   return subresource === '' ? [`!${has}`] : [has, `request.subResource == ${singleQuoted(subresource)}`];
 }
 
-/** Whether the object has one of these names. An empty list admits every name. k8s: `*` is a name like any other. */
+/**
+ * Writes the condition that the object has one of these names: `has(request.name) && request.name in ['a', 'b']`. An
+ * empty list admits every name. k8s: `*` is a name like any other.
+ */
 export function nameText(names: readonly string[]): string {
   if (names.length === 0) return 'true';
   return allOf(['has(request.name)', oneOf('request.name', names)]);
 }
 
-/** Whether the request is in a namespace that meets requirements on its name. Requests outside of namespaces always do. */
+/**
+ * Writes the condition that the namespace's name meets these requirements, such as
+ * `!has(request.namespace) || request.namespace == 'shop'`. A request without a namespace always meets them.
+ */
 export function namespaceText(requirements: readonly LabelSelectorRequirement[]): string {
   const texts = requirements.flatMap(({ operator, values = [] }) => {
     const [isNamed = 'true'] = among('request.namespace', values);
@@ -59,7 +74,12 @@ export function namespaceText(requirements: readonly LabelSelectorRequirement[])
   return anyOf(['!has(request.namespace)', allOf(texts)]);
 }
 
-/** Whether the labels of the object, or those of the old object, meet all requirements. */
+/**
+ * Writes the condition that the labels of the object, or those of the old object, meet all requirements. For a label
+ * `app` that must exist, that is:
+ *
+ *   [object, oldObject].exists(o, o != null && has(o.metadata) && has(o.metadata.labels) && 'app' in o.metadata.labels)
+ */
 export function objectText(requirements: readonly LabelSelectorRequirement[]): string {
   const texts = requirements.map(({ key, operator, values = [] }) => {
     const label = `o.metadata.labels[${singleQuoted(key)}]`;
@@ -72,13 +92,13 @@ export function objectText(requirements: readonly LabelSelectorRequirement[]): s
   return `[object, oldObject].exists(o, ${allOf(['o != null', 'has(o.metadata)', ...texts])})`;
 }
 
-/** A condition that all texts hold; none where that is always so. */
+/** Joins texts with `&&` into one named match condition. Returns an empty list if that is just `true`. */
 export function condition(name: string, texts: readonly string[]): readonly MatchCondition[] {
   const expression = allOf(texts);
   return expression === 'true' ? [] : [{ name, expression }];
 }
 
-/** `name == 'a'` or `name in ['a', 'b']`; nothing where any value will do. */
+/** Writes `name == 'a'` or `name in ['a', 'b']`. Returns an empty list if `*` is among the values. */
 export function among(name: string, values: readonly string[]): readonly string[] {
   return values.includes('*') ? [] : [oneOf(name, values)];
 }
@@ -101,7 +121,7 @@ export function anyOf(texts: readonly string[]): string {
   return others.length === 0 ? first : [first, ...others].join(' || ');
 }
 
-/** An operand of `&&`: in parentheses if it has an operator that binds less tightly. */
+/** Prepares an operand of `&&`: it gets parentheses if it has an operator that binds less tightly. */
 function grouped(text: string): string {
   return / \|\| | \? /.test(text) ? `(${text})` : text;
 }

@@ -8,7 +8,7 @@ import type { Term } from './terms.ts';
 
 type CustomResources = CompiledPolicies['customResources'];
 
-/** Besides Events. */
+/** The built-in resources with several versions that only the API server can convert. Events are handled separately. */
 const SEVERAL_VERSIONS = [{ group: 'autoscaling', resources: ['horizontalpodautoscalers'] }, ...PRERELEASES];
 
 /**
@@ -34,7 +34,7 @@ function eventGroupsIn({ apiGroups }: Rule): readonly string[] {
   return EVENT_GROUPS.filter((group) => apiGroups.includes(group) || apiGroups.includes('*'));
 }
 
-/** The group and the resource can be `*`. */
+/** Whether a resource may have versions that the function cannot convert between. Group and resource can be `*`. */
 function onlyServerConverts(group: string, resource: string, customResources: CustomResources): boolean {
   const isBuiltIn = SEVERAL_VERSIONS.some(
     (row) => [row.group, '*'].includes(group) && (resource === '*' || row.resources.includes(resource)),
@@ -47,8 +47,11 @@ function onlyServerConverts(group: string, resource: string, customResources: Cu
 }
 
 /**
- * Divides the policies by each of `words` that separates two with other conversions, so that a project without such an
- * overlap keeps its webhooks. With `mustDivide`, the first word is used anyway. `planEntries` divides each part further.
+ * Plans entries so that policies which need different conversions do not share one, as far as `words` can tell them
+ * apart. Each word is a way to group policies by a digest, and they are tried in order.
+ *
+ * A word is used only if it separates two such policies, so that a project without any keeps its webhooks. With
+ * `mustDivide`, the first word is used anyway. `planEntries` divides each part further.
  */
 export function planByConversions(
   bound: readonly Bound[],
@@ -95,8 +98,10 @@ function overlapsIn(bound: readonly Bound[], customResources: CustomResources): 
 }
 
 /**
- * The `merged` rules of an entry, after those whose place decides a conversion. A policy with a rule for `v1beta2` and then
- * one for `v1` gets a `v1beta1` object as `v1beta2`, but merged rules are sorted.
+ * Returns an entry's `merged` rules, preceded by the rules of each binding whose own order decides a conversion.
+ *
+ * A policy with a rule for `v1beta2` and then one for `v1` gets a `v1beta1` object as `v1beta2`. Merged rules are
+ * sorted, and would lose that.
  */
 export function inPolicyOrder(
   merged: readonly Rule[],

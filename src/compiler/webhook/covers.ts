@@ -1,4 +1,4 @@
-/** Whether policies can be served through a routing that was made for others. In doubt the answer is no. */
+/** Checks whether policies can be served through a routing that was made for other policies. In doubt they cannot. */
 import type { CompiledPolicies, Phase } from '#engine/policy';
 import { coversRule, digestOf, mergeRules, policiesOfEntry } from '#engine/webhook';
 import { needOtherConversions } from './conversions.ts';
@@ -45,7 +45,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
   );
 }
 
-/** By phase and name of a binding, the entries that evaluate it. It asks the code that the function asks. */
+/** Maps `<phase> <binding name>` to the entries that evaluate the binding. It uses the same code as the function. */
 function entriesByBinding(
   { entries }: Routing,
   compiled: CompiledPolicies,
@@ -61,7 +61,10 @@ function entriesByBinding(
   return found;
 }
 
-/** The names of the bindings that the prefilter of an entry was not made for. Digests decide; no implication is proved. */
+/**
+ * Names the bindings that an entry's prefilter was not made for. It only compares digests, and does not try to prove
+ * that one filter implies another.
+ */
 function withoutFilter(entry: RoutingEntry, compiled: CompiledPolicies, { excluded }: Routing): ReadonlySet<string> {
   if (!entry.prefilter) return new Set();
   const digests = new Set(entry.prefilter.bindings);
@@ -70,13 +73,16 @@ function withoutFilter(entry: RoutingEntry, compiled: CompiledPolicies, { exclud
   );
 }
 
+/** Whether an entry has the binding's failure policy and reinvocation policy, and either no checks or the same ones. */
 function fits({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
   const { failurePolicy, reinvocationPolicy = 'Never' } = webhook;
   if (failurePolicy !== bound.failurePolicy || reinvocationPolicy !== bound.reinvocationPolicy) return false;
   return digestOf(checks) === '' || textOf(checks) === textOf(bound.checks);
 }
 
-/** The same for the entries of a binding, if they share the requests of one call. */
+/**
+ * Like `fits`, for the entries of a binding that share the requests of one call. Together they must get all of them.
+ */
 function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
   const call = entries[0]?.share?.call;
   const isAlike = ({ share, webhook }: RoutingEntry): boolean =>
@@ -106,12 +112,18 @@ function reachAllRequests(entries: readonly RoutingEntry[], { terms, checks }: B
   return entry !== undefined && !(isTakenAsTrue && terms.some(({ rule }) => mayMatchNamespaces(rule)));
 }
 
-/** A rule for `v1` of all groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events. */
+/**
+ * Whether an entry sends a term's requests, converted as they would be for that term alone. A rule for `v1` of all
+ * groups sends an Event of `events.k8s.io`, but does not convert it for a policy of core Events.
+ */
 function sendsAsItsOwn(entry: RoutingEntry, term: Term, { customResources }: CompiledPolicies): boolean {
   return sends(entry, term) && !entry.terms.some(({ rule }) => needOtherConversions(rule, term.rule, customResources));
 }
 
-/** Whether the terms of the entry that ask no more than this one cover its rule together. */
+/**
+ * Whether an entry sends all requests of a term: its own terms that require no more than this one must together cover
+ * the rule.
+ */
 function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions }: Term): boolean {
   const expressions = (list: Term['conditions']): readonly string[] => list.map(({ expression }) => expression);
   const wider = terms.filter(

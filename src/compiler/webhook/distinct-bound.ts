@@ -7,8 +7,9 @@ import { footprintOf } from './order/footprint.ts';
 const keys = memoFor<string>();
 
 /**
- * Sorted by name, with each binding once if it needs the same webhook in several revisions. With `isOrdered`, two
- * revisions of a mutation also stay apart if they use other fields, because they can need different places in the order.
+ * Sorts bindings by name, and keeps only one copy of a binding that needs the same webhook in several revisions. With
+ * `isOrdered`, two revisions of a mutation also stay apart if they use different fields, because they can need
+ * different places in the order.
  */
 export function distinctBound(bound: readonly Bound[], isOrdered: boolean): readonly Bound[] {
   const identify = (member: Bound): string =>

@@ -1,7 +1,10 @@
 /**
- * Divides bound policies into the entries of one webhook configuration. Each entry is a further call, and mutating ones run
- * one after the other. So policies share an entry unless a field of it must have different values for them, or the function
- * would have to ask the cluster for what an entry of its own can check.
+ * Divides bindings into the *entries* of one webhook configuration. An entry is a set of bindings that the function
+ * evaluates in one call.
+ *
+ * Each entry is a further call, and mutating ones run one after the other. So bindings share an entry unless they need
+ * different values in one of the webhook's fields, or the function would have to ask the cluster for something that the
+ * API server can check for a separate entry (`Checks`).
  */
 import type { CompiledBinding, CompiledPolicies, Phase } from '#engine/policy';
 import { groupBy, memoFor } from '#engine/values';
@@ -17,7 +20,9 @@ import {
 import type { Share } from './routing-entry.ts';
 import { type Term, termsOf } from './terms.ts';
 
+/** An entry before it becomes a webhook. */
 export interface EntryPlan {
+  /** What tells its bindings from those of other entries. It becomes the entry's name. */
   readonly scope: EntryScope;
   readonly failurePolicy: 'Fail' | 'Ignore';
   readonly reinvocationPolicy: 'Never' | 'IfNeeded';
@@ -49,18 +54,24 @@ export interface EntrySettings {
   readonly lacks?: Lacking;
 }
 
-/** Further selectors get no entries of their own, unless they are preferred. Their policies need facts about namespaces. */
+/**
+ * The most entries that different selectors get, unless they are preferred. The policies of further selectors need
+ * facts about namespaces.
+ */
 export const MOST_CHECKED = 8;
 
 export const UNCHECKED: Checks = { namespace: [], access: [] };
 
-/** The values in the order of their entries: what runs again after other webhooks comes last, so that it runs less often. */
+/**
+ * The values, in the order of their entries. What is reinvoked after other webhooks comes last, so that it runs less
+ * often.
+ */
 const FAILURE_POLICIES = ['Fail', 'Ignore'] as const;
 const REINVOCATION_POLICIES = ['Never', 'IfNeeded'] as const;
 
 const boundSets = memoFor<readonly Bound[]>();
 
-/** The policies of a phase, each with each of its bindings. */
+/** Pairs each policy of a phase with each of its bindings. */
 export function boundIn(compiled: CompiledPolicies, phase: Phase, settings: EntrySettings): readonly Bound[] {
   const policies = phase === 'validate' ? compiled.validating : compiled.mutating;
   const { excluded, failClosed, lacks } = settings;
@@ -84,7 +95,10 @@ function boundPolicies(
   );
 }
 
-/** The entries for bound policies of one kind. The API server makes all checks whose digests are `preferred`. */
+/**
+ * Groups the bindings of one phase into entries: first by failure policy and reinvocation policy, then by their checks.
+ * The API server makes all checks whose digests are in `preferred`.
+ */
 export function planEntries(bound: readonly Bound[], preferred: readonly string[] = []): readonly EntryPlan[] {
   const classes = REINVOCATION_POLICIES.flatMap((reinvocationPolicy) =>
     FAILURE_POLICIES.map((failurePolicy) => ({ reinvocationPolicy, failurePolicy })),
@@ -96,6 +110,8 @@ export function planEntries(bound: readonly Bound[], preferred: readonly string[
         failurePolicy === one.failurePolicy && reinvocationPolicy === one.reinvocationPolicy,
     ),
   }));
+
+  // A scope names a field only if it tells entries apart.
   const used = groups.filter(({ own }) => own.length > 0);
   return used.flatMap(({ own, failurePolicy, reinvocationPolicy }) =>
     byChecks(own, preferred).map(({ scope, ...part }) => ({
@@ -119,7 +135,10 @@ interface CheckGroup {
   readonly own: readonly Bound[];
 }
 
-/** One entry for each group that `separateGroups` chooses, and before them one for the rest. */
+/**
+ * Makes one entry for each group that `separateGroups` chooses, and before them one for the rest. The API server makes
+ * the checks of the rest only if that is a single group.
+ */
 function byChecks(bound: readonly Bound[], preferred: readonly string[]): readonly Part[] {
   const groups = [...groupBy(bound, ({ checks }) => digestOf(checks))]
     .map(([digest, own]): CheckGroup => ({ digest, own }))
@@ -144,7 +163,10 @@ function byChecks(bound: readonly Bound[], preferred: readonly string[]): readon
   ];
 }
 
-/** `groups` begin with the one without checks, if there is one, and go on by their size. */
+/**
+ * Chooses the groups that get an entry of their own. If there are too many, those are the preferred ones and then the
+ * largest. `groups` must start with the group without checks, if there is one, and continue from largest to smallest.
+ */
 function separateGroups(groups: readonly CheckGroup[], preferred: readonly string[]): readonly CheckGroup[] {
   if (groups.length <= MOST_CHECKED) return groups.slice(1);
 

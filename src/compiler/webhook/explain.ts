@@ -1,6 +1,8 @@
 /**
- * Says for one request which webhook entries the API server calls, and why not the others. An entry selects requests by the
- * same rules as a policy. So the policy engine decides, with the entry as a policy that denies whatever it matches.
+ * Says for one request which webhooks the API server calls, and why not the others.
+ *
+ * A webhook selects requests by the same rules as a policy. So the policy engine decides: each webhook becomes a policy
+ * that denies whatever it matches.
  */
 
 import { compileExpression } from '#compiler/compile';
@@ -36,8 +38,8 @@ export interface EntryExplanation {
   readonly webhook: string;
   readonly phase: Phase;
   /**
-   * `refused`: a matchCondition fails, and so does the request, without a call. `unknown`: it depends on something that only
-   * the cluster knows.
+   * `refused` means that a match condition fails, and so does the request, without a call. `unknown` means that it
+   * depends on something that only the cluster knows.
    */
   readonly outcome: 'called' | 'skipped' | 'refused' | 'unknown';
   /** The first field of the entry that does not take the request, and why. Absent for entries that are called. */
@@ -45,9 +47,11 @@ export interface EntryExplanation {
 }
 
 /**
- * The entries in the order of the API server: the mutating ones, which it calls one after the other, then the validating ones,
- * which it calls together. Without `namespace`, nothing but its name is known of the request's namespace. `equivalents` are
- * the custom resources that the cluster serves in several versions.
+ * Explains each webhook, in the order of the API server: first the mutating ones, which it calls one after the other,
+ * then the validating ones, which it calls together.
+ *
+ * Without `namespace`, only the name of the request's namespace is known. `equivalents` are the custom resources that
+ * the cluster serves in several versions.
  */
 export function explainWebhooks(
   configurations: readonly WebhookConfiguration[],
@@ -93,7 +97,7 @@ function skipped(field: string, message: string): Explained {
   return { outcome: 'skipped', reason: { field, message } };
 }
 
-/** Requests that no webhook gets, whatever its rules are. */
+/** Explains a request that no webhook gets, whatever its rules are. Returns `undefined` for any other request. */
 function neverSent({ kind, requestKind = kind, resource }: AdmissionRequest): Explained | undefined {
   if (requestKind.group === POLICY_GROUP && /(Webhook|Policy)/.test(requestKind.kind)) {
     return skipped('rules', `webhooks are never called for objects of kind \`${requestKind.kind}\``);
@@ -126,7 +130,7 @@ interface Step {
   readonly message: string;
 }
 
-/** Each step tests one more field of the entry. */
+/** Lists selections that each test one more field of the webhook. The first that does not match names the reason. */
 function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: AdmissionRequest): readonly Step[] {
   const { matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {} } = webhook;
   const { resource, subResource, requestResource = resource, operation, namespace } = request;
@@ -155,7 +159,10 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
   ];
 }
 
-/** k8s: a condition that is false counts more than the errors of others (plugin/webhook/matchconditions/matcher.go). */
+/**
+ * Evaluates a webhook's match conditions. k8s: a condition that is false counts more than the errors of others
+ * (plugin/webhook/matchconditions/matcher.go).
+ */
 function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: Context): Explained {
   const results = matchConditions.map(({ name, expression = '' }, index) => ({
     field: `matchConditions[${index}]`,
@@ -184,6 +191,7 @@ const EVERYTHING: MatchResources = { namespaceSelector: {}, objectSelector: {}, 
 
 type Result = 'yes' | 'no' | { readonly kind: 'error' | 'unknown'; readonly message: string };
 
+/** Asks the engine whether a request matches these resources and this condition, by running `denyAll` on it. */
 function matches(resources: MatchResources, condition: string | undefined, context: Context): Result {
   const { request, equivalents } = context;
   const set = loadPolicies(denyAll(resources, condition), { equivalents });
@@ -227,7 +235,10 @@ function denyAll(matchConstraints: MatchResources, condition: string | undefined
   };
 }
 
-/** For each webhook of a phase that fails closed, a policy that denies what it gets. Their names begin with the phase. */
+/**
+ * Models an outage as policies: for each webhook of a phase that fails closed, one that denies whatever the webhook
+ * gets. They are named `<phase>-<number>`.
+ */
 export function refusingPolicies(
   configurations: readonly WebhookConfiguration[],
   phase: Phase,
@@ -256,7 +267,10 @@ function compile(source: string): CompiledExpression {
   return result.ok ? { source, code: result.code, type: result.typeText } : { source, error: result.error };
 }
 
-/** What is known of the request's namespace: all of it, or that its name is one of its labels. */
+/**
+ * Returns what is known of the request's namespace. Without the object, its name alone is given, and only if the
+ * selector tests no other label.
+ */
 function factsFor({ namespaceSelector }: MatchResources, { request, namespace }: Context): Facts {
   const { namespace: name = '' } = request;
   const isEnough = requirementsOf(namespaceSelector).every(({ key }) => key === NAMESPACE_NAME);

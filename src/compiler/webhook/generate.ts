@@ -1,4 +1,4 @@
-/** A routing with an address: the webhook configurations that a cluster gets. */
+/** Turns a routing and an address into the webhook configurations that a cluster gets. */
 import type { Diagnostic } from '#engine/diagnostics';
 import type { FieldPath } from '#engine/kubernetes';
 import type { CompiledPolicies, Phase } from '#engine/policy';
@@ -13,8 +13,8 @@ import { planRouting, type Routing, type RoutingOptions } from './routing.ts';
 import { type RoutingEntry, webhooksOf } from './routing-entry.ts';
 
 /**
- * Where the API server finds postern: the URL of the cluster, `https://host/v1/clusters/<cluster>/<token>`, or a Service with
- * the path of that URL.
+ * Where the API server finds postern: the URL of the cluster, `https://host/v1/clusters/<cluster>/<token>`, or a
+ * Service with the path of that URL.
  */
 export type WebhookTarget = { readonly url: string } | { readonly service: ServiceReference };
 
@@ -43,7 +43,10 @@ export interface CommentedDocument {
 
 const KINDS = { mutate: 'MutatingWebhookConfiguration', validate: 'ValidatingWebhookConfiguration' } as const;
 
-/** One configuration for each kind of policies that is bound, in an order that only depends on the policies. */
+/**
+ * Generates one configuration for each phase that has bindings, and the late one if a prefilter needs it. Their order
+ * depends only on the policies.
+ */
 export function webhookConfigurations(compiled: CompiledPolicies, options: WebhookOptions): GeneratedWebhooks {
   const { routing, diagnostics } = planRouting([compiled], {
     ...options,
@@ -55,15 +58,27 @@ export function webhookConfigurations(compiled: CompiledPolicies, options: Webho
   };
 }
 
-/** The name of the mutating configuration with `mutateFirst`. A dash sorts before the digits, so it also precedes `0500-…`. */
+/**
+ * The name of the mutating configuration with `mutateFirst`. A dash sorts before the digits, so it also precedes
+ * `0500-…`.
+ */
 export const firstName = (name: string): string => `0-${name}`;
 
-/** The name of the second mutating configuration. k8s: configurations run in the order of their names, and this one must be the last. */
+/**
+ * The name of the late mutating configuration. k8s: configurations run in the order of their names, and this one must
+ * be the last.
+ */
 export const lateName = (name: string): string => `zzz-${name}`;
 
 /**
- * The mutating and the validating configuration, also without entries; and then the late mutating one, if the routing has a prefilter
- * that needs it, or for `withLate`. Their comments name the policies of `compiled`.
+ * Builds the configurations of a routing. With the default name, they are:
+ *
+ *   MutatingWebhookConfiguration    postern      (`0-postern` with `mutateFirst`)
+ *   ValidatingWebhookConfiguration  postern
+ *   MutatingWebhookConfiguration    zzz-postern  (only if a prefilter needs it, or with `withLate`)
+ *
+ * The first two are returned even if they have no webhooks. With `compiled`, each webhook gets a comment that names its
+ * policies.
  */
 export function configurationsOf(
   routing: Routing,
@@ -72,6 +87,7 @@ export function configurationsOf(
   withLate = false,
 ): readonly CommentedDocument[] {
   const all = routing.entries.flatMap(installedWebhooks);
+
   const configuration = (phase: Phase, name: string, isLate?: true): CommentedDocument => {
     const own = all.filter(({ entry, webhook }) => entry.phase === phase && webhook.isLate === isLate);
     const webhooks = own.map(({ path, webhook: { name, isLate: _, pair, ...fields } }) => {
@@ -89,6 +105,7 @@ export function configurationsOf(
         : [],
     };
   };
+
   const { name = 'postern' } = address;
   const late =
     withLate || all.some(({ webhook }) => webhook.isLate) ? [configuration('mutate', lateName(name), true)] : [];
@@ -106,6 +123,7 @@ interface InstalledWebhook {
   readonly webhook: ReturnType<typeof webhooksOf>[number];
 }
 
+/** Lists the webhooks of an entry: each of its parts, once for each combination of answers to its access checks. */
 function installedWebhooks(entry: RoutingEntry): readonly InstalledWebhook[] {
   return webhooksOf(entry).flatMap((webhook) =>
     accessVariants(entry.carried).map(({ word, conditions }) => {
@@ -118,10 +136,13 @@ function installedWebhooks(entry: RoutingEntry): readonly InstalledWebhook[] {
   );
 }
 
-/** All webhooks of a fleet have one certificate, or one for each local copy. */
+/** Caches certificates in base64. All webhooks of a fleet have one certificate, or one for each local copy. */
 const encoded = memo<string>(8);
 
-/** How the API server calls one entry. */
+/**
+ * Builds a webhook's `clientConfig`. The phase and the caller are appended to the address, as in
+ * `<url>/validate/routing-<id>.open.<entry>`.
+ */
 export function clientConfig(address: WebhookAddress, phase: Phase, caller: Caller): ClientConfig {
   const { caBundle, routing } = address;
   const last = callerText({ ...caller, ...(routing === undefined ? {} : { routing }) });

@@ -6,7 +6,7 @@ import { commonRule, EVERYTHING, type Rule } from '#engine/webhook';
 import type { Bound } from './entries.ts';
 import type { ProviderFacts } from './providers.ts';
 
-/** A binding that gets no requests, or not all that its policy names. */
+/** Warns of a binding that gets no requests, or not all that its policy names. */
 export function unreachable({ policy, binding, terms }: Bound): readonly Diagnostic[] {
   const name = `\`${policy.name}\` with binding \`${binding.name}\``;
   if (terms.length === 0) {
@@ -24,7 +24,7 @@ export function unreachable({ policy, binding, terms }: Bound): readonly Diagnos
   );
 }
 
-/** In a cluster that fails closed, a binding whose entry fails open although its policy says `Fail`. */
+/** Warns of a binding whose entry fails open although its policy says `Fail`. It is for clusters that fail closed. */
 export function leftOpen({ policy, failurePolicy }: Bound): readonly Diagnostic[] {
   if (failurePolicy === 'Fail' || policy.failurePolicy === 'Ignore') return [];
   return warning(
@@ -35,8 +35,8 @@ export function leftOpen({ policy, failurePolicy }: Bound): readonly Diagnostic[
 }
 
 /**
- * Policies that share an entry, and name different versions of a custom resource. The API server converts an object once a
- * call: in the version of one policy, the other cannot read it.
+ * Warns of policies that share an entry, and name different versions of a custom resource. The API server converts an
+ * object once for each call. If it picks the version of one policy, the other cannot read the object.
  */
 export function mixedVersions(bound: readonly Bound[], compiled: CompiledPolicies): readonly Diagnostic[] {
   const rules = bound.flatMap(({ policy, terms }) => terms.map(({ rule }) => ({ policy: policy.name, rule })));
@@ -50,6 +50,7 @@ export function mixedVersions(bound: readonly Bound[], compiled: CompiledPolicie
       ),
     ),
   );
+
   return [...named.values()].flatMap(({ group, resource }) => {
     const isWide = group === '*' && resource === '*';
     if (!isWide && (group === '*' || resource === '*' || isAlwaysReadable(group, resource, compiled))) return [];
@@ -88,7 +89,10 @@ export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
   );
 }
 
-/** What the provider of the cluster does not allow. `bound` is all that the webhooks are for, also of a canary or a rollback. */
+/**
+ * Warns of what the cluster's provider does not allow. `bound` has all bindings that the webhooks are for, including
+ * those of a canary or a rollback.
+ */
 export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly Bound[]): readonly Diagnostic[] {
   const refused = new Map(bound.flatMap((one) => refusedRules(facts, one)).map((one) => [one.message, one]));
   return [

@@ -30,8 +30,8 @@ export function isSatisfiable(requirements: Requirements): boolean {
 }
 
 /**
- * Disjoint selectors for what `whole` selects and `removed` does not. A selector has no "or", so there is one for each
- * requirement that can be the first to fail: everything without `a, b` is `not a` and `a, not b`.
+ * Returns disjoint selectors for what `whole` selects and `removed` does not. A selector has no "or", so there is one
+ * for each requirement that can be the first to fail. Removing `a, b` from everything leaves `not a` and `a, not b`.
  */
 export function subtractSelector(whole: Requirements, removed: Requirements): readonly Requirements[] {
   if (!isSatisfiable([...whole, ...removed])) return [whole];

@@ -50,6 +50,10 @@ const MOST_MUTATING_CALLS = 3;
 /** Into how many webhooks a joined entry may be split. Each is tried in turn. */
 const SPLIT_LIMITS = [16, 8, 4, 2];
 
+/**
+ * Chooses the entries of a phase. With `mutateFirst`, mutating entries are joined if a request could otherwise make too
+ * many calls, and if the joined layout fits and makes fewer.
+ */
 export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): Layout {
   const layOut = layoutMaker(phase, views, options);
   if (phase === 'validate') return validatingLayout(layOut, views[0], options);
@@ -66,6 +70,10 @@ export function layoutOf(phase: Phase, views: Views, options: LayoutOptions): La
   return separate;
 }
 
+/**
+ * Gives a webhook to as many namespace selectors of `Deny` bindings as fit. Without a prefilter, only the first few are
+ * preferred.
+ */
 function validatingLayout(
   layOut: (grouping: Grouping) => Layout,
   main: CompiledPolicies,
@@ -83,7 +91,10 @@ function validatingLayout(
   return withFirst(fewest);
 }
 
-/** The digests of the checks of `Deny` bindings. Those that an outage can enforce come first, then the most used. */
+/**
+ * Lists the digests of the checks of `Deny` bindings. Those with the most bindings that an outage can enforce come
+ * first.
+ */
 function denySelectors(main: CompiledPolicies, settings: WebhookSettings): readonly string[] {
   const denying = boundIn(main, 'validate', settings).filter(
     ({ binding, terms, checks }) => isEnforcing(binding) && terms.length > 0 && digestOf(checks) !== '',
@@ -98,7 +109,10 @@ function denySelectors(main: CompiledPolicies, settings: WebhookSettings): reado
     .map(({ digest }) => digest);
 }
 
-/** A function that applies a grouping to all bindings of the views, within what conversions and access checks allow. */
+/**
+ * Returns a function that lays out the bindings of all views with a given grouping. It first separates them by access
+ * checks and by conversions, so the grouping only divides further.
+ */
 function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (grouping: Grouping) => Layout {
   const [main] = views;
   const isSorted = phase === 'mutate' && options.mutateFirst;
@@ -118,7 +132,10 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
   };
 }
 
-/** How many calls one request can make. With a prefilter, an entry with `IfNeeded` is in the late configuration too. */
+/**
+ * Counts the most calls that one request can make. With a prefilter, an entry with `IfNeeded` counts twice, since it is
+ * in the late configuration too.
+ */
 function mostCalls({ entries }: Layout, { isFiltered }: LayoutOptions): number {
   const calls = entries.map(({ webhook }, index) => ({
     rules: rulesOf(webhook),

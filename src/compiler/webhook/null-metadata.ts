@@ -1,6 +1,9 @@
 /**
- * A server-side apply of a custom resource leaves each null in its metadata: `labels:` without a value, or `labels: {app: }`. A condition
- * that reads such a field would fail, which skips a webhook or refuses the request. So such an object is sent, and the policy decides.
+ * Keeps match conditions from failing on nulls in an object's metadata.
+ *
+ * A server-side apply of a custom resource leaves each null in place: `labels:` without a value, or `labels: {app: }`.
+ * A condition that reads such a field would fail, which skips a webhook or refuses the request. So such an object is
+ * sent, and the policy decides.
  */
 
 import { singleQuoted } from '#compiler/cel-text';
@@ -9,7 +12,12 @@ import { parse, partsOf } from '#engine/cel';
 import type { MatchCondition } from '#engine/kubernetes';
 import { anyOf } from './condition-text.ts';
 
-/** The condition, true also where a field of the metadata that it reads is null. In CEL, `error || true` is true. */
+/**
+ * Makes a condition true also where a field of the metadata that it reads is null. In CEL, `error || true` is true. A
+ * condition that reads `object.metadata.name` gets this ending:
+ *
+ *   || [object, oldObject].exists(o, o.?metadata[?'name'].orValue(dyn(0)) == null)
+ */
 export function sendingNulls({ name, expression }: MatchCondition): MatchCondition {
   const result = parse(expression);
   const paths = ('parsed' in result ? partsOf(result.parsed.expr) : []).map(fieldPathOf);

@@ -14,26 +14,39 @@ interface Routing {
 }
 
 /**
- * Names of the bindings that deny or patch. Warnings and audit annotations are always lost, and the API server's own writes pass.
- * An object that complies only through a patch of postern is a violator.
+ * The names of the bindings that deny or patch, by what an outage does to their requests.
+ *
+ * Warnings and audit annotations are always lost, and the API server's own writes pass. An object that complies only
+ * through a patch of postern counts as a violator.
  */
 export interface Outage {
-  /** What they would deny or patch is refused, and compliant requests are admitted. A filter of format 3 also refuses in doubt. */
+  /**
+   * What they would deny or patch is refused, and compliant requests are admitted. A filter of store format 3 also
+   * refuses in doubt.
+   */
   readonly refusesViolators: readonly string[];
   /** Compliant requests can be refused too. */
   readonly refusesAll: readonly string[];
   /** Requests are admitted without them. */
   readonly skips: readonly string[];
-  /** Set if the webhooks were made for other policies or exceptions than those that decide now. The next sync ends that. */
+  /**
+   * Set if the webhooks were made for other policies or exceptions than those that decide now. The next sync ends that.
+   */
   readonly outdated?: Outdated;
-  /** Set if excepted workloads pass together with more: their other `containers` and values, their whole `namespaces`, or all of their `policies`. */
+  /**
+   * Set if more passes than the exceptions say: the other `containers` and values of excepted workloads, their whole
+   * `namespaces`, or all violators of their `policies`.
+   */
   readonly widened?: Exactness['widened'];
 }
 
 export interface Outdated {
   /** Bindings whose violators are still refused, though they no longer deny them. */
   readonly stillRefused: readonly string[];
-  /** Bindings that deny or patch now, and whose violators are still admitted: a promoted shadow, or a change from `Warn` to `Deny`. */
+  /**
+   * Bindings that deny or patch now, and whose violators are still admitted: a promoted shadow, or a change from `Warn`
+   * to `Deny`.
+   */
   readonly notYetRefused: readonly string[];
   /** Exceptions that the webhooks lack: their workloads are refused. */
   readonly newExceptions: readonly string[];
@@ -41,7 +54,10 @@ export interface Outdated {
   readonly endedExceptions: readonly string[];
 }
 
-/** `compiled` is the view that decides in the cluster now, with its exceptions. `native` names the policies that the API server runs too. */
+/**
+ * Predicts what a routing does while the function does not answer. `compiled` is the view that decides in the cluster
+ * now, with its exceptions. `native` names the policies that the API server runs too.
+ */
 export function outageOf(
   { entries, excluded }: Routing,
   compiled: CompiledPolicies,
@@ -64,6 +80,7 @@ export function outageOf(
     }
     outdated.push(outdatedIn(entry, enforcing, compiled));
   }
+
   const all = (key: keyof Outdated): string[] => [...new Set(outdated.flatMap((one) => one[key]))].sort();
   const joined = {
     stillRefused: all('stillRefused'),
@@ -71,6 +88,7 @@ export function outageOf(
     newExceptions: all('newExceptions'),
     endedExceptions: all('endedExceptions'),
   };
+
   const widened = WIDEST_FIRST.find((level) => entries.some(({ prefilter }) => prefilter?.exact?.widened === level));
   return {
     refusesViolators: [...new Set(lists.refusesViolators)],
@@ -81,7 +99,7 @@ export function outageOf(
   };
 }
 
-/** The same for one phase. A mutating and a validating binding can have the same name. */
+/** Like `outageOf`, for one phase. A mutating and a validating binding can have the same name. */
 export function outageInPhase(
   phase: Phase,
   { entries, excluded }: Routing,
@@ -98,7 +116,7 @@ export interface DenyCount {
   readonly holding: number;
 }
 
-/** The arguments are those of `outageOf`. */
+/** Counts the `Deny` bindings, and those of them that hold in an outage. The arguments are those of `outageOf`. */
 export function denyBindingsIn(routing: Routing, compiled: CompiledPolicies, native: readonly string[]): DenyCount {
   const { activeExceptions = [] } = compiled;
   const holds = (entry: RoutingEntry, subject: Subject): boolean => {
@@ -120,6 +138,7 @@ export function denyBindingsIn(routing: Routing, compiled: CompiledPolicies, nat
 
 const WIDEST_FIRST = ['policies', 'namespaces', 'containers'] as const;
 
+/** Whether the routing, as it is, sends the binding's requests to a webhook that fails closed. */
 function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: Subject): boolean {
   return prefilter ? prefilter.closing.includes(digest) : webhook.failurePolicy === 'Fail';
 }
@@ -130,19 +149,29 @@ function shouldClose(entry: RoutingEntry, subject: Subject): boolean {
   return (subject.digest in (entry.prefilter?.unfiltered ?? {}) ? closes : closesIfFiltered).includes('actions');
 }
 
-/** Without `posternNeedsPatch`, a mutating policy gets all that it matches, also what it would leave as it is. */
+/**
+ * Whether the binding's filter sends only what it would deny or patch. Without `posternNeedsPatch`, a mutating policy
+ * gets all that it matches, even what it would leave as it is.
+ */
 function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: Subject): boolean {
   if (!prefilter || digest in prefilter.unfiltered) return false;
   return phase === 'validate' || policy.variables.some(({ name }) => name === NEEDS_PATCH);
 }
 
-/** `enforcing` are the entry's bindings that deny or patch now. */
+/**
+ * Compares what an entry's closed webhook was made for with what decides now. `enforcing` has the entry's bindings that
+ * deny or patch now.
+ */
 function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled: CompiledPolicies): Outdated {
   const exact = entry.prefilter?.exact;
   if (!exact) return { stillRefused: [], notYetRefused: [], newExceptions: [], endedExceptions: [] };
-  // With `failurePolicy: Ignore` a binding has the same filter, but that is also true where the policy has an error.
+
+  // A policy that has changed to `failurePolicy: Ignore` keeps its filter. But that filter is also true where the
+  // policy has an error, which no longer denies.
   const closing = enforcing.filter((one) => isClosed(entry, one) && one.policy.failurePolicy !== 'Ignore');
-  // The digest of an exception names those of its policies that closed at the last sync, also if they have changed since.
+
+  // An exception's digest names those of its policies that failed closed at the last sync, even if they have changed
+  // since.
   const closedBindings = Object.values(exact.names);
   const closed = (entry.phase === 'validate' ? compiled.validating : compiled.mutating).filter(({ bindings }) =>
     bindings.some(({ name }) => closedBindings.includes(name)),
@@ -151,6 +180,7 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
   const present = exceptionDigests(exceptionsInPhase(compiled.activeExceptions ?? [], entry.phase), policies);
   const known = new Set(exact.exceptions);
   const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
+
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>
     closing.some((one) => one.digest === digest) ? [] : name,
   );
@@ -164,7 +194,10 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
   };
 }
 
-/** Says that exceptions did not fit, or that a policy reads the containers in a way that the prefilter cannot narrow. */
+/**
+ * Warns if exceptions were widened: they did not fit, or a policy reads the containers in a way that the prefilter
+ * cannot narrow.
+ */
 export function widenedWarnings({ entries }: Routing): readonly Diagnostic[] {
   const level = WIDEST_FIRST.find((one) => entries.some(({ prefilter }) => prefilter?.exact?.widened === one));
   if (!level) return [];
@@ -185,7 +218,7 @@ export const WIDENED: Readonly<Record<NonNullable<Exactness['widened']>, string>
   policies: 'an outage admits all violators of the checks that have exceptions',
 };
 
-/** For each reason, the bindings for whose compliant requests a prefilter calls the function too. */
+/** Warns of the bindings whose compliant requests call the function despite the prefilter, once for each reason. */
 export function unfilteredWarnings({ entries, excluded }: Routing, compiled: CompiledPolicies): readonly Diagnostic[] {
   const namesByReason = new Map<string, Set<string>>();
   for (const entry of entries) {

@@ -1,4 +1,4 @@
-/** Divides an entry into a webhook that fails closed and one that fails open. */
+/** Divides an entry into *parts*: webhooks that fail closed, and webhooks that fail open. */
 import { IS_API_SERVER, type ShardFilter } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
 import { NOT_EXCLUDED } from '#engine/webhook';
@@ -12,8 +12,9 @@ const BY_API_SERVER: MatchCondition = { name: 'postern/by-the-api-server', expre
 const BY_OTHERS: MatchCondition = { name: 'postern/not-by-the-api-server', expression: `!(${IS_API_SERVER.text})` };
 
 /**
- * What stands before the usual name of a closed webhook. In an outage the name is all that kubectl shows of the cause: `failed calling
- * webhook "postern-object-violates-a-policy.validation…"`. The end stays, because the keys of audit annotations begin with the name.
+ * The prefixes of a closed webhook's name. In an outage the name is all that kubectl shows of the cause:
+ * `failed calling webhook "postern-object-violates-a-policy.validation…"`. The usual name stays at the end, because the
+ * keys of audit annotations begin with the webhook's name.
  */
 const CLOSED_NAMES = {
   violates: 'postern-object-violates-a-policy',
@@ -26,7 +27,13 @@ interface Conditions {
   readonly open: readonly ShardFilter[];
 }
 
-/** The parts for the conditions of a prefilter. `isExact`: the closed ones hold only for violators. */
+/**
+ * Builds the webhooks for the conditions of a prefilter. `isExact` says that the closed conditions hold only for
+ * violators. A first validating entry without shards gets:
+ *
+ *   postern-object-violates-a-policy.validation.policy.admission.k8s.io  failurePolicy: Fail
+ *   validation.policy.admission.k8s.io                                   failurePolicy: Ignore
+ */
 export function filteredParts(entry: RoutingEntry, { closed, open }: Conditions, isExact: boolean): readonly Part[] {
   const { name } = entry.webhook;
   const prefix = CLOSED_NAMES[entry.phase === 'mutate' ? 'mutate' : isExact ? 'violates' : 'mayViolate'];
@@ -50,12 +57,19 @@ function shardParts(
   });
 }
 
-/** Puts a word in the middle. Users read the start of a name in an outage, and find audit annotations by its end. */
+/**
+ * Inserts a word into a webhook's name: `open.validation.policy.admission.k8s.io` becomes
+ * `open.<word>.validation.policy.admission.k8s.io`. It goes into the middle, because users read the start of a name in
+ * an outage, and find audit annotations by its end.
+ */
 export function nameWith(name: string, word: string): string {
   return name.replace(/\w+\.policy\.admission\.k8s\.io$/, `${word}.$&`);
 }
 
-/** None without expressions. */
+/**
+ * Builds a webhook with the conditions `first`, followed by `expressions` under the names `postern/prefilter`,
+ * `postern/prefilter-2` and so on. Returns an empty list if there are no expressions.
+ */
 export function part(
   fields: Pick<Part, 'name' | 'failurePolicy' | 'rules'>,
   first: readonly MatchCondition[],
@@ -68,7 +82,10 @@ export function part(
   return own.length === 0 ? [] : [{ ...fields, matchConditions: [...first, ...own] }];
 }
 
-/** The conditions of the plain webhook that a prefilter does not replace, because the function does not test them again. */
+/**
+ * Returns the conditions of the plain webhook that a prefilter must keep, because the function does not test them
+ * again: those for excluded namespaces and for access checks.
+ */
 export function keptConditions({ webhook, checks }: RoutingEntry): readonly MatchCondition[] {
   const isKept = ({ name, expression }: MatchCondition): boolean =>
     name === NOT_EXCLUDED || checks.access.includes(expression);
@@ -80,7 +97,10 @@ export function isForApiServer({ matchConditions = [] }: Pick<RoutingEntry['webh
   return matchConditions.some(({ name }) => name === BY_API_SERVER.name);
 }
 
-/** An entry without a prefilter that fails closed gets a twin that fails open, for the API server's own writes. */
+/**
+ * Splits an entry that fails closed and has no prefilter in two. The twin, named `open.<name>`, gets the API server's
+ * own writes and fails open. Any other entry stays as it is.
+ */
 export function sparingApiServer(entry: RoutingEntry): RoutingEntry {
   const { name, failurePolicy, matchConditions = [] } = entry.webhook;
   if (entry.parts || failurePolicy !== 'Fail') return entry;

@@ -17,7 +17,10 @@ export interface PatchDependency {
   readonly mutation: string;
 }
 
-/** `native` names the policies that the API server runs too. In doubt, a pair is listed. */
+/**
+ * Lists the pairs of a validation that holds in an outage, and a mutation that is skipped then and may repair what the
+ * validation checks. In doubt, a pair is listed. `native` names the policies that the API server runs too.
+ */
 export function patchDependencies(
   routing: EntrySettings & { readonly entries: readonly RoutingEntry[] },
   compiled: CompiledPolicies,

@@ -34,12 +34,15 @@ const FIRST_NAMES = { mutate: 'mutation.policy.admission.k8s.io', validate: 'val
 export const LONGEST_ENTRY_NAME = 150;
 
 /**
- * Characters of the conditions of one entry. The API server parses 100,000, and `kubectl apply` keeps a whole
+ * The most characters in the conditions of one entry. The API server parses 100,000, and `kubectl apply` keeps a whole
  * configuration in an annotation of at most 256 KiB.
  */
 const MOST_CONDITION_TEXT = 8_000;
 
-/** The API allows 64 in a webhook, and `sparingApiServer` may add one. With fewer, an entry gets more requests. */
+/**
+ * The API allows 64 conditions in a webhook, and `sparingApiServer` may add one. Further ones are dropped, which only
+ * gives the entry more requests.
+ */
 const MOST_CONDITIONS = 63;
 
 export function plainEntries(
@@ -69,7 +72,11 @@ export function plainEntries(
   });
 }
 
-/** A number replaces a name that is too long, or that entries with a share can have in common. */
+/**
+ * Names an entry's webhook. The first validating one is `validation.policy.admission.k8s.io`, and later ones have the
+ * entry's name in front of that. `webhook-<number>` replaces a name that is too long, or that entries with a share can
+ * have in common.
+ */
 function webhookName({ phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>, index: number): string {
   if (index === 0) return FIRST_NAMES[phase];
 
@@ -77,12 +84,16 @@ function webhookName({ phase, name, share }: Pick<RoutingEntry, 'phase' | 'name'
   return `${isUsable ? name : `webhook-${index + 1}`}.${FIRST_NAMES[phase]}`;
 }
 
-/** Whether a cluster of this minor version compiles the expression. One of an unknown version does. */
+/** Whether a cluster of this minor version compiles the expression. It is true if the version is unknown. */
 export function acceptsExpression(kubernetes: string | undefined, expression: string): boolean {
   return kubernetes === undefined || lowestVersionOfExpression(expression).minor <= minorOf(kubernetes);
 }
 
-/** The terms without what the API server cannot check. The entry then gets more requests, and the function matches them. */
+/**
+ * Drops from the terms what the API server cannot check: conditions that are too new for it and, if the conditions are
+ * too long or not supported, all but the rules, the shared selectors and `NOT_SYSTEM_TRAFFIC`. The entry then gets more
+ * requests, and the function matches them.
+ */
 function checkable(all: readonly Term[], { lacks, kubernetes }: WebhookSettings): readonly Term[] {
   const terms = uniqueTerms(all).map((term) => ({
     ...term,
@@ -108,6 +119,7 @@ function uniqueTerms(terms: readonly Term[]): readonly Term[] {
   return [...new Map(terms.map((term) => [JSON.stringify(term), term])).values()];
 }
 
+/** Builds the fields of a webhook that decide which requests it gets, from its terms, its checks and the exclusions. */
 function selectionOf(
   { checks, bound }: EntryPlan,
   terms: readonly Term[],

@@ -18,15 +18,20 @@ import { failModeOf, filterIn, subjectsOf } from './subjects.ts';
 export interface PrefilterInput extends AddressLimits {
   /** The view that decides in the cluster, with the exceptions that hold there now. Only its denials fail closed. */
   readonly main: CompiledPolicies;
-  /** The previous revision, a canary or a shadow. The function must see their requests too, but no outage refuses them. */
+  /**
+   * The previous revision, a canary or a shadow. The function must see their requests too, but no outage refuses them.
+   */
   readonly others: readonly CompiledPolicies[];
   readonly excluded: readonly string[];
   readonly kubernetes: string | undefined;
-  /** Those whose order the routing keeps. */
+  /** The pairs of mutations whose order the routing keeps. */
   readonly dependencies: readonly Dependency[];
 }
 
-/** The entries of one phase with their filters. An entry without room for any stays as it is. */
+/**
+ * Compiles the prefilters for the entries of one phase, and gives each entry the webhooks (`parts`) that replace its
+ * plain one. An entry without room for any filter stays as it is.
+ */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
   const exceptions = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
   const wanted = entries.map((entry) => ({ entry, members: membersOf(entry, input), exceptions }));
@@ -52,7 +57,10 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
   });
 }
 
-/** The bindings of other views count only where their filters differ from those of the main one. */
+/**
+ * Lists the bindings of an entry in all views, with their filters. A binding of another view is added only if its
+ * digest is new, and it never fails closed.
+ */
 function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: PrefilterInput): readonly Member[] {
   const members = subjectsOf(entry, main, excluded).map(
     (subject): Member => ({
@@ -61,6 +69,7 @@ function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: 
       ...failModeOf(subject, entry),
     }),
   );
+
   const known = new Set(members.map(({ subject }) => subject.digest));
   for (const view of others) {
     for (const subject of subjectsOf(entry, view, excluded)) {
@@ -69,12 +78,14 @@ function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: 
       members.push({ subject, filter: filterIn(entry, subject, view, kubernetes), closes: [], closesIfFiltered: [] });
     }
   }
+
   const keyOf = ({ subject }: Member): string => subject.binding.name + subject.digest;
   return members.sort((a, b) => order(keyOf(a), keyOf(b)));
 }
 
 const isClosing = (member: Member): boolean => closedEffects(member).includes('actions');
 
+/** Records what a filter was made for. covers.ts and outage.ts compare that with the policies of a later time. */
 function recordOf({ members, widened }: EntryFilter<Member>, exceptions: readonly CompiledException[]): Prefilter {
   const digestsOf = (some: readonly Member[]): string[] =>
     [...new Set(some.map(({ subject }) => subject.digest))].sort();
@@ -95,7 +106,10 @@ function recordOf({ members, widened }: EntryFilter<Member>, exceptions: readonl
   };
 }
 
-/** The exceptions for some policies, each under a digest of what it lets pass there. Its date and its reason are not in that. */
+/**
+ * Returns the exceptions that name one of `policies`, each under the key `<name>/<digest>`. The digest covers what the
+ * exception lets pass in those policies, but not its date or its reason.
+ */
 export function exceptionDigests(
   exceptions: readonly CompiledException[],
   policies: ReadonlySet<string>,
@@ -109,10 +123,17 @@ export function exceptionDigests(
   );
 }
 
-/** With widened exceptions, the function denies requests that the closed webhook never sees, so each call must count all. */
+/**
+ * Builds the `Pair` for the URLs of a validating entry that has both a closed and an open webhook. With it, the
+ * function counts each decision once although both webhooks send the request.
+ *
+ * There is none with widened exceptions. The function then denies requests that the closed webhook never sees, so each
+ * call must count everything.
+ */
 function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPolicies): Pair | undefined {
   if (entry.phase !== 'validate' || made.closed.length === 0 || made.open.length === 0 || made.widened)
     return undefined;
+
   const view = policiesOfEntry(main, entry.phase, entry.name);
   const closed = new Set(
     made.members.filter((one) => closedEffects(one).length > 0).map(({ subject }) => subject.binding.name),
@@ -126,10 +147,14 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
 }
 
 /**
- * The API server does not reinvoke a webhook that it has skipped. So if a Pod needs no patch, and a later webhook adds a sidecar or a label
- * that does, only a second configuration after all others can see that. It has the bindings whose selectors or filters read the object.
- * The others are called the first time or never, and the API server reinvokes them itself. One that must follow a late binding
- * is late too, or that binding would have the last word.
+ * Chooses the bindings for the *late* configuration, which runs after all other mutating webhooks.
+ *
+ * The API server does not reinvoke a webhook that it has skipped. So if a Pod needs no patch, and a later webhook adds
+ * a sidecar or a label that does, only a second configuration can see that.
+ *
+ * A binding is late if its selectors or its filter read the object. The others are called the first time or never, and
+ * the API server reinvokes them itself. A binding that must follow a late one is late too, or that one would have the
+ * last word.
  */
 function lateMembers(
   { webhook }: RoutingEntry,

@@ -1,6 +1,9 @@
 /**
- * A probe is a server-side dry run of an object that only the probe entry selects. It is an IngressClass: it needs no namespace, few
- * policies match it, and only administrators may create one. That matters, because a failed call shows the URL with its token.
+ * The webhook and the object of a *probe*: a server-side dry run that tests whether the API server reaches the
+ * function.
+ *
+ * The object is an IngressClass that only the probe's webhook selects. It needs no namespace, few policies match it,
+ * and only administrators may create one. That matters, because a failed call shows the URL with its token.
  */
 import type { JsonObject } from '#engine/values';
 import type { Webhook } from '#engine/webhook';
@@ -8,13 +11,15 @@ import { PROBE } from '#engine/webhook';
 import { clientConfig, type WebhookAddress } from './generate.ts';
 import { DEFAULT_TIMEOUT_SECONDS } from './routing.ts';
 
-/** `installed` probes the configuration in use; `preflight` a temporary one, before the configuration in use is changed. */
+/**
+ * `installed` probes the configuration in use. `preflight` probes a temporary one, before the one in use is changed.
+ */
 export type ProbeKind = 'installed' | 'preflight';
 
 export const PROBE_WEBHOOK = 'probe.policy.admission.k8s.io';
 const LABEL = 'postern/probe';
 
-/** It always fails closed: the error of the API server says why a call fails. */
+/** Builds the probe's webhook. It always fails closed, so that the API server's error says why a call fails. */
 export function probeWebhook(kind: ProbeKind, address: WebhookAddress): Webhook {
   return {
     name: PROBE_WEBHOOK,

@@ -7,7 +7,10 @@ export interface ProviderFacts {
   readonly callsUrls: boolean;
   /** Some clusters refuse webhooks and native policies for these, also for their subresources and by a wildcard. */
   readonly refusedResources: readonly (readonly [group: string, resource: string])[];
-  /** Some clusters exclude namespaces with such names from mutating webhooks and native policies, when those are written. */
+  /**
+   * Some clusters exclude namespaces with such names from mutating webhooks and native policies, when those are
+   * written.
+   */
   readonly managedNamespaces?: RegExp;
 }
 
@@ -32,8 +35,9 @@ export const PROVIDERS: Readonly<Record<Provider, ProviderFacts>> = {
 };
 
 /**
- * Without this label, AKS exempts each namespace with `control-plane=true` or `AKS_LABEL` from a webhook, and whoever may create a
- * namespace can set those (AKS FAQ, "Admissions Enforcer"). Every configuration has it, since an export does not see its cluster.
+ * The label that turns off AKS's exemptions. Without it, AKS exempts each namespace with `control-plane=true` or
+ * `AKS_LABEL` from a webhook, and whoever may create a namespace can set those (AKS FAQ, "Admissions Enforcer"). Every
+ * configuration has it, since an export does not see its cluster.
  */
 export const NO_AKS_EXEMPTIONS: Readonly<Record<string, string>> = { 'admissions.enforcer/disabled': 'true' };
 

@@ -13,7 +13,9 @@ export interface Replacement {
   readonly isSkippedInOutage: boolean;
 }
 
-/** For the policy `name` of `compiled`, which is the view that decides in the cluster. */
+/**
+ * Says how far the policy `name` can replace its native original. `compiled` is the view that decides in the cluster.
+ */
 export function replacementBy(name: string, phase: Phase, compiled: CompiledPolicies, routing: Routing): Replacement {
   const enforcing = boundIn(compiled, phase, routing).filter(
     ({ policy, binding }) => policy.name === name && isEnforcing(binding),

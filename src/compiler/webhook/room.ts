@@ -15,7 +15,10 @@ import { MOST_CHECKED } from './entries.ts';
 import { keptConditions } from './parts.ts';
 import { copiesOf, type RoutingEntry, rulesOf } from './routing-entry.ts';
 
-/** `kubectl apply` keeps a whole configuration in an annotation of 256 KiB. The rest is for the probe and metadata. */
+/**
+ * The room for all entries. `kubectl apply` keeps a whole configuration in an annotation of 256 KiB, and the rest of
+ * that is for the probe and metadata.
+ */
 const CONFIGURATION_BYTES = 250_000;
 /** What the entries may take before they get their filters. */
 const UNFILTERED_BYTES = 220_000;
@@ -48,12 +51,18 @@ interface SharedRoom extends RoomOptions {
 
 type Filters = Map<RoutingEntry, EntryFilter<Member>>;
 
-/** The length of certificates in base64. It is rounded up, so that clusters with their own ones can share a routing. */
+/**
+ * Returns the length of certificates in base64. It is rounded up, so that clusters with different certificates can
+ * share a routing.
+ */
 export function caBundleLengthOf(pem = ''): number {
   return Math.ceil((pem.length * 4) / 3 / 500) * 500;
 }
 
-/** Whether one configuration can have these entries, which have no filters yet. */
+/**
+ * Whether these entries, which have no filters yet, fit into one configuration with room to spare. For a Service, their
+ * names must also fit into its path.
+ */
 export function leavesRoomForFilters(entries: readonly RoutingEntry[], options: RoomOptions): boolean {
   if (options.callsService && entries.some(({ name }) => name.length > LONGEST_NAME_IN_SERVICE_PATH)) return false;
 
@@ -62,8 +71,11 @@ export function leavesRoomForFilters(entries: readonly RoutingEntry[], options: 
 }
 
 /**
- * The filters by entry; none for an entry without room. Shards only save time. So where room is short, they get what
- * is left after all bindings and exceptions.
+ * Builds the filters of all entries so that they fit into one configuration. An entry without room gets none.
+ *
+ * It first tries full filters with shards. If those do not fit, it builds filters without shards, and starts again with
+ * the denials if one of them was left out. Shards only save time, so they then get what is left after all bindings and
+ * exceptions.
  */
 export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOptions): Filters {
   const room = { ...options, entries: wanted.map(({ entry }) => entry) };
@@ -87,6 +99,7 @@ function isClosing(member: Member): boolean {
   return closedEffects(member).includes('actions');
 }
 
+/** Whether a binding that should fail closed has lost its filter for lack of room. */
 function hasDenialWithoutRoom({ entry, members }: WantedFilter, filters: Filters): boolean {
   const fitted = filters.get(entry)?.members;
   const dropped = fitted?.filter(({ filter }) => filter.obstacle?.name === NO_ROOM) ?? members;
@@ -113,7 +126,7 @@ function denialsFirst(wanted: readonly WantedFilter[], room: SharedRoom): Filter
   return filters;
 }
 
-/** With shards, and with all bindings and exceptions; `undefined` unless that fits for each entry. */
+/** Builds filters with shards, and with all bindings and exceptions. Returns `undefined` unless all of them fit. */
 function idealFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filters | undefined {
   const filters: Filters = new Map();
   for (const { entry, members, exceptions } of wanted) {
@@ -124,7 +137,7 @@ function idealFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filter
   return filters;
 }
 
-/** Each entry gets at most half of the spare room, and the last one all that the others leave. */
+/** Builds filters without shards. Each entry gets at most half of the spare room, and the last one all that is left. */
 function wholeFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filters {
   const filters: Filters = new Map();
   for (const [index, { entry, members, exceptions }] of wanted.entries()) {
@@ -136,7 +149,7 @@ function wholeFilters(wanted: readonly WantedFilter[], room: SharedRoom): Filter
   return filters;
 }
 
-/** What the other entries leave for each copy of this one. */
+/** Computes the room that the other entries leave for each copy (`copiesOf`) of this one. */
 function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room {
   const taken = room.entries
     .filter((other) => other !== entry)
@@ -151,12 +164,15 @@ function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room 
   };
 }
 
-/** With the twin for the API server's own writes. */
+/** Estimates the size of an entry without a filter: its webhook, and the twin for the API server's own writes. */
 function unfilteredBytes(entry: RoutingEntry, room: SharedRoom): number {
   return 2 * webhookBytes(entry, room);
 }
 
-/** Many entries cannot afford the generous reserve for an address, so theirs counts with its real size. */
+/**
+ * Estimates the size of one webhook. With many entries there is no room for the generous `ADDRESS_BYTES`, so the
+ * address counts with its real size.
+ */
 function webhookBytes({ name, webhook, carried = [] }: RoutingEntry, { entries, caBundleLength }: SharedRoom): number {
   const address = entries.length > MOST_CHECKED ? URL_BYTES + name.length + caBundleLength : ADDRESS_BYTES;
   return jsonBytes(JSON.stringify(webhook) + carried.join()) + address;

@@ -11,7 +11,7 @@ export interface RoutingEntry {
   readonly checks: Checks;
   readonly terms: readonly Term[];
   readonly webhook: Omit<Webhook, 'clientConfig'>;
-  /** If there are any, these are installed in the place of `webhook`, each with its other fields. */
+  /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
   readonly parts?: readonly Part[];
   readonly prefilter?: Prefilter;
   /** Access checks as CEL. Each webhook is installed once for each combination of their answers. */
@@ -19,7 +19,10 @@ export interface RoutingEntry {
   readonly share?: Share;
 }
 
-/** Marks one of several mutating entries that get disjoint requests, and so make one call together (split-requests.ts). */
+/**
+ * Marks one of several mutating entries that get disjoint requests, and so make one call together
+ * (order/split-requests.ts).
+ */
 export interface Share {
   /** Equal for these entries. */
   readonly call: number;
@@ -31,7 +34,7 @@ export interface Share {
 
 /** One of the webhooks among which the requests of an entry are divided. */
 export interface Part extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
-  /** Those of a shard, which has only some of the entry's resources. */
+  /** The rules of a shard, which has only some of the entry's resources. */
   readonly rules?: readonly WebhookRule[];
   /** It is in the second mutating configuration, which runs after the webhooks of others. */
   readonly isLate?: true;
@@ -52,18 +55,23 @@ export interface Prefilter {
 export interface Exactness {
   /** The names of the bindings in `closing`, by digest. */
   readonly names: Readonly<Record<string, string>>;
-  /** `exceptionDigest` of each exception that the closed webhook leaves out. */
+  /** The key from `exceptionDigests` of each exception that the closed webhook leaves out. */
   readonly exceptions: readonly string[];
-  /** Set if it leaves out more: all `containers` of their workloads, their whole `namespaces`, or their whole `policies`. */
+  /**
+   * Set if the closed webhook leaves out more than the exceptions say: all `containers` of their workloads, their whole
+   * `namespaces`, or their whole `policies`.
+   */
   readonly widened?: 'containers' | 'namespaces' | 'policies';
 }
 
-/** A webhook is installed once for each combination of the answers to its access checks. */
+/**
+ * Counts how often each webhook of an entry is installed: once for each combination of answers to its access checks.
+ */
 export function copiesOf({ carried = [] }: RoutingEntry): number {
   return 2 ** carried.length;
 }
 
-/** With their default scope. */
+/** Returns a webhook's rules, with the default scope `*` filled in. */
 export function rulesOf({ rules = [] }: Pick<Webhook, 'rules'>): readonly Rule[] {
   return rules.map((rule) => ({ ...rule, scope: rule.scope ?? '*' }));
 }

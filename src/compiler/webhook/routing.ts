@@ -1,6 +1,9 @@
 /**
- * A routing: the entries of a cluster's two webhook configurations, without address, token and CA. The API server sends what some
- * bound policy matches, and nothing else. What each field is for is in docs/reference/webhooks.md.
+ * Plans a *routing*: the entries of a cluster's two webhook configurations, without address, token and CA. The API
+ * server sends what some bound policy matches, and nothing else. docs/reference/webhooks.md explains each field.
+ *
+ * layout.ts groups the bindings into entries, plain-entry.ts gives each entry a webhook, and prefilter.ts replaces that
+ * with filtered ones. generate.ts then adds the address.
  */
 
 import { type Diagnostic, InputError } from '#engine/diagnostics';
@@ -28,16 +31,22 @@ import { timeoutWarnings } from './timeouts.ts';
 
 export interface Routing extends EntrySettings {
   readonly entries: readonly RoutingEntry[];
-  /** It was asked for, though the cluster may be too old for it. */
+  /** Set if a prefilter was asked for, even if the cluster is too old for it. */
   readonly prefilter?: true;
   /** Its mutating configuration has the name that sorts first. */
   readonly mutateFirst?: true;
-  /** Its mutations run at the right time, by `misplacedIn`. It covers no policies for which they would not. */
+  /**
+   * Set if `misplacedIn` finds no mutation that runs at the wrong time. The routing then covers only policies for which
+   * that stays so.
+   */
   readonly keepsOrder?: true;
 }
 
 export interface RoutingOptions {
-  /** Requests that postern does not answer are refused where a policy has `failurePolicy: Fail`. By default they are admitted. */
+  /**
+   * Requests that postern does not answer are refused where a policy has `failurePolicy: Fail`. By default they are
+   * admitted.
+   */
   readonly failClosed?: boolean | undefined;
   /** The API server calls only for requests that some policy would deny, warn of, audit or patch. */
   readonly prefilter?: boolean | undefined;
@@ -55,7 +64,10 @@ export interface RoutingOptions {
   readonly service?: { readonly namespace: string } | undefined;
   /** The minor version of the cluster, `1.32`. By default it can check everything. */
   readonly kubernetes?: string | undefined;
-  /** Gives policies that name different versions of one resource separate entries. A command of store format 1 did not. */
+  /**
+   * Gives separate entries to policies that name different versions of one resource. A command of store format 1 did
+   * not.
+   */
   readonly splitsVersions?: boolean;
   /** The API server answers the policies' access checks, because it has other authorizers than RBAC. */
   readonly carriesAccess?: boolean;
@@ -65,7 +77,10 @@ export interface RoutingOptions {
   readonly caBundleLength?: number;
   /** The entries are those for a prefilter, but get none. That saves seconds if only their names are needed. */
   readonly skipsFilters?: boolean;
-  /** The result of an earlier call with the same arguments. Compiling a prefilter takes seconds, and the diagnostics do not need that. */
+  /**
+   * The entries from an earlier call with the same arguments. Compiling a prefilter takes seconds, and the diagnostics
+   * do not need that.
+   */
   readonly knownEntries?: readonly RoutingEntry[] | undefined;
 }
 
@@ -75,13 +90,19 @@ export interface PlannedRouting {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-/** Without what runs here a cluster cannot repair itself, and nodes are lost. */
+/**
+ * The namespaces that are excluded by default. Without what runs there a cluster cannot repair itself, and nodes are
+ * lost.
+ */
 const SYSTEM_NAMESPACES: readonly string[] = ['kube-system', 'kube-node-lease'];
 export const DEFAULT_TIMEOUT_SECONDS = 5;
 
 export const PHASES: readonly Phase[] = ['mutate', 'validate'];
 
-/** A routing for all these sets of policies at once. The first one decides in the cluster, so an outage refuses only its violators. */
+/**
+ * Plans one routing that serves all these sets of policies. The first set decides in the cluster, so an outage refuses
+ * only its violators.
+ */
 export function planRouting(
   sets: readonly [CompiledPolicies, ...CompiledPolicies[]],
   options: RoutingOptions,
@@ -163,6 +184,10 @@ export function excludedNamespacesOf({
   return [...excludedNamespaces, ...(service ? [service.namespace] : [])];
 }
 
+/**
+ * Derives the settings of the entries, including what the cluster's version `lacks`. Throws an `InputError` if a
+ * pattern of excluded namespaces needs match conditions that the cluster does not have.
+ */
 function settingsOf(options: RoutingOptions): EntrySettings {
   const { failClosed = false, kubernetes } = options;
   const settings = { excluded: excludedNamespacesOf(options), failClosed };

@@ -1,23 +1,28 @@
 /**
- * Lifts a matchCondition of a policy into a webhook entry. There, an error refuses the request or skips the webhook,
- * whatever the policy would do with it. So a condition is lifted only if it cannot fail: it reads nothing but the request
- * and the object's metadata, whose types are known. Where a field that it reads is absent, the request is sent, and the
- * policy decides.
+ * Copies a policy's match condition into a webhook, if it can be made unable to fail.
+ *
+ * In a webhook, an error refuses the request or skips the webhook, whatever the policy would do with it. So the
+ * condition may read only the request and the object's metadata, whose types are known. Where a field that it reads is
+ * absent, the request is sent, and the policy decides.
  */
 import { type Expr, parse, unparse } from '#engine/cel';
 import { anyOf } from './condition-text.ts';
 
 /**
- * A condition that never fails, and is false only if the policy's condition is; `undefined` when there is none.
+ * Returns a condition that never fails, and is false only if `source` is. Returns `undefined` if it cannot build one.
  * `operations` are those of the requests that it is evaluated for.
+ *
+ * `request.namespace != "dev"` becomes `!has(request.namespace) || request.namespace != "dev"`.
  */
 export function safeCondition(source: string, operations: readonly string[]): string | undefined {
   const result = parse(source);
   if (!('parsed' in result)) return undefined;
+
   const present = presentFor(operations);
   const typed = typeOf(result.parsed.expr, present);
   if (typed?.type !== 'bool') return undefined;
-  // INVARIANT: the paths that lead to a path are tested before it, since `has` fails without them. They are shorter.
+
+  // INVARIANT: a path's parents are tested before it, since `has` fails without them. Sorting by length does that.
   const tested = absentOf(
     typed.needs.flatMap((path) => [...parentsOf(path), path]),
     present,
@@ -62,7 +67,7 @@ interface Typed {
 /** Optional fields that are known to be present. */
 type Present = readonly string[];
 
-/** What every request with these operations has. */
+/** Lists the optional fields that every request with these operations has. */
 function presentFor(operations: readonly string[]): Present {
   const areOnly = (...allowed: readonly string[]): boolean => operations.every((one) => allowed.includes(one));
   return [
@@ -71,7 +76,10 @@ function presentFor(operations: readonly string[]): Present {
   ];
 }
 
-/** `undefined` for an expression that can fail for other reasons. */
+/**
+ * Infers an expression's type, and the optional fields that it needs. Returns `undefined` if it may fail for any reason
+ * other than an absent field.
+ */
 function typeOf(expr: Expr, present: Present): Typed | undefined {
   const path = pathOf(expr);
   if (path !== undefined) return fieldAt(path, present);
@@ -99,6 +107,7 @@ function fieldAt(path: string, present: Present): Typed | undefined {
   return type && { type, needs: absentOf(read, present) };
 }
 
+/** Keeps the paths that can be absent: they are optional, and not known to be present. */
 function absentOf(paths: readonly string[], present: Present): readonly string[] {
   return paths.filter((path) => fieldIn(OPTIONAL, path) && !present.includes(path));
 }
@@ -116,14 +125,17 @@ function methodType(name: string, target: Typed | undefined, args: readonly Expr
   return method && target?.type === method.of && args.every(isText) ? { ...target, type: method.gives } : undefined;
 }
 
+/** Types an operator. The right side of `&&` or `||` can rely on the fields that the left side has tested. */
 function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: Present): Typed | undefined {
   const [first, second] = args;
   const left = first && typeOf(first, present);
   if (!left) return undefined;
   if (!second) return name === '!_' && left.type === 'bool' ? left : undefined;
+
   const isLogic = name === '_&&_' || name === '_||_';
   const right = typeOf(second, isLogic ? [...present, ...presentIf(first, name === '_&&_')] : present);
   if (!right) return undefined;
+
   const takes =
     (isLogic && left.type === 'bool' && right.type === 'bool') ||
     name === '_==_' ||
@@ -133,7 +145,7 @@ function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: 
   return isText(second) ? optionalType(name, first, left, String(second.value), present) : undefined;
 }
 
-/** `a.?b`, `a[?'b']`, and `a['b']` where `a` is an optional. */
+/** Types `a.?b` and `a[?'b']`, and also `a['b']` where `a` is an optional. */
 function optionalType(name: string, of: Expr, left: Typed, key: string, present: Present): Typed | undefined {
   if (!['_?._', '_[?_]', '_[_]'].includes(name)) return undefined;
   if (left.type === 'labels' || left.type === 'optional labels') return { ...left, type: 'optional string' };
@@ -143,7 +155,7 @@ function optionalType(name: string, of: Expr, left: Typed, key: string, present:
   return { type: `optional ${type}`, needs: absentOf(parentsOf(path), present) };
 }
 
-/** Optional fields that are present if the expression has this value. */
+/** Lists the fields that are surely present if the expression has this value: `a.b` if `has(a.b)` is true. */
 function presentIf(expr: Expr, value: boolean): Present {
   if (expr.kind === 'select' && expr.test) return value ? [`${pathOf(expr.operand)}.${expr.field}`] : [];
   if (expr.kind !== 'call') return [];
@@ -157,7 +169,7 @@ function presentIf(expr: Expr, value: boolean): Present {
   return isNull && expr.name === (value ? '_!=_' : '_==_') ? [pathOf(first) ?? ''] : [];
 }
 
-/** `object.metadata.labels['app']` as a text; `undefined` for what is not a path. */
+/** Writes a path as text, such as `object.metadata.labels["app"]`. Returns `undefined` for any other expression. */
 function pathOf(expr: Expr): string | undefined {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind === 'select' && !expr.test) {
@@ -174,12 +186,14 @@ function keyed(map: string | undefined, key: string): string {
   return `${map}[${JSON.stringify(key)}]`;
 }
 
+/** Lists the paths that lead to a path, shortest first: `a` and `a.b` for `a.b.c`. */
 function parentsOf(path: string): readonly string[] {
   const bracket = path.indexOf('[');
   const parent = path.slice(0, bracket < 0 ? path.lastIndexOf('.') : bracket);
   return parent.includes('.') ? [...parentsOf(parent), parent] : [parent];
 }
 
+/** Writes the test that a path is absent: `!("k" in a.b)`, `!has(a.b)` or `a == null`. */
 function absenceText(path: string): string {
   const keyStart = path.indexOf('[');
   if (keyStart >= 0) return `!(${path.slice(keyStart + 1, -1)} in ${path.slice(0, keyStart)})`;

@@ -5,7 +5,9 @@ import { commonRule, EVERYTHING, type Rule } from '#engine/webhook';
 const BUILTIN_GROUPS = new Set(BUILTIN_RESOURCES.map(({ group }) => group));
 const NAMESPACED_RESOURCES = new Set(BUILTIN_RESOURCES.filter((row) => row.namespaced).map((row) => row.resource));
 
-/** True in doubt, as for wildcards and custom resources. */
+/**
+ * Whether a rule can match an object without a namespace. It is true in doubt, as for wildcards and custom resources.
+ */
 export function mayMatchClusterScoped({ scope, apiGroups, resources }: Rule): boolean {
   if (scope !== '*') return scope === 'Cluster';
 
@@ -13,7 +15,10 @@ export function mayMatchClusterScoped({ scope, apiGroups, resources }: Rule): bo
   return !isBuiltIn || resources.some((entry) => !NAMESPACED_RESOURCES.has(splitResource(entry).resource));
 }
 
-/** k8s: a selector is matched against the object itself for each resource named `namespaces`, in any API group. */
+/**
+ * Whether a rule can match a Namespace. k8s: a namespace selector is matched against the object itself for each
+ * resource named `namespaces`, in any API group.
+ */
 export function mayMatchNamespaces(rule: Rule): boolean {
   return commonRule(rule, { ...EVERYTHING, resources: ['namespaces/*'], scope: 'Cluster' }) !== undefined;
 }

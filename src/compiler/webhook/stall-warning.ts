@@ -19,7 +19,7 @@ interface Stall {
   readonly rules: readonly Rule[];
 }
 
-/** `compiled` is the view that decides in the cluster. */
+/** Warns if some request waits longer than `LONGEST_STALL_MS`. `compiled` is the view that decides in the cluster. */
 export function stallWarnings(
   { entries, excluded }: { readonly entries: readonly RoutingEntry[]; readonly excluded: readonly string[] },
   compiled: CompiledPolicies,
@@ -48,7 +48,10 @@ export function stallWarnings(
   ];
 }
 
-/** A request compiles the conditions of all webhooks whose rules and selectors match it, one after the other. */
+/**
+ * Finds the request that waits longest. A request compiles the conditions of all webhooks whose rules and selectors
+ * match it, one after the other.
+ */
 function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
   const webhooks = entries.flatMap((entry, index) =>
     webhooksOf(entry).map(({ matchConditions = [], ...webhook }, part) => ({
@@ -64,7 +67,7 @@ function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
   return longest && { request: longest.request, rules: costliest?.rules ?? [], milliseconds: longest.weight };
 }
 
-/** By the length of their filters for the resources of these rules. */
+/** Names the bindings with the longest filters for the resources of these rules. */
 function costliestBindings(
   subjects: readonly Subject[],
   rules: readonly Rule[],

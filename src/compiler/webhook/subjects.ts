@@ -1,4 +1,4 @@
-/** The bindings of an entry, as the prefilter's compiler takes them. */
+/** Converts the bindings of an entry into what the prefilter's compiler takes. */
 
 import { bindingFilter, hasWildcard, type Member, type Subject, subjectOf, versionObstacle } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
@@ -12,7 +12,7 @@ import { termsOf } from './terms.ts';
 const subjects = memoFor<readonly Subject[]>(CACHED_ENTRIES);
 const knownSelectors = memoFor<Subject['selectors']>();
 
-/** The bindings that an entry evaluates, without what it has checked. */
+/** Returns a subject for each binding that an entry evaluates, without the checks that the entry has already made. */
 export function subjectsOf(
   { phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>,
   compiled: CompiledPolicies,
@@ -36,17 +36,25 @@ function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): re
   );
 }
 
+/**
+ * Writes each term of a binding as a rule and one CEL condition. The policy's match conditions are left out, since the
+ * prefilter translates them itself.
+ */
 function selectorsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): Subject['selectors'] {
   const terms = termsOf({ ...policy, matchConditions: [] }, binding, excluded);
 
   return terms.map(({ rule, namespaces, objects, conditions }) => {
+    // The condition need not repeat what the case says: the operation and, without wildcards, the group and resource.
     const open = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
     const texts = [ruleText(open, false), ...conditions.map(({ expression }) => expression), namespaceText(namespaces)];
     return { rule, condition: allOf([...texts, ...objects.map(objectText)]) };
   });
 }
 
-/** The filter of a binding in its entry, where the rules of other policies can change the version in which objects arrive. */
+/**
+ * Returns the filter of a binding within its entry. It can get a further obstacle there, because the rules of other
+ * policies can change the version in which objects arrive.
+ */
 export function filterIn(
   { webhook }: RoutingEntry,
   subject: Subject,
@@ -58,7 +66,10 @@ export function filterIn(
   return { ...filter, obstacle };
 }
 
-/** Denials of policies with `failurePolicy: Fail` fail closed if they are filtered. Warnings never do. The rest follows the entry. */
+/**
+ * Decides which effects of a binding fail closed. The denials of a validating policy with `failurePolicy: Fail` do so
+ * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy.
+ */
 export function failModeOf(
   { policy, binding }: Subject,
   { webhook }: RoutingEntry,

@@ -1,7 +1,8 @@
 /**
- * The requests that a bound policy matches, as terms: a rule as webhooks have it, and conditions for everything else. A
- * policy matches a request that meets one of its terms. Where a term cannot be exact it takes more requests, never fewer,
- * since the function matches them again.
+ * Describes the requests that a policy and its binding match, as *terms*. A term is a webhook rule, with selectors and
+ * conditions for what a rule cannot say. The policy matches a request that meets at least one of its terms.
+ *
+ * Where a term cannot be exact it takes more requests, never fewer, since the function matches them again.
  */
 import {
   BUILTIN_RESOURCES,
@@ -36,13 +37,13 @@ export interface Term {
   readonly namespaces: readonly LabelSelectorRequirement[];
   /** Label selectors that the object or the old object must match, each for itself. */
   readonly objects: readonly (readonly LabelSelectorRequirement[])[];
-  /** They never fail. */
+  /** Match conditions that never fail. */
   readonly conditions: readonly MatchCondition[];
 }
 
 /**
- * The terms of a policy and one of its bindings, for requests outside of the excluded namespaces. `checksOf` is not in them:
- * an entry checks that for all its policies.
+ * Returns the terms of a policy and one of its bindings, for requests outside of the excluded namespaces. They leave
+ * out what `checksOf` returns, because an entry checks that once for all its policies.
  */
 export function termsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const conditions = policy.matchConditions.map(({ name, expression }) => [
@@ -55,21 +56,24 @@ export function termsOf(policy: BoundPolicy, binding: CompiledBinding, excluded:
   return knownTerms(key, () => newTerms(policy, binding, excluded));
 }
 
-/** Each cluster with exceptions or params of its own has its own copy of every policy. */
+/** Caches terms by content, since each cluster with its own exceptions or params has its own copy of every policy. */
 const knownTerms = memo<readonly Term[]>(1_000);
 
+/** Builds one term for each pair of a policy's rule and a binding's rule that have requests in common. */
 function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const matches = matchesOf(policy, binding);
   const names = requirementsOf(...matches.map(({ namespaceSelector }) => namespaceSelector))
     .filter(({ key }) => key === NAMESPACE_NAME)
     .map((requirement) => without(excluded, requirement));
   if (names.some(({ operator, values }) => operator === 'In' && values?.length === 0)) return [];
+
   const shared = {
     namespaces: names.filter(({ values }) => values?.length !== 0),
     objects: matches
       .map(({ objectSelector }) => requirementsOf(objectSelector))
       .filter((requirements) => requirements.length > 0),
   };
+
   const [ofPolicy, ofBinding] = matches.map(({ resourceRules = [] }) =>
     resourceRules.length === 0 ? [EVERYTHING] : resourceRules,
   );
@@ -78,6 +82,7 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
       const both = commonRule(one, other);
       const rule = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
       if (!rule) return [];
+
       const exact = [one, other].filter((_, index) => matches[index]?.matchPolicy === 'Exact');
       const conditions = [
         ...condition(
@@ -107,6 +112,7 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
   );
 }
 
+/** Removes the excluded namespaces from the values of a requirement on the namespace's name. */
 function without(excluded: readonly string[], requirement: LabelSelectorRequirement): LabelSelectorRequirement {
   const { values } = requirement;
   return values ? { ...requirement, values: values.filter((name) => !excluded.includes(name)) } : requirement;
@@ -115,7 +121,7 @@ function without(excluded: readonly string[], requirement: LabelSelectorRequirem
 /** Mutating policies never see a DELETE (API server: plugin/policy/mutating/plugin.go). */
 const MUTATED: NamedRule = { ...EVERYTHING, operations: ['CREATE', 'UPDATE', 'CONNECT'] };
 
-/** Whether a request that the webhook gets for `rule` is surely excluded. */
+/** Writes the condition that `excluded` surely excludes a request, given that the webhook gets it for `rule`. */
 function exclusionText(excluded: NamedRule, isExact: boolean, rule: Rule): string {
   const rest = restOfRule(excluded, rule);
   // A rule for Events also gets those of the other group, which an exact exclusion leaves in.
@@ -143,7 +149,7 @@ function isServed({ apiGroups = [], apiVersions = [], resources = [] }: NamedRul
   );
 }
 
-/** The matchConditions that an entry can evaluate as well as the function. */
+/** Copies those of a policy's match conditions into the webhook that `safeCondition` can make safe. */
 function liftedConditions(policy: BoundPolicy, binding: CompiledBinding, rule: Rule): readonly MatchCondition[] {
   // k8s: params are looked up before the conditions are evaluated, and a missing one can deny the request
   if (policy.paramKind) return [];

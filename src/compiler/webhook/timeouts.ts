@@ -1,4 +1,4 @@
-/** Whether the timeouts of one request's calls can add up to more than the API server waits. */
+/** Warns if the timeouts of one request's calls can add up to more than the API server waits. */
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
 import { isForApiServer } from './parts.ts';
@@ -13,7 +13,7 @@ interface Routing {
   readonly mutateFirst?: true;
 }
 
-/** Its weight is the number of times that it can be made. */
+/** A call that a request can wait for. Its weight is the number of times that it can be made. */
 interface Wait extends PossibleCall {
   readonly isMutating: boolean;
   readonly failsOpen: boolean;
@@ -38,7 +38,10 @@ export function timeoutWarnings(routing: Routing): readonly Diagnostic[] {
   return slow ? [warning(slowText(slow, timeout), slow, routing)] : [];
 }
 
-/** Mutating webhooks are called one after the other, and the validating ones all at once. */
+/**
+ * Lists the calls of all webhooks. Mutating ones are made one after the other, so they add up. Validating ones are made
+ * all at once, so they share a key and count once.
+ */
 function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
   return entries.flatMap((entry, index) =>
     webhooksOf(entry)

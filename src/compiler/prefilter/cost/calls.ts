@@ -1,6 +1,6 @@
 /**
- * For each function that a filter may call, upper bounds on its cost and on its result. They hold for all Kubernetes versions
- * (cel-go: interpreter/runtimecost.go; API server: pkg/cel/library/cost.go).
+ * For each function that a filter may call, upper bounds on its cost and on its result. They hold for all Kubernetes
+ * versions (cel-go: interpreter/runtimecost.go; API server: pkg/cel/library/cost.go).
  */
 import { TooComplex } from '../tree/node.ts';
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
@@ -77,7 +77,8 @@ function formattedSize(value: Extent): Polynomial {
 }
 
 const replace: Rule = (of, old, by, limit) => {
-  // A constant of three characters is found at most once in three. Anything else may be empty, and match at each position.
+  // A constant of three characters is found at most once in three. Anything else may be empty, and match at each
+  // position.
   const isKnown = typeof old.constant === 'string' && old.constant !== '';
   const mostMatches = isKnown ? times(of.size, 1 / constantOf(old.size)) : plus(of.size, 1);
 

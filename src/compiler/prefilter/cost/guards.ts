@@ -48,8 +48,9 @@ interface Candidate {
 /** Returns `rest` with the guard as a factor, or `undefined` if the guard is not worth it. */
 export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
 
-// No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a change, run
-// test/compiler/prefilter/sizes.long.test.ts, which demands that the large compliant objects of docs/reference/limits.md pass in an outage.
+// No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a
+// change, run test/compiler/prefilter/sizes.long.test.ts, which demands that the large compliant objects of
+// docs/reference/limits.md pass in an outage.
 
 /** The share of a large object's whole cost that a guard must be able to save. */
 const GAIN_SHARES = {
@@ -58,7 +59,10 @@ const GAIN_SHARES = {
   /** About three times that, because a test outside of loops is mostly true, and then saves nothing. */
   outside: 0.05,
 };
-/** The size test evaluates a guard once more, so a guard breaks even at 1. The other 0.2 is a margin for the estimate. */
+/**
+ * What a guard must save, as a multiple of its own cost. The size test evaluates it once more, so it breaks even at 1.
+ * The other 0.2 is a margin for the estimate.
+ */
 const GAIN_PER_COST = 1.2;
 /**
  * The length of a usual guard, in characters: about two tests like `has(x0.image) && x0.image.reference != ''`. A

@@ -1,11 +1,14 @@
-/** Between which mutations the order matters. */
+/** Decides for two mutations whether their order matters. */
 import type { CompiledException } from '#engine/policy';
 import { commonRule } from '#engine/webhook';
 import type { Bound } from '../entries.ts';
 import { isSatisfiable } from '../label-sets.ts';
 import { type Footprint, footprintOf, overlap } from './footprint.ts';
 
-/** Whether `first` has the earlier name, both can match one request, and one writes what the other reads or writes. */
+/**
+ * Whether `first` must run before `second`: it has the earlier name, both can match one request, and one of them writes
+ * what the other reads or writes.
+ */
 export function mustPrecede(first: Bound, second: Bound, exceptions: readonly CompiledException[]): boolean {
   if (first.policy.name >= second.policy.name || !canMeet(first, second)) return false;
 
@@ -23,7 +26,7 @@ export function selectsByLabelOf(selecting: Bound, writer: Bound): boolean {
   return labels.length > 0 && canMeet(selecting, writer) && overlap(labels, footprintOf(writer.policy).writes);
 }
 
-/** Object selectors keep no two mutations apart, because a mutation can change the labels. */
+/** Whether one request can match both bindings. Object selectors do not count, because a mutation can change labels. */
 function canMeet(first: Bound, second: Bound): boolean {
   return first.terms.some((term) =>
     second.terms.some((other) => {

@@ -1,4 +1,7 @@
-/** What decides the place of a mutating policy in the order: the fields that it can read and write. */
+/**
+ * Finds the *footprint* of a mutating policy: the fields that it can read and write. That decides its place in the
+ * order.
+ */
 import { deepestReads, knownPart, overlap, type Path } from '#compiler/compile/fields/paths.ts';
 import { type Reads, readsOf } from '#compiler/compile/fields/reads.ts';
 import { type FieldWrite, ITEM, withDefaults, writesOf } from '#compiler/compile/fields/writes.ts';
@@ -11,9 +14,9 @@ export { overlap };
 export interface Footprint {
   readonly reads: readonly Path[];
   readonly writes: readonly Path[];
-  /** The maps on the way to these are made if they are missing. */
+  /** The policy creates the maps on the way to these paths, if they are missing. */
   readonly creates: readonly Path[];
-  /** The maps whose presence is tested or without which a JSON patch fails, and which the policy does not make itself. */
+  /** The maps that the policy does not create itself, but tests for or needs for a JSON patch to succeed. */
   readonly needs: readonly Path[];
 }
 
@@ -23,7 +26,10 @@ const GIVEN_PARENTS: readonly (string | undefined)[] = [undefined, 'metadata', '
 const footprints = memoFor<Footprint>();
 const exceptionReads = memoFor<Pick<Footprint, 'reads' | 'needs'>>();
 
-/** An exception is one more match condition, so a policy also reads what those of `exceptions` read that name it. */
+/**
+ * Returns a policy's footprint. An exception acts as one more match condition, so the footprint includes what the
+ * `exceptions` that name the policy read.
+ */
 export function footprintOf(policy: BoundPolicy, exceptions: readonly CompiledException[] = []): Footprint {
   const own = footprints(policy, '', () => findFootprint(policy));
   const further = exceptions
@@ -38,6 +44,7 @@ function findFootprint(policy: BoundPolicy): Footprint {
   const read = readsOf(sources, policy.variables, { withAllVariables: true });
   const writes = 'mutations' in policy ? writesOf(policy) : [];
 
+  // `applied` comes from apply configurations. A JSON patch either creates an empty parent map, or writes a value.
   const applied = writes.filter(({ patch }) => !patch).map(upToList);
   const patches = writes.filter(({ patch }) => patch);
   const parents = patches.filter(createsParent).map(({ path }) => path);
@@ -65,7 +72,10 @@ function findExceptionReads({ objects, matchConditions = [] }: CompiledException
   return { reads: [...readFields(read, []), ...naming], needs: testedParents(read) };
 }
 
-/** As in `has(object.metadata.labels) ? [] : [add {}]`. Two policies can do that in any order. */
+/**
+ * Whether a write only adds an empty map, as in `has(object.metadata.labels) ? [] : [add {}]`. Two policies can do that
+ * in any order.
+ */
 function createsParent({ effect, value }: FieldWrite): boolean {
   return effect === 'create' && value?.kind === 'map' && value.entries.length === 0;
 }
@@ -75,7 +85,10 @@ function upToList({ path, steps }: FieldWrite): Path {
   return steps.includes(ITEM) ? path.slice(0, steps.indexOf(ITEM)) : path;
 }
 
-/** Without the fields that are only passed on the way to another, or tested in order to create one of `parents`. */
+/**
+ * Lists the fields that are read. It leaves out those that are only passed on the way to another, or tested in order to
+ * create one of `parents`.
+ */
 function readFields({ paths }: Reads, parents: readonly Path[]): readonly Path[] {
   const created = parents.map(String);
   return deepestReads(paths)
@@ -83,7 +96,10 @@ function readFields({ paths }: Reads, parents: readonly Path[]): readonly Path[]
     .map(knownPart);
 }
 
-/** The tests that `readFields` leaves out. Creating such a parent can change `has(a.b) && !has(a.b.c)`. */
+/**
+ * Lists the parents that are tested on the way to a field, which `readFields` leaves out. Creating such a parent can
+ * change `has(a.b) && !has(a.b.c)`.
+ */
 function testedParents({ paths, tested }: Reads): readonly Path[] {
   const passed = new Set(paths.map((path) => String(path.slice(0, -1))));
   return tested.filter((path) => passed.has(String(path)) && !GIVEN_PARENTS.includes(path.at(-1)));

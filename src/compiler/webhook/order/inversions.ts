@@ -18,7 +18,7 @@ export interface Dependency {
 
 interface Placed {
   readonly bound: Bound;
-  /** Of its call. */
+  /** The index of its call. */
   readonly position: number;
 }
 
@@ -38,12 +38,17 @@ export function inversionsIn(routing: Entries, compiled: CompiledPolicies): read
   return dependenciesIn(routing, compiled).filter(({ isInverted }) => isInverted);
 }
 
-/** The mutations that run at the wrong time, against the order of names or for their object selectors. */
+/**
+ * Lists the mutations that run at the wrong time: against the order of names, or too late for their object selectors.
+ */
 export function misplacedIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
   return [...inversionsIn(routing, compiled).map(({ second }) => second), ...lateSelectorsIn(routing, compiled)];
 }
 
-/** Those whose object selector is matched after a write to its label, though their entry need not follow the writer's. */
+/**
+ * Lists the mutations whose object selector is matched after another call has written its label, although no dependency
+ * puts them after that call.
+ */
 function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly Bound[] {
   const placed = placedIn(routing, compiled);
   const { activeExceptions = [] } = compiled;
@@ -55,6 +60,7 @@ function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly
     const selecting = later.filter(({ bound }) => selectsByLabelOf(bound, writer.bound));
     if (selecting.length === 0) return [];
 
+    // The calls that must follow the writer's, directly or through others.
     const following = new Set([writer.position]);
     for (const next of later)
       if (placed.some(({ bound, position }) => following.has(position) && precedes(bound, next.bound)))
@@ -63,7 +69,7 @@ function lateSelectorsIn(routing: Entries, compiled: CompiledPolicies): readonly
   });
 }
 
-/** In the order of the calls. Empty for a single call. */
+/** Lists the mutations with the index of their call, in that order. It is empty if there is only one call. */
 function placedIn(routing: Entries, compiled: CompiledPolicies): readonly Placed[] {
   const calls = bindingsByCall(routing.entries, compiled);
   if (calls.length < 2) return [];

@@ -17,7 +17,10 @@ export interface JoinOptions {
   readonly lacks?: Lacking;
 }
 
-/** `plans` are a result of `planEntries`. The API server goes on matching each selector that it matches in them. */
+/**
+ * Joins the entries from `planEntries` that have the same failure policy. The API server still matches each selector
+ * that it would have matched for the separate entries.
+ */
 export function joinEntries(plans: readonly EntryPlan[], options: JoinOptions): readonly EntryPlan[] {
   return groupsOf(plans, ({ failurePolicy }) => failurePolicy).flatMap((sameMode) =>
     sameMode.length > 1 ? joinPlans(sameMode, options) : sameMode,
@@ -55,7 +58,10 @@ function joinPlans(plans: readonly [EntryPlan, ...EntryPlan[]], options: JoinOpt
   return [joined, ...others].filter((plan) => plan.bound.length > 0);
 }
 
-/** As many of the selectors as fit. Those whose mutations depend on others come first, because they would cost ranges. */
+/**
+ * Chooses as many selectors as fit into `mostWebhooks`. Those whose mutations depend on others come first: left apart,
+ * they could force an entry to be split into ranges of names (sort-entries.ts).
+ */
 function selectorsToJoin(checked: readonly Checks[], bound: readonly Bound[], options: JoinOptions): readonly Checks[] {
   const excluded = unjoinableDigests(checked, bound, options.lacks);
   const candidates = checked.filter((checks) => !excluded.has(digestOf(checks)));
@@ -67,6 +73,7 @@ function selectorsToJoin(checked: readonly Checks[], bound: readonly Bound[], op
   return chosen;
 }
 
+/** Returns the digests of the checks that must keep an entry of their own. */
 function unjoinableDigests(
   checked: readonly Checks[],
   bound: readonly Bound[],

@@ -10,7 +10,7 @@ import type { Bound, EntryPlan } from '../entries.ts';
 import { LONGEST_ENTRY_NAME } from '../plain-entry.ts';
 import { mustPrecede, selectsByLabelOf } from './dependencies.ts';
 
-/** Consecutive policies of one entry: a node of a graph without cycles. */
+/** Policies of one entry that are consecutive by name. The slices and their predecessors form an acyclic graph. */
 interface Slice {
   readonly plan: EntryPlan;
   /** By name. */
@@ -18,7 +18,10 @@ interface Slice {
   readonly predecessors: Set<Slice>;
 }
 
-/** Without `maySplit`, or if the names of ranges get too long, some policies can stay out of order. */
+/**
+ * Sorts the entries, and splits one into ranges of names where it must. Without `maySplit`, or if the names of the
+ * ranges get too long, some policies can stay out of order.
+ */
 export function sortEntries(
   plans: readonly EntryPlan[],
   exceptions: readonly CompiledException[],
@@ -32,7 +35,10 @@ export function sortEntries(
   return isTooLong ? sortEntries(plans, exceptions, false) : sorted;
 }
 
-/** Each policy joins the last slice of its entry, unless that makes a cycle. The result has the order of `plans`. */
+/**
+ * Divides the entries into slices. In the order of names, each policy joins the last slice of its entry, unless that
+ * makes a cycle. The result has the order of `plans`.
+ */
 function slicesOf(
   plans: readonly EntryPlan[],
   exceptions: readonly CompiledException[],
@@ -84,11 +90,12 @@ function somePair(firsts: readonly Bound[], seconds: readonly Bound[], holds: ty
   return firsts.some((first) => seconds.some((second) => holds(first, second)));
 }
 
+/** Records that `first` runs before `second`, unless that would make a cycle. */
 function orderIfPossible(first: Slice, second: Slice): void {
   if (!follows(first, second)) second.predecessors.add(first);
 }
 
-/** Also true for a slice and itself. */
+/** Whether `slice` must run after `other`, directly or through others. It is also true for a slice and itself. */
 function follows(slice: Slice, other: Slice): boolean {
   return topologicalOrder([slice]).includes(other);
 }
@@ -106,6 +113,7 @@ function topologicalOrder(slices: readonly Slice[]): readonly Slice[] {
   return [...sorted];
 }
 
+/** Turns a slice into an entry. If its entry has several slices, each gets a range of policy names. */
 function planOf(slice: Slice, all: readonly Slice[]): EntryPlan {
   const { plan, bound } = slice;
   const siblings = all.filter((other) => other.plan === plan);
@@ -120,7 +128,9 @@ function planOf(slice: Slice, all: readonly Slice[]): EntryPlan {
   return { ...plan, bound, scope: { ...plan.scope, range } };
 }
 
-/** The shortest start of a name that separates them: `pools-3` between `pools-1-gold` and `pools-3-rest`. */
+/**
+ * Finds the shortest prefix of a name that separates two slices: `pools-3` between `pools-1-gold` and `pools-3-rest`.
+ */
 function boundBetween(lower: Slice, upper: Slice): string {
   const below = lower.bound.at(-1)?.policy.name ?? '';
   const name = upper.bound[0]?.policy.name ?? '';

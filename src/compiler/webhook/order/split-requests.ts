@@ -24,7 +24,10 @@ interface NamespaceSet {
   readonly holding: readonly Checks[];
 }
 
-/** Disjoint sets that contain every namespace. Independent selectors double them, and values of one label add one each. */
+/**
+ * Divides all namespaces into disjoint sets by which of the selectors hold. An independent selector doubles the number
+ * of sets, and another value of the same label adds one.
+ */
 export function namespaceSets(selectors: readonly Checks[]): readonly NamespaceSet[] {
   let sets: readonly NamespaceSet[] = [{ requirements: [], holding: [] }];
 
@@ -41,7 +44,7 @@ export function namespaceSets(selectors: readonly Checks[]): readonly NamespaceS
   return sets;
 }
 
-/** Replaces each plan that has `splitBy`. The order stays. */
+/** Replaces each plan that has `splitBy` with the entries that share its requests. The order stays. */
 export function splitRequests(plans: readonly EntryPlan[]): readonly EntryPlan[] {
   return plans.flatMap((plan, call) => {
     if (!plan.splitBy) return [plan];
@@ -56,6 +59,7 @@ export function splitRequests(plans: readonly EntryPlan[]): readonly EntryPlan[]
   });
 }
 
+/** Makes one entry for each set of namespaces, with the bindings that can match there. */
 function sharesOf({ splitBy = [], ...plan }: EntryPlan, share: Share): readonly EntryPlan[] {
   const used = new Set(plan.bound.map(({ checks }) => digestOf(checks)));
   const selectors = splitBy.filter((checks) => used.has(digestOf(checks)));
@@ -100,6 +104,8 @@ function inScope(term: Term, scope: Share['scope']): readonly Term[] {
 }
 
 /**
+ * Drops the conditions that read `object` from a term of the repeating webhook.
+ *
  * The first call has patched the object, so a condition such as "a container lacks the variable" is false by now. The
  * API server would skip the webhook, and then not reinvoke it for a sidecar that another webhook adds.
  */

@@ -3,7 +3,10 @@ import type { CompiledPolicies } from '#engine/policy';
 import { planRouting, type RoutingOptions } from '../routing.ts';
 import { bindingsByCall } from './calls.ts';
 
-/** The view with its mutations in that order. A policy with bindings in several webhooks is there once for each. */
+/**
+ * Returns the view with its mutations in the order of the webhooks that `options` would give. A policy with bindings in
+ * several webhooks is listed once for each.
+ */
 export function inWebhookOrder(view: CompiledPolicies, options: RoutingOptions): CompiledPolicies {
   const bindings = view.mutating.flatMap((policy) => policy.bindings);
   if (bindings.length < 2) return view;
