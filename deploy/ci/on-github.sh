@@ -25,8 +25,13 @@ approved_commit() {
     )) | $head'
 }
 
+# Counts the runs that wait for this one. Scheduled runs and these actions have other queues, and sync no cluster.
+# The workflow names a run after its action. The limit is for four queues, each of which holds 100 runs.
 count_queued_runs() {
-  gh run list --workflow "$WORKFLOW" --branch "$GITHUB_REF_NAME" --status pending --json number --jq length
+  gh run list --workflow "$WORKFLOW" --branch "$GITHUB_REF_NAME" --status pending --limit 400 --json event,displayTitle \
+    --jq 'map(select(.event != "schedule"))
+      | map(select(.event != "workflow_dispatch" or (.displayTitle | IN("roll-up", "suspend-policy", "resume-policy") | not)))
+      | length'
 }
 
 # The hourly job may only read. So it starts a run that may write, which queues behind those of merges.

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { INPUTS } from '#fleet/scaffold/ci/github-inputs.ts';
+import { POLICY_ACTIONS, ROLL_UP_ACTION } from '#fleet/scaffold/ci/scripts.ts';
 import { interpolate, runs } from '../../cluster/production/expressions.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { concurrency, jobs, runJob, WITH_ROLL_UPS } from './job.ts';
@@ -148,6 +149,24 @@ it.each([
 
   // The action itself is followed by one push.
   expect([ran.lines.filter((line) => line === 'push').length - 1, ran.status]).toEqual([pushes, status]);
+});
+
+const QUEUED_RUNS = [
+  ['a merge', 'push', '', true],
+  ['a rollback', 'workflow_dispatch', 'rollback', true],
+  ['a scheduled run', 'schedule', '', false],
+  ...[ROLL_UP_ACTION, ...POLICY_ACTIONS].map((action) => [action, 'workflow_dispatch', action, false]),
+];
+
+it.skipIf(!jq).each(QUEUED_RUNS)('the second stage yields to %s only if that syncs', (_, event, action, makesWay) => {
+  const { name } = interpolate({ name: WITH_ROLL_UPS.github['run-name'] }, { inputs: { action } });
+  // Without a name, GitHub takes the subject of the commit, which can be anything.
+  const displayTitle = name || 'roll-up';
+  const programs = `gh() { ${jq}/jq -r "\${@: -1}" <<< "$RUNS"; }; sleep() { rm out/prod/WAITING; }`;
+
+  const { status, waits } = runJob('sync', { programs, env: { RUNS: JSON.stringify([{ event, displayTitle }]) } });
+
+  expect([status, waits]).toEqual([0, makesWay]);
 });
 
 it('the signing key comes from Secrets Manager into the file that commands read', () => {

@@ -41,6 +41,8 @@ export function workflowText(values: ProjectValues, deployment: Deployment | und
   const queue = values.rollUps ? `${ROLLS_UP} && 'roll-up' || ${QUEUE}` : QUEUE;
   const workflow = {
     name: names.workflow,
+    // on-github.sh tells the queued runs apart by this name. Without an action, GitHub shows its usual title.
+    'run-name': cloud && expression('inputs.action'),
     on: triggersOf(values, cloud !== undefined),
     permissions: { contents: 'read' },
     // For whole runs, so that an older commit never syncs after a newer one. Without `queue`, a third run would cancel
