@@ -1,11 +1,11 @@
-/** From violators to the scopes of exceptions. Objects share an exception only if they need exactly the same. */
+/** Turns violators into the scopes of exceptions. Objects share an exception only if they need exactly the same. */
 import type { Allowed } from '#compiler/compile/exceptions/allowed-values.ts';
 import type { NamedObject } from '#engine/policy';
 import { type Group, groupBy, order } from '#engine/values';
 import type { Violator } from '../results.ts';
 import { allowedFor, distinct, widenedSubPaths } from './values.ts';
 
-/** Absent lists do not restrict. */
+/** What an exception is limited to. An absent list does not restrict it. */
 interface Limits {
   readonly containers?: readonly string[] | undefined;
   readonly images?: readonly string[] | undefined;
@@ -29,9 +29,18 @@ export interface DraftScope extends Limits {
   readonly nameCondition?: string;
 }
 
-/** Each for one object, in an order that does not depend on that of the violators. */
+/**
+ * Returns the scopes that the violators need. Each is for one object. They are sorted, so their order does not depend
+ * on that of the violators.
+ */
 export function draftScopes(violators: readonly Violator[]): readonly DraftScope[] {
-  const ofObjects = grouped(violators, (one) => [one.policy, one.namespace, one.kind, one.name, one.nameCondition]);
+  const ofObjects = grouped(violators, (violator) => [
+    violator.policy,
+    violator.namespace,
+    violator.kind,
+    violator.name,
+    violator.nameCondition,
+  ]);
   return grouped(ofObjects.flatMap(needsOf), ({ policy, namespace, checks, containers }) => [
     policy,
     namespace,
@@ -40,7 +49,10 @@ export function draftScopes(violators: readonly Violator[]): readonly DraftScope
   ]).flat();
 }
 
-/** What one object needs of one policy: a scope for each set of containers and values. A workload fails once itself, and again in each of its Pods. */
+/**
+ * Returns what one object needs from one policy: a scope for each distinct set of limits, with the checks that share
+ * it. `failures` can repeat a check, because a workload fails once itself and again in each of its Pods.
+ */
 function needsOf(failures: Group<Violator>): readonly DraftScope[] {
   const { policy, namespace, kind, name, nameCondition, allChecks } = failures[0];
   const ofChecks = grouped(failures, ({ check }) => [check]).flatMap((ofCheck) =>
@@ -56,7 +68,7 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
       ...(checks.length === group.length ? { checks } : {}),
       ...group[0].limits,
       opensAllContainers: failures.some(
-        (one) => one.opensAllContainers && group.some(({ check }) => check === one.check),
+        (failure) => failure.opensAllContainers && group.some(({ check }) => check === failure.check),
       ),
       objects: [{ kind, name }],
       ...(nameCondition !== undefined && { nameCondition }),
@@ -64,14 +76,17 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
   });
 }
 
-/** Containers share their limits only if they have the same values. Otherwise each could take those of the others. */
+/**
+ * Returns the limits for one check of one object. Containers share limits only if they have the same values. Otherwise
+ * each container would be allowed the values of the others.
+ */
 function limitsOfCheck(failures: Group<Violator>): readonly Limits[] {
   const [containers, images] = (['containers', 'images'] as const).map((field) =>
     failures.every((failure) => failure[field])
       ? distinct(failures.flatMap((failure) => failure[field] ?? []))
       : undefined,
   );
-  const values = failures.flatMap((one) => one.values ?? []);
+  const values = failures.flatMap((failure) => failure.values ?? []);
   // `allow` reads a Pod's spec, so it would not admit a failing object that has none.
   if (values.length < failures.length) return [{ containers, images }];
 
@@ -88,7 +103,7 @@ function limitsOfCheck(failures: Group<Violator>): readonly Limits[] {
   }));
 }
 
-/** The items with equal keys, in the order of the keys. */
+/** Groups the items that have equal keys, and sorts the groups by key. */
 function grouped<Item>(
   items: readonly Item[],
   keyOf: (item: Item) => readonly (string | readonly string[] | undefined)[],

@@ -1,4 +1,4 @@
-/** Joins the deliveries of Flux and Argo CD with the files at hand. */
+/** Matches the deliveries of Flux and Argo CD (see gitops.ts) to the local files, to learn each object's namespace. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve, sep } from 'node:path';
@@ -9,26 +9,35 @@ import { nameOf, type ObjectToJudge, type Skipped, skipped } from '../results.ts
 import type { Delivery } from './gitops.ts';
 
 export interface Located extends Delivery {
-  /** Absolute. Absent when it is in a registry, or in another repository. */
+  /** The absolute path of what it delivers. Absent if that is in a registry or another repository, or is not found. */
   readonly folder: string | undefined;
 }
 
 /**
- * Finds the folder of each delivery. A fork or a copy has another URL than its files say, so a path that exists counts as this
- * repository's, unless other deliveries show its URL to be another. The root always exists, so there the URL must be known.
+ * Finds the local folder of each delivery.
+ *
+ * URLs cannot settle this alone, because a fork or a copy has another URL than its files say. So a path that exists
+ * counts as this repository's, unless another delivery's URL is known to be this repository's and this one has another.
+ * The root always exists, so for the root the URL must be known.
  */
 export async function locate(deliveries: readonly Delivery[]): Promise<readonly Located[]> {
   const urls = [...new Set(deliveries.map(({ url }) => repositoryOf(url)))].filter(Boolean);
   const bootstrapped = deliveries.flatMap(({ isBootstrap, url }) => (isBootstrap ? [repositoryOf(url)] : []));
+
   const located: Located[] = [];
   for (const one of deliveries) {
     const { by, path, url, isBootstrap } = one;
     const above = withParents(dirname(resolve(by.place?.file ?? '-')));
     const checkout = above.find((folder) => existsSync(join(folder, '.git')));
+
+    // Decide whether the delivery is from this repository, by Flux's bootstrap URL and by Git's remotes.
     const known = [...bootstrapped, ...(await remotesOf(checkout))];
     const own = urls.filter((other) => known.includes(other));
     const isRoot = /^[./]*$/.test(path ?? '');
     const isHere = isBootstrap || own.includes(repositoryOf(url)) || (!isRoot && (url === '' || own.length === 0));
+
+    // Try the file's parent folders inside the checkout as the root, beginning with the checkout and the working
+    // folder.
     const inside = above.filter((folder) => folder.length >= (checkout?.length ?? 0));
     const likely = inside.filter((folder) => folder === checkout || folder === resolve());
     const roots = [...likely.reverse(), ...inside];
@@ -43,7 +52,7 @@ async function remotesOf(checkout: string | undefined): Promise<readonly string[
   return [...config.matchAll(/\burl = (\S+)/g)].map(([, url = '']) => repositoryOf(url));
 }
 
-/** `owner/name`, which the HTTPS and the SSH URL share. */
+/** Reduces a Git URL to `owner/name` in lower case, which the HTTPS and the SSH form share. */
 function repositoryOf(url: string): string {
   return url
     .toLowerCase()
@@ -53,7 +62,12 @@ function repositoryOf(url: string): string {
     .join('/');
 }
 
-/** The deliveries of each file. All paths are absolute. Where packages are rendered, their resources come with their output. */
+/**
+ * Maps each file to the deliveries that deploy it. All paths are absolute.
+ *
+ * A file inside a package, that is a chart or a kustomization, counts as the package's own file. Unless packages are
+ * rendered, a package's resources get its deliveries too. Otherwise they come with its output.
+ */
 export function deliveriesByFile(
   deliveries: readonly Located[],
   files: readonly string[],
@@ -62,9 +76,11 @@ export function deliveriesByFile(
 ): ReadonlyMap<string, readonly Located[]> {
   const byFolder = new Map(packages.map((one) => [one.folder, one]));
   const found = new Map<string, readonly Located[]>();
+
   for (const delivery of deliveries) {
     const { folder, isRecursive } = delivery;
     if (folder === undefined) continue;
+
     const prefix = join(folder, sep);
     const isInside = (path: string): boolean => `${path}${sep}`.startsWith(prefix);
     const reached = new Set(
@@ -72,6 +88,8 @@ export function deliveriesByFile(
         .filter((file) => (isRecursive ? isInside(file) : dirname(file) === folder))
         .map((file) => withParents(file).findLast((path) => byFolder.has(path) && isInside(path)) ?? file),
     );
+
+    // The loop also visits what it adds.
     for (const path of reached) {
       const { file = path, resources = [] } = byFolder.get(path) ?? {};
       found.set(file, [...(found.get(file) ?? []), delivery]);
@@ -81,15 +99,21 @@ export function deliveriesByFile(
   return found;
 }
 
-/** The object once for each namespace that it is delivered to. Empty if no delivery names one. */
+/**
+ * Returns a copy of the subject for each namespace that it is delivered to. Empty if no delivery names a namespace. The
+ * object's own namespace wins, unless the delivery `overrides` it. A built-in cluster-scoped object other than a
+ * Namespace is returned once, unchanged.
+ */
 export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[]): readonly ObjectToJudge[] {
   if (deliveries.every(({ namespace }) => namespace === undefined)) return [];
+
   const { object } = subject;
   const kind = stringAt(object, 'kind');
   // kustomize also renames a Namespace.
   const field = kind === 'Namespace' ? 'name' : 'namespace';
   const isClusterScoped = BUILTIN_RESOURCES.some((row) => row.kind === kind && !row.namespaced);
   if (isClusterScoped && field === 'namespace') return [subject];
+
   const written = stringAt(object, 'metadata', field);
   const namespaces = deliveries.map(
     ({ namespace = '', overrides }) => (overrides && namespace) || written || namespace,
@@ -101,7 +125,10 @@ export function delivered(subject: ObjectToJudge, deliveries: readonly Delivery[
   }));
 }
 
-/** A skip for each delivery whose chart was not rendered as it says. `rendered` are the absolute paths of `Chart.yaml` files. */
+/**
+ * Returns a skip for each delivery of a chart that was not rendered, or not with the delivery's values. postern's own
+ * output is exempt. `rendered` has the absolute paths of the `Chart.yaml` files that were rendered.
+ */
 export async function unrenderedCharts(
   deliveries: readonly Located[],
   rendered: ReadonlySet<string>,
@@ -111,6 +138,7 @@ export async function unrenderedCharts(
     const file = folder === undefined ? '' : join(folder, 'Chart.yaml');
     if (chart === undefined && !existsSync(file)) continue;
     if ((rendered.has(file) && !hasValues) || (await isOwnOutput(file))) continue;
+
     const what = `its chart \`${chart ?? path}\` was not rendered${rendered.has(file) ? ' with its values' : ''}`;
     const fix = `pipe \`helm template\` into \`postern check ${namespace ? `-n ${namespace} ` : ''}-\`, or leave it out with --exclude`;
     skips.push(skipped('unchecked', `${what}: ${fix}`, by.place, nameOf(by.object)));
@@ -118,7 +146,10 @@ export async function unrenderedCharts(
   return skips;
 }
 
-/** A warning for each delivery that changes its objects, or takes them from another repository. */
+/**
+ * Returns a warning for each delivery that changes its objects in a way that `check` does not apply, or whose path was
+ * not found in this repository.
+ */
 export function unappliedChanges(deliveries: readonly Located[]): readonly Skipped[] {
   return deliveries.flatMap(({ by, folder, path, chart, unapplied = [] }) => {
     const isElsewhere = path !== undefined && folder === undefined && chart === undefined;

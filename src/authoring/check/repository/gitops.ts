@@ -1,8 +1,9 @@
-/** What the objects of Flux and Argo CD say: which folder or chart goes into which namespace. */
+/** Reads from the objects of Flux and Argo CD which folder or chart is deployed to which namespace. */
 import { dns1123Label, dns1123Subdomain } from '#engine/kubernetes';
 import { type Json, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { ObjectToJudge } from '../results.ts';
 
+/** One folder or chart that Flux or Argo CD deploys. */
 export interface Delivery {
   /** The Kustomization, HelmRelease or Application. */
   readonly by: ObjectToJudge;
@@ -10,7 +11,7 @@ export interface Delivery {
   readonly url: string;
   /** Whether it is the repository that Flux was bootstrapped from. */
   readonly isBootstrap?: boolean;
-  /** From the root of the repository. Absent for a chart of a registry. */
+  /** Relative to the root of the repository. Absent for a chart of a registry. */
   readonly path: string | undefined;
   /** Set if it is known to be a chart. */
   readonly chart: string | undefined;
@@ -26,6 +27,7 @@ export interface Delivery {
   readonly unapplied?: readonly string[];
 }
 
+/** The fields of Flux's Kustomization that change the objects, and that `check` does not apply. */
 const FLUX_CHANGES = [
   'patches',
   'patchesStrategicMerge',
@@ -38,7 +40,9 @@ const FLUX_CHANGES = [
   'nameSuffix',
 ];
 
-/** Whether an object belongs to Flux or Argo CD. It then lives in their namespace, and not in that of the application. */
+/**
+ * Whether an object belongs to Flux or Argo CD. It then lives in their namespace, and not in that of the application.
+ */
 export function isOfGitOpsTool(object: JsonObject): boolean {
   const label = (key: string): string => stringAt(object, 'metadata', 'labels', key);
   return (
@@ -54,7 +58,7 @@ function groupAndKind(object: JsonObject): string {
   return `${stringAt(object, 'apiVersion').split('/')[0]}/${stringAt(object, 'kind')}`;
 }
 
-/** Matches the text of each document that `deliveriesIn` reads. */
+/** A quick test of a document's text: it matches every document that `deliveriesIn` reads. */
 export const GITOPS_GROUPS = /toolkit\.fluxcd\.io|argoproj\.io/;
 
 type Reader = (by: ObjectToJudge, repositories: readonly JsonObject[]) => readonly Delivery[];
@@ -74,7 +78,7 @@ const READERS: Readonly<Record<string, Reader>> = {
   ],
   'helm.toolkit.fluxcd.io/HelmRelease': helmRelease,
   'argoproj.io/Application': (by) => application(by, objectAt(by.object, 'spec')),
-  // Generators are not run, so only what the template spells out counts.
+  // Generators are not run, so only what the template spells out counts. A path with `{{` is unknown.
   'argoproj.io/ApplicationSet': (by) =>
     application(by, objectAt(by.object, 'spec', 'template', 'spec')).map((delivery) =>
       delivery.path?.includes('{{')
@@ -84,7 +88,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 };
 const REPOSITORY = 'source.toolkit.fluxcd.io/GitRepository';
 
-/** Keeps none of the other objects in memory. */
+/** Collects the deliveries among the subjects. It keeps only their objects and the GitRepositories in memory. */
 export function deliveriesIn(subjects: Iterable<ObjectToJudge>): readonly Delivery[] {
   const repositories: JsonObject[] = [];
   const found: (readonly [Reader, ObjectToJudge])[] = [];
@@ -115,15 +119,17 @@ function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): re
   ];
 }
 
+/** Resolves a `sourceRef` of Flux to the URL of the GitRepository of that name. */
 function fluxSource(
   reference: Json | undefined,
   repositories: readonly JsonObject[],
 ): Pick<Delivery, 'url' | 'isBootstrap'> {
   const name = stringAt(reference, 'name');
-  const repository = repositories.find((one) => stringAt(one, 'metadata', 'name') === name);
+  const repository = repositories.find((candidate) => stringAt(candidate, 'metadata', 'name') === name);
   return { url: stringAt(repository, 'spec', 'url'), isBootstrap: name === 'flux-system' };
 }
 
+/** Returns a delivery for each source of an Argo CD Application that names a chart or a path. */
 function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly Delivery[] {
   // The cluster gets what the hydrator has committed to another branch.
   if (objectAt(spec, 'sourceHydrator'))
@@ -152,6 +158,7 @@ function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly 
   });
 }
 
+/** Lists the fields of an Argo CD source that change the objects, such as `kustomize.images` or `plugin`. */
 function argoChanges(source: JsonObject | undefined): readonly string[] {
   const ofKustomize = filledFields(objectAt(source, 'kustomize')).filter(
     (field) => !['namespace', 'version'].includes(field),
@@ -159,12 +166,12 @@ function argoChanges(source: JsonObject | undefined): readonly string[] {
   return [...ofKustomize.map((field) => `kustomize.${field}`), ...(objectAt(source, 'plugin') ? ['plugin'] : [])];
 }
 
-/** Without those that are empty, such as `patches: []`. */
+/** Lists the names of an object's fields, except empty ones such as `patches: []`. */
 function filledFields(object: JsonObject = {}): readonly string[] {
   return Object.entries(object).flatMap(([field, value]) => (Object.keys(value ?? {}).length > 0 ? field : []));
 }
 
-/** `undefined` for a name that is absent, or has a variable. */
+/** Returns a name if it is valid, and `undefined` otherwise: for example if it is empty or has a variable. */
 function literal(name: string, faultsOf = dns1123Label): string | undefined {
   return faultsOf(name).length === 0 ? name : undefined;
 }

@@ -1,6 +1,8 @@
 /**
- * Where an object of a rendered kustomization is written. kustomize tells that only through `buildMetadata`, so a temporary kustomization
- * includes the user's. Its output has other annotations and can have another order, so it gives only the places, and is never judged.
+ * Traces an object of a rendered kustomization back to its file and line.
+ *
+ * kustomize tells that only with `buildMetadata`, so a temporary kustomization with that setting includes the user's.
+ * Its output has extra annotations and can have another order. So it supplies only the places, and is never judged.
  */
 import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +15,10 @@ import { type FileLine, isSkipped, type ObjectToJudge } from '../results.ts';
 import { documentsIn, type PlaceFinder, type TextInput } from './documents.ts';
 import { render } from './render.ts';
 
-/** Generated and remote objects have no place. `file` is the kustomization, as the report names it. It never rejects. */
+/**
+ * Creates a function that finds where an object of a kustomization is written. Generated and remote objects have no
+ * place. It never rejects: after an error, no object has a place. `file` is the kustomization, as the report names it.
+ */
 export async function originPlaces(kustomization: Package, file: string, io: Io): Promise<PlaceFinder> {
   const places = await readPlaces(kustomization, file, io).catch(() => undefined);
   return (_document, object) => places?.get(identityOf(object));
@@ -45,7 +50,7 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
   }
 }
 
-/** Only their kinds and metadata. */
+/** Yields the objects of a text, each reduced to its kind and metadata. */
 function* objectsIn(input: TextInput): Generator<ObjectToJudge> {
   for (const document of documentsIn(input)) {
     if (isSkipped(document)) continue;
@@ -54,14 +59,17 @@ function* objectsIn(input: TextInput): Generator<ObjectToJudge> {
   }
 }
 
-/** Empty unless the object comes from a file on this machine. */
+/** Returns the path in an object's origin annotation. Empty unless the object comes from a file on this machine. */
 function localOrigin({ object }: ObjectToJudge): string {
   const text = stringAt(object, 'metadata', 'annotations', 'config.kubernetes.io/origin');
   const origin = readYaml({ name: '', text }).documents[0]?.value;
   return stringAt(origin, 'repo') === '' ? stringAt(origin, 'path') : '';
 }
 
-/** An overlay can add a prefix and a suffix, so the longest name that is a part of the rendered one counts. */
+/**
+ * Finds the line of an object whose name or namespace an overlay has changed. An overlay can add a prefix and a suffix,
+ * so it takes the object of the same kind with the longest name that the rendered name contains. Falls back to 1.
+ */
 function lineOfRenamed(rendered: Json, written: readonly ObjectToJudge[]): number {
   const nameOf = (object: Json): string => stringAt(object, 'metadata', 'name');
   const [kind, name] = [stringAt(rendered, 'kind'), nameOf(rendered)];

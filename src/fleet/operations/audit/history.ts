@@ -1,9 +1,12 @@
-/** The trend of a cluster. Each audit carries the counts of earlier days, so the store needs no further object and no clean-up. */
+/**
+ * The trend of a cluster's violations. Each audit carries the counts of earlier days, so the store needs no extra
+ * object and no clean-up.
+ */
 import { groupBy } from '#engine/values';
 import type { Audit } from './document.ts';
 import type { AuditFinding, Gap } from './findings.ts';
 
-/** As long as the buckets of `postern init` keep the violations of requests. */
+/** The length of the history. The buckets of `postern init` keep the violations of requests for as long. */
 const DAYS = 30;
 const DAY_MS = 86_400_000;
 
@@ -12,12 +15,18 @@ export function isViolation({ result }: Pick<AuditFinding, 'result'>): boolean {
   return result !== 'undecided' && result !== 'excepted';
 }
 
-/** Secrets are left out by design. They are named, but they must not hide a scan that failed. Nor does a shadow's gap count. */
+/**
+ * Whether an audit counts as complete despite its gaps. Secrets are left out by design: they are listed as a gap, but
+ * if that counted, it would hide the scans that really failed. A shadow's gap does not count either.
+ */
 export function isComplete(gaps: readonly Gap[]): boolean {
   return gaps.every(({ code, isOfShadow }) => code === 'secrets' || isOfShadow);
 }
 
-/** The history of the audit before, with the new audit in place of any other of its day. */
+/**
+ * Adds an audit's counts to the history of the previous audit. It replaces any entry of the same day, and drops those
+ * older than `DAYS`. Each day's `counts` has one number for each of `namespaces`, in that order.
+ */
 export function nextHistory(
   before: Audit['history'] | undefined,
   { time, findings, gaps }: Pick<Audit, 'time' | 'findings' | 'gaps'>,
@@ -30,9 +39,11 @@ export function nextHistory(
       ...day,
       counts: new Map(before?.namespaces.map((namespace, index) => [namespace, counts[index] ?? 0])),
     }));
+
   const groups = groupBy(findings.filter(isViolation), ({ namespace }) => namespace);
   const counts = new Map([...groups].map(([namespace, { length }]) => [namespace, length]));
   const days = [...earlier, { day: today, isComplete: isComplete(gaps), counts }];
+
   const counted = days.flatMap((day) => [...day.counts].filter(([, count]) => count > 0).map(([name]) => name));
   const namespaces = [...new Set(counted)].sort();
   return {

@@ -1,4 +1,7 @@
-/** What a sender may do with the reports of OpenReports. Its reports all have one name, so RBAC keeps it from those of other tools. */
+/**
+ * The sender's rights to the reports of OpenReports. All its reports have the same name, so RBAC can keep it away from
+ * those of other tools.
+ */
 import type { JsonObject } from '#engine/values';
 import type { ClusterRecord } from '../documents/connection.ts';
 import { boundRole, rule } from '../facts/rights.ts';
@@ -6,12 +9,12 @@ import { boundRole, rule } from '../facts/rights.ts';
 export const REPORTS_ROLE = 'postern-reports';
 export const REPORTS_GROUP = 'openreports.io';
 export const REPORT_RESOURCES: readonly string[] = ['reports', 'clusterreports'];
-/** Not `postern`, which is the name of those that `-o openreports` prints for `kubectl apply`. */
+/** It is not `postern`, because `-o openreports` gives that name to the reports that it prints for `kubectl apply`. */
 export const REPORT_NAME = 'postern-audit';
 
 /**
- * The sync that turns `reports` off would also take the rights away, before the sender could remove its reports. So a cluster that has had
- * reports keeps the role, only to find and remove them.
+ * `remove` is for a cluster that has had reports: it keeps the role, but only to find and delete them. Otherwise the
+ * sync that turns `reports` off would take the rights away before the sender could remove its reports.
  */
 export type ReportAccess = 'write' | 'remove';
 
@@ -21,7 +24,10 @@ export function reportAccessOf(isOn: boolean | undefined, { hadReports }: Cluste
   return hadReports ? 'remove' : undefined;
 }
 
-/** A ClusterRole and its binding. k8s: a server-side apply names its object, so `resourceNames` also limits what it creates. */
+/**
+ * Builds the ClusterRole and its binding.
+ * k8s: a server-side apply names its object, so `resourceNames` also limits what it can create.
+ */
 export function reportRights(access: ReportAccess, subjects: readonly JsonObject[]): readonly JsonObject[] {
   const verbs = access === 'write' ? ['list', 'create', 'patch', 'delete'] : ['list', 'delete'];
   return boundRole(REPORTS_ROLE, undefined, [rule(REPORTS_GROUP, REPORT_RESOURCES, verbs, [REPORT_NAME])], subjects);

@@ -1,4 +1,4 @@
-/** The scope of facts for a snapshot: with only the annotations and the looked-up objects that policies can read. */
+/** Narrows the scope of a snapshot to the annotations, fields and looked-up objects that policies can read. */
 import { factsReadBy } from '#compiler/compile';
 import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
@@ -10,12 +10,12 @@ type Narrowing = NonNullable<FactsScope['narrowing']>;
 
 const scopes = memoFor<FactsScope>();
 
-/** `scopeOf`, with its `narrowing`. */
+/** Like `scopeOf`, but the result also has a `narrowing`. */
 export function narrowScopeOf(view: CompiledPolicies): FactsScope {
   return scopes(view, '', () => joinScopes(policyScopesOf(view).map(({ scope }) => scope)));
 }
 
-/** The same for each policy, with its name. */
+/** Returns the narrowed scope of each policy of a view, with the policy's name. */
 export function policyScopesOf(
   view: CompiledPolicies,
 ): readonly { readonly policy: string; readonly scope: FactsScope }[] {
@@ -25,7 +25,10 @@ export function policyScopesOf(
   }));
 }
 
-/** Each cluster with params of its own has its own view, in which most policies and their params are the same. */
+/**
+ * Caches `findScope` by the policy and its params, not by the view. Each cluster with params of its own has its own
+ * view, in which most policies and their params are the same.
+ */
 function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
   const params = paramsOf(view, policy);
   return scopes(policy, stringifyJson(params), () => findScope({ ...view, params }, policy));
@@ -45,7 +48,10 @@ function findScope(view: CompiledPolicies, policy: Policy): FactsScope {
   return read ? { ...scope, narrowing: narrowingOf(read) } : scope;
 }
 
-/** A part that is absent is kept whole. `runtime/facts/narrowing.ts` lists the parts. */
+/**
+ * Converts what a policy reads into a narrowing. A part that the result does not name is kept whole.
+ * `runtime/facts/narrowing.ts` lists the parts.
+ */
 function narrowingOf(read: FactsRead): Narrowing {
   const narrowing: Record<string, readonly string[]> = {
     namespaceFields: volatileFieldsIn(read.namespacePaths),
@@ -67,7 +73,9 @@ function volatileFieldsIn(paths: FactsRead['paramPaths']): readonly string[] {
   return VOLATILE_FIELDS.filter((field) => paths.some((path) => reaches(path, field.split('.'))));
 }
 
-/** Whether a path leads to a field or through it. `metadata.*` reaches `metadata.generation`, and `metadata.name` does not. */
+/**
+ * Whether a path leads to a field or through it. `metadata.*` reaches `metadata.generation`; `metadata.name` does not.
+ */
 function reaches([step, ...path]: readonly string[], [key, ...field]: readonly string[]): boolean {
   if (key === undefined || step === '**') return true;
   return (step === key || step === '*') && reaches(path, field);

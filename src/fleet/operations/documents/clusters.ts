@@ -35,7 +35,10 @@ export interface StoredClusters {
   readonly unreadable: ReadonlyMap<string, string>;
 }
 
-/** The clusters of `names`, or else all in the order of their names. Rejects with `StoreError` when the store does not answer. */
+/**
+ * Reads the clusters in `names`, or without any all clusters in the order of their names. A document that cannot be
+ * used goes into `unreadable`. Rejects with `StoreError` if the store does not answer.
+ */
 export async function readClusters(store: BundleStore, names: readonly string[] = []): Promise<StoredClusters> {
   const unreadable = new Map<string, string>();
   const read = async (name: string): Promise<readonly (readonly [string, Cluster])[]> => {
@@ -58,7 +61,7 @@ export async function relevantChannelNames(store: BundleStore): Promise<readonly
   return names.filter((name) => !isHoldingChannel(name) || followed.includes(name));
 }
 
-/** A cluster that must exist. Throws `InputError`. */
+/** Reads the document of a cluster. Throws `InputError` if it has none or was removed. */
 export async function existingCluster(store: BundleStore, name: string): Promise<Cluster> {
   const found = await readCluster(store, name);
   if (found) return found;
@@ -74,8 +77,8 @@ export async function wasRemoved(store: BundleStore, name: string): Promise<bool
 }
 
 /**
- * Replaces the document of a cluster, except its suspensions. `before` is the one that the caller has read. Throws
- * `InputError` when somebody else has changed anything else since.
+ * Replaces the document of a cluster and raises its revision, but keeps its stored suspensions. `before` is the
+ * document that the caller has read. Throws `InputError` if somebody else has changed more than the suspensions since.
  */
 export function changeCluster<Next extends Cluster | RemovedCluster>(
   store: BundleStore,
@@ -98,8 +101,8 @@ export function changeCluster<Next extends Cluster | RemovedCluster>(
 }
 
 /**
- * Keeps the document's revision, so that a running sync goes on. Its time rises, so that a function refuses the
- * document from before. Throws `InputError`.
+ * Changes only the suspensions in a cluster's document. The revision stays, so that a running sync can go on. The time
+ * increases, so that a function refuses the earlier document. Throws `InputError`.
  */
 export async function changeSuspensions(
   store: BundleStore,
@@ -115,9 +118,12 @@ export async function changeSuspensions(
   });
 }
 
-/** A write is repeated only if another came between. A sync writes a cluster's document a few times in a row. */
+/** A write is repeated only if another one came in between. A sync writes a cluster's document a few times in a row. */
 const MOST_ATTEMPTS = 5;
 
+/**
+ * Reads a document, applies `update`, and writes it back unless it has changed meanwhile. In that case it starts again.
+ */
 async function updateDocument<Next extends Cluster | RemovedCluster>(
   store: BundleStore,
   name: string,

@@ -1,4 +1,7 @@
-/** Sends the snapshot of a cluster's facts: finds out from the cluster's document what it must hold, and leaves the rest to `#snapshots`. */
+/**
+ * Sends the snapshot of a cluster's facts. This file works out from the cluster's document what the snapshot must hold,
+ * and leaves the rest to `#snapshots`.
+ */
 
 import type { ClusterClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -34,27 +37,35 @@ export interface Sent {
 const MOST_ATTEMPTS = 3;
 
 /**
- * A list must fail for so long before its source is stored as old. That is two retries of a sender, so that one lost
- * connection changes nothing. A mirror has the same time of its own.
+ * How long a list must fail before its source is stored as old. That is two retries of a sender, so one lost connection
+ * changes nothing. A mirror has its own timer of the same length.
  */
 export const GRACE_MS = 4_000;
 
-/** What a sender adds to the snapshot of a command. */
+/** The options in which a sender's snapshot differs from a command's. */
 export interface SendOptions {
   /** Rejects to stop the send. */
   readonly check?: (cluster: Cluster, client: ClusterClient) => Promise<unknown>;
   /** By default each snapshot lists everything. */
   readonly mirrors?: Mirrors | undefined;
-  /** Lists have failed for `GRACE_MS`, so they are stored as old. By default the send fails, and the stored snapshot stays. */
+  /**
+   * Set once lists have failed for `GRACE_MS`: their sources are then stored as old. Without it, a failed list fails
+   * the send, and the stored snapshot stays.
+   */
   readonly isPastGrace?: boolean;
   /** As in `SenderNote`. */
   readonly delayMs?: number | undefined;
-  /** By default the function is asked. */
+  /** Tells which form of snapshot the function can read. By default the function is asked. */
   readonly readers?: (cluster: Cluster) => Promise<Readers | undefined>;
   readonly send?: SendSnapshot;
 }
 
-/** Reads what the routings of a cluster need, and stores it. Throws `InputError` when the cluster does not answer, or has too many facts. */
+/**
+ * Reads the facts that a cluster's routings need, and stores them as its snapshot. If another writer was first, it
+ * starts again, for up to `MOST_ATTEMPTS` attempts.
+ *
+ * Throws `InputError` if the cluster does not answer or has too many facts, or if other writers win every time.
+ */
 export async function sendFacts(
   fleet: Fleet,
   name: string,
@@ -66,12 +77,12 @@ export async function sendFacts(
   const { readers = (cluster: Cluster) => askFunction(fleet, name, cluster) } = options;
 
   for (let attempt = 1; attempt <= MOST_ATTEMPTS; attempt++) {
-    // Read before the scope: a sender that has an old scope must lose against a command that has sent a new one.
+    // Read the head before the scope, so that a sender with an old scope loses to a command that has sent a new one.
     const head = await readHead(store, name);
     const cluster = await existingCluster(store, name);
     const context = givenContext ?? contextOf(project, name, cluster);
     const scope = cluster.facts?.source === 'snapshot' ? await snapshotScope(fleet, name, cluster) : joinScopes([]);
-    // An empty snapshot still replaces an old one, which may hold unneeded objects.
+    // A cluster without snapshots gets an empty one if it has an old one, which may hold unneeded objects.
     if (cluster.facts?.source !== 'snapshot' && head.etag === undefined) return { scope, context, failures: [] };
 
     const client = fleet.cluster(context);
@@ -109,7 +120,8 @@ export async function sendFacts(
       delayMs,
     });
 
-    // R2 takes one write a second, so a busy sender is always first. By now it has begun a snapshot after this call did.
+    // R2 accepts one write a second, so a busy sender always wins. But by the last attempt it has begun a snapshot
+    // after this call did, so its snapshot will do if it has the same scope.
     const isCovered = async (): Promise<boolean> =>
       canonicalJson((await stored())?.scope ?? null) === canonicalJson(sent.scope);
     if (sent.isStored || (attempt === MOST_ATTEMPTS && (await isCovered())))
@@ -119,8 +131,10 @@ export async function sendFacts(
 }
 
 /**
- * `sendFacts` for a command, which has no next turn. If a list still fails after `GRACE_MS`, the other sources are sent
- * without it. An older function would then take all sources for old, so for that the send fails.
+ * Calls `sendFacts` for a command, which unlike a sender does not try again later. If only some lists fail, it waits
+ * for `GRACE_MS` and sends again, this time without the sources that still fail.
+ *
+ * A function that does not know store format 8 would then treat all sources as old, so in that case the send fails.
  */
 export async function sendFactsOnce(
   fleet: Fleet,
@@ -141,10 +155,10 @@ export async function sendFactsOnce(
   }
 }
 
-/** What is provided for some routings: all that they need, but Secrets only for a cluster that allows it. */
+/** Returns the facts that are provided for some routings: all that they need, but Secrets only with `secretParams`. */
 export function providedScope(routings: readonly { readonly facts?: FactsScope }[], secretParams = false): FactsScope {
   const scope = joinScopes(routings.flatMap(({ facts }) => facts ?? []));
-  return secretParams ? scope : { ...scope, params: scope.params.filter((one) => !isSecret(one)) };
+  return secretParams ? scope : { ...scope, params: scope.params.filter((param) => !isSecret(param)) };
 }
 
 async function snapshotScope(fleet: Fleet, name: string, cluster: Cluster): Promise<FactsScope> {

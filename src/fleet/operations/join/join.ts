@@ -1,6 +1,6 @@
 /**
- * Adds a cluster to the fleet. The cluster makes its own credentials, and Git gets only their public halves. It needs access to that
- * cluster, and neither the store nor the signing key.
+ * Adds a cluster to the fleet. The cluster gets credentials of its own, and Git gets only their public halves. This
+ * needs access to the cluster, but neither the store nor the signing key.
  */
 
 import type { ClusterClient, ObjectReference } from '#cluster-client';
@@ -33,7 +33,7 @@ export interface JoinRequest {
   /** Goes on although the cluster belongs to another project. */
   readonly takesOver?: boolean;
   readonly wantsLocalCopy: boolean;
-  /** Only returns the objects. Somebody else delivers them. */
+  /** Only returns the objects, without applying them. Somebody else delivers them. */
   readonly isPrinted: boolean;
   /** Absent for a project that exports no manifests, or has no remote. */
   readonly source: ManifestSource | undefined;
@@ -44,19 +44,30 @@ export interface Joined extends Pick<OwnSecrets, 'isStillRotating'>, Pick<FluxOb
   readonly observed: Observed;
   /** What was applied to the cluster, or must be. */
   readonly objects: readonly JsonObject[];
-  /** For the cluster's declaration. */
+  /** The fields for the cluster's entry in `postern.yaml`. */
   readonly fields: DeclaredCluster;
-  /** Git had no credentials for it, and the cluster had some, such as those that a `disconnect` has ended. */
+  /**
+   * Whether credentials in the cluster are reused although Git had none, such as those that a `disconnect` has ended.
+   */
   readonly isReusing: boolean;
   /** The uid that Git had for it, if this is another cluster. */
   readonly replaces: string | undefined;
   /** The namespace of the Secret with the token. */
   readonly tokenNamespace: string;
-  /** `own`: the team has its own Kustomization `postern`. `none`: the cluster has no Flux. */
+  /**
+   * What became of Flux's objects. `own`: the team has its own Kustomization `postern`. `no-source`: the request has no
+   * `source`. `none`: the cluster has no Flux.
+   */
   readonly flux: 'applied' | 'own' | 'no-source' | 'none';
 }
 
-/** Throws `InputError`. */
+/**
+ * Gives a cluster its token, its key and, if it has Flux, the objects that apply its folder. It keeps credentials that
+ * exist. The caller writes the returned `fields` into `postern.yaml`.
+ *
+ * Throws `InputError`, for example if the cluster belongs to another project, has joined under another name, or has
+ * another uid than Git has for it.
+ */
 export async function joinCluster(project: Project, client: ClusterClient, request: JoinRequest): Promise<Joined> {
   const { name, context } = request;
   const declared = declaredIn(project, name) ?? {};
@@ -66,7 +77,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   const owner = await otherOwnerOf(claimantOf(project), client, name, installed);
   if (owner !== undefined && !request.takesOver)
     throw otherOwnerError(owner, `If that is your former \`url\`, sync first. ${TAKE_OVER_FIX}`);
-  // The former owner knows the credentials in use.
+  // After a takeover the credentials are rotated, because the former owner knows those in use.
   const rotates = request.rotates || owner !== undefined;
 
   if (owner === undefined && installed.otherName !== undefined)
@@ -80,16 +91,19 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
       `this cluster has another uid than Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
     );
   refuseOldVersion(name, kubernetes);
+
+  // Find the credentials that the cluster has, and make those that it lacks.
   const repositories = await fluxRepositories(client);
   const existing = indexObjects(await client.get([...TOKEN_SECRETS, KEY_SECRET, TLS_SECRET, GIT_SECRET]));
   const find = (reference: ObjectReference): JsonObject | undefined => existing.get(referenceText(reference));
-  const [ofToken] = TOKEN_SECRETS.map(find).filter((one) => one !== undefined);
+  const [ofToken] = TOKEN_SECRETS.map(find).filter((secret) => secret !== undefined);
   const key = find(KEY_SECRET);
-  // Without a key there is no pair to rotate, and the token of the former owner would be kept.
+  // Without a key there is no pair to rotate, and the former owner's token would be kept. So start afresh.
   const isFresh = owner !== undefined && !key;
   const found = isFresh ? { token: undefined, key, inUse: [] } : { token: ofToken, key, inUse: installed.tokens };
   await refuseOtherName(project, request, found);
   const secrets = await ownSecrets(name, found, declared.credentials ?? [], rotates);
+
   const tokenNamespace = repositories || find(tokenSecretIn(FLUX_NAMESPACE)) ? FLUX_NAMESPACE : OWN_NAMESPACE;
   const tls =
     request.wantsLocalCopy || declared.localCopy ? (find(TLS_SECRET) ?? (await tlsSecret(request.certify))) : undefined;
@@ -99,8 +113,9 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
     ...(tls ? [tls] : []),
   ];
   // A secret manager may own a Secret, so one that has the right values is not touched.
-  const changed = wanted.filter((one) => !hasData(find(referenceOf(one)), one));
+  const changed = wanted.filter((secret) => !hasData(find(referenceOf(secret)), secret));
   const { apply: namespaces } = await changesFor(client, namespacesOf(changed));
+
   const {
     flux,
     objects: ofFlux,
@@ -108,6 +123,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   } = await fluxChanges(client, request.source, repositories, find(GIT_SECRET));
   const objects = [...namespaces, ...changed, ...ofFlux];
   if (!request.isPrinted) await client.apply(objects);
+
   const fields = {
     ...(hasAccess(deliveryTo(project.out)) && context !== name && { context }),
     ...(kubernetes && { kubernetes }),
@@ -124,7 +140,10 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
 const KEY_SECRET = referenceOf(senderKey(''));
 const TLS_SECRET: ObjectReference = { ...KEY_SECRET, name: LOCAL_TLS_SECRET };
 
-/** A cluster that has joined under one name has no webhooks until the merge, so only its key shows that. Throws `InputError`. */
+/**
+ * Throws `InputError` if the cluster has already joined under another name. Until that change is merged, the cluster
+ * has no webhooks, so only its key shows this.
+ */
 async function refuseOtherName(
   { clusters }: Project,
   { name, context }: JoinRequest,
@@ -132,7 +151,7 @@ async function refuseOtherName(
 ): Promise<void> {
   const { publicKey } = await readSigningKey(secretField(key, SENDER_KEY_FILE)).catch(() => ({ publicKey: undefined }));
   for (const [other, { credentials = [] }] of Object.entries(clusters))
-    if (other !== name && credentials.some((one) => one.key === publicKey))
+    if (other !== name && credentials.some((credential) => credential.key === publicKey))
       throw new InputError(`the context \`${context}\` points to the cluster that has joined as \`${other}\``);
 }
 
@@ -154,7 +173,10 @@ function hasData(actual: JsonObject | undefined, wanted: JsonObject): boolean {
   );
 }
 
-/** An object of the same name that postern did not make belongs to the team, which has pointed Flux at the folder itself. */
+/**
+ * Returns the Flux objects that need to be applied. If one of the same name exists that postern did not make, it
+ * returns none: the team has pointed Flux at the folder itself.
+ */
 async function fluxChanges(
   client: ClusterClient,
   source: ManifestSource | undefined,

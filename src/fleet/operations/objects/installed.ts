@@ -1,4 +1,4 @@
-/** The webhook configurations that a cluster has, and what their URLs say. */
+/** Reads the webhook configurations and native copies that a cluster has, and what the webhooks' URLs say. */
 
 import { type ClusterReader, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
 import { isParamWatch } from '#compiler/native';
@@ -40,12 +40,15 @@ export function isMutating({ kind }: Pick<ObjectReference, 'kind'>): boolean {
   return kind === 'MutatingWebhookConfiguration';
 }
 
-/** Whether this is the mutating configuration that a cluster with that setting does not use. */
+/** Whether a reference names the mutating configuration that a cluster with this `mutateFirst` does not use. */
 export function isVacated(reference: ObjectReference, mutateFirst: boolean | undefined): boolean {
   return isMutating(reference) && reference.name === mutatingName(!mutateFirst);
 }
 
-/** The mutating configurations with webhooks, except the late one. There are two only while `mutateFirst` changes. */
+/**
+ * Returns the mutating configurations that have webhooks, except the late one. There are two only while `mutateFirst`
+ * is being changed.
+ */
 export function earlyConfigurations(
   own: Pick<Installed, 'configurations'> | undefined,
 ): readonly WebhookConfiguration[] {
@@ -74,7 +77,7 @@ export interface Installed {
   readonly tokenDigests: readonly string[];
   /** `undefined` stands for URLs that name no routing. */
   readonly routings: readonly (string | undefined)[];
-  /** Another name under which the configuration `postern` calls. */
+  /** Set if the configuration `postern` calls the function in the name of another cluster. It is that name. */
   readonly otherName: string | undefined;
   /** The address that the configuration `postern-preflight` calls, while that exists. */
   readonly preflightAddress?: string | undefined;
@@ -97,7 +100,7 @@ export async function allWebhooks(client: ClusterReader): Promise<readonly Webho
   return asConfigurations(await client.list({ resource: WEBHOOK_RESOURCES.join() }));
 }
 
-/** For objects whose types the API server or the schema of a report has checked. */
+/** Casts objects to configurations. Use it only after the API server or a report's schema has checked their types. */
 export function asConfigurations(objects: readonly JsonObject[]): readonly WebhookConfiguration[] {
   return objects as unknown as readonly WebhookConfiguration[];
 }
@@ -111,11 +114,12 @@ export function callsPostern({ webhooks = [] }: WebhookConfiguration): boolean {
   return webhooks.some(({ clientConfig: { url, service } }) => REVIEW_PATH.test(url ?? service?.path ?? ''));
 }
 
-/** Throws `InputError`. */
+/** Reads what a cluster has installed under this name. Throws `InputError`. */
 export async function installedIn(client: ClusterReader, name: string): Promise<Installed> {
   return installedAmong(await allWebhooks(client), name);
 }
 
+/** Picks the configurations that call postern in the name of this cluster, and collects what their URLs say. */
 export function installedAmong(all: readonly WebhookConfiguration[], name: string): Installed {
   const calls = all
     .filter(({ metadata }) => metadata.name !== PREFLIGHT)
@@ -125,6 +129,7 @@ export function installedAmong(all: readonly WebhookConfiguration[], name: strin
         return cluster === undefined ? [] : [{ configuration, cluster, token, routing: parseCaller(last).routing }];
       }),
     );
+
   const own = calls.filter(({ cluster }) => cluster === name);
   return {
     configurations: [...new Set(own.map(({ configuration }) => configuration))],
@@ -142,7 +147,7 @@ export function asObject(configuration: WebhookConfiguration): JsonObject {
   return configuration as unknown as JsonObject;
 }
 
-/** The entries that get real requests. */
+/** Returns the webhooks that get real requests: all but that of the probe. */
 export function entriesOf(configurations: readonly WebhookConfiguration[]): readonly Webhook[] {
   return configurations.flatMap(({ webhooks = [] }) => webhooks).filter(({ name }) => name !== PROBE_WEBHOOK);
 }
@@ -152,7 +157,10 @@ export function failsClosed(configurations: readonly WebhookConfiguration[]): bo
   return entriesOf(configurations).some(({ failurePolicy }) => failurePolicy !== 'Ignore');
 }
 
-/** A configuration to apply, with other values in all entries but that of the probe. */
+/**
+ * Returns a configuration to apply, with `changes` set in every webhook but that of the probe. If it has webhooks, its
+ * metadata is reduced to its name and postern's labels.
+ */
 export function withEntries(configuration: WebhookConfiguration, changes: Partial<Webhook>): JsonObject {
   const webhooks = (configuration.webhooks ?? []).map((one) =>
     one.name === PROBE_WEBHOOK ? one : { ...one, ...changes },
@@ -168,7 +176,9 @@ export async function nativeIn(client: ClusterReader): Promise<readonly ObjectRe
   return removableNatives(await nativeObjectsIn(client));
 }
 
-/** Without the policies that watch params, which stay in a cluster for good. */
+/**
+ * Returns references to the native objects, except the policies that watch params. Those stay in a cluster for good.
+ */
 export function removableNatives(natives: readonly JsonObject[]): readonly ObjectReference[] {
   return natives.map(referenceOf).filter((one) => !isParamWatch(one));
 }
@@ -183,7 +193,10 @@ export async function nativeObjectsIn(client: ClusterReader): Promise<readonly J
   return found.filter(isOwn);
 }
 
-/** Where the entries of some configurations send requests, without path and token. `undefined` when there is no entry. */
+/**
+ * Returns where some configurations send requests, without the path and the token. It reads the probe's webhook, or
+ * else the first. `undefined` if there is no webhook.
+ */
 export function endpointOf(configurations: readonly WebhookConfiguration[]): Endpoint | undefined {
   const entries = configurations.flatMap(({ webhooks = [] }) => webhooks);
   const { clientConfig } = entries.find(({ name }) => name === PROBE_WEBHOOK) ?? entries[0] ?? {};
@@ -195,7 +208,7 @@ export function endpointOf(configurations: readonly WebhookConfiguration[]): End
   };
 }
 
-/** As `Endpoint` has it. */
+/** Formats a Service like the `address` of an `Endpoint`. */
 export function serviceAddress({ namespace, name, port = 443 }: ServiceReference): string {
   return `${namespace}/${name}:${port}`;
 }

@@ -1,6 +1,8 @@
 /**
- * How a cluster differs from its declaration, for the routing and the token that it has. So a newer release that would compile other
- * webhooks for the same policies and settings finds no difference, and no prefilter is compiled. It does no I/O, and needs no secret.
+ * Finds how a cluster differs from its declaration. It does no I/O, and needs no secret.
+ *
+ * The comparison uses the routing and the token that the cluster already has. So no prefilter has to be compiled, and a
+ * newer release that would compile other webhooks from the same policies and settings finds no difference.
  */
 import { type ObjectReference, referenceOf } from '#cluster-client';
 import { DEFAULT_TIMEOUT_SECONDS } from '#compiler/webhook';
@@ -24,7 +26,7 @@ import { editOf, type WebhookEdit } from './webhook-edit.ts';
 export interface Drift {
   /** A webhook configuration that somebody has changed or deleted. */
   readonly edited: WebhookEdit | undefined;
-  /** Like "it still fails open". */
+  /** A declared setting that has not taken effect, such as "it still fails open". */
   readonly setting: string | undefined;
   /** A native policy or binding that a sync would apply or delete. */
   readonly native: ObjectReference | undefined;
@@ -48,12 +50,14 @@ export interface DriftInput {
   readonly now: number;
 }
 
-/** Throws `InputError`. */
+/** Compares a cluster's settings, webhooks and native copies with those that it should have. Throws `InputError`. */
 export function driftOf(input: DriftInput): Drift {
   const { project, name, cluster, wanted, routing, installed, natives } = input;
   const settings = declaredIn(project, name) ?? presentSettings(project, name, cluster);
   const connection = declaredConnection(project, name, settings, connectionOf(name, cluster), wanted.labels);
   const kubernetes = input.kubernetes ?? settings.kubernetes ?? cluster.kubernetes;
+
+  // Build the configurations that the cluster's routing and token should give.
   const endpoint = endpointOf(installed.configurations);
   const [token = ''] = installed.tokens;
   const address = addressOf(
@@ -62,6 +66,8 @@ export function driftOf(input: DriftInput): Drift {
     input.routingId,
   );
   const configurations = clusterConfigurations(routing, address, undefined, installed.configurations.some(isLate));
+
+  // Find the declared settings that have not taken effect.
   const changes = declaredChanges(
     { document: cluster, connection: connectionOf(name, cluster), routing, endpoint },
     {
@@ -74,9 +80,12 @@ export function driftOf(input: DriftInput): Drift {
   const isMoving = changes.some(({ setting }) => setting === 'address' || setting === 'certificate');
   const credentials = credentialsModeOf(settings);
   const lacksToken = credentials.kind === 'joined' && !cluster.tokens.includes(credentials.newest.token);
+
   const nativeCopies = nativeCopiesAt(input.now, name, { ...cluster, ...(kubernetes && { kubernetes }) }, wanted);
   const firstOf = ({ apply, prune }: ObjectChanges): ObjectReference | undefined =>
     apply.map(referenceOf)[0] ?? prune[0];
+
+  // Find the configurations that differ from those built above.
   const webhooks = objectChanges(
     indexObjects(underWantedNames(configurations, installed)),
     wantedWebhooks({ configurations }),
@@ -87,10 +96,11 @@ export function driftOf(input: DriftInput): Drift {
   const edits = [...webhooks.apply.map(referenceOf), ...webhooks.prune].map((changed) =>
     editOf(changed, declared, installed, connection.provider),
   );
+
   return {
     edited: isMoving ? edits.map(withoutAddress).find(({ fields }) => fields.length > 0) : edits[0],
     setting:
-      changes.find((one) => one.pending)?.pending ??
+      changes.find((change) => change.pending)?.pending ??
       (lacksToken ? 'the function does not know its new token yet' : undefined),
     native:
       natives &&
@@ -105,12 +115,14 @@ export function driftOf(input: DriftInput): Drift {
   };
 }
 
-/** While a cluster waits for a new address or certificate, its old one is no edit. */
+/**
+ * Drops `clientConfig` from an edit. While a cluster waits for a new address or certificate, its old one is no edit.
+ */
 function withoutAddress(edit: WebhookEdit): WebhookEdit {
   return { ...edit, fields: edit.fields.filter((field) => !field.endsWith('.clientConfig')) };
 }
 
-/** A cluster that postern.yaml lacks does not follow the project's defaults either. */
+/** Returns the settings of a cluster that postern.yaml does not declare. It does not follow the project's defaults. */
 function presentSettings(project: Project, name: string, cluster: Cluster): DeclaredCluster {
   return {
     prefilter: false,
@@ -120,10 +132,15 @@ function presentSettings(project: Project, name: string, cluster: Cluster): Decl
   };
 }
 
-/** Whoever applies a file may rename its configurations, and older releases gave them other labels. Only their entries count. */
+/**
+ * Returns the installed configurations with the metadata of the wanted ones, so that only their webhooks are compared.
+ * Whoever applies a file may rename its configurations, and older releases gave them other labels.
+ */
 function underWantedNames(configurations: Wanted['configurations'], installed: Installed): readonly JsonObject[] {
   return configurations.flatMap(({ object }) => {
-    const actual = installed.configurations.find((one) => one.kind === object.kind && isLate(one) === isLate(object));
+    const actual = installed.configurations.find(
+      (present) => present.kind === object.kind && isLate(present) === isLate(object),
+    );
     return actual ? [asObject({ ...actual, metadata: object.metadata })] : [];
   });
 }
