@@ -1,4 +1,6 @@
-/** A line of the decision log: what a policy said about an object, without the object. */
+/**
+ * Reads a line of the decision log, and finds the object that it is about. The line itself does not have the object.
+ */
 
 import { readDocument, readText } from '#authoring/files';
 import { type Io, oneLine, shellCommand } from '#authoring/output';
@@ -23,7 +25,10 @@ export interface LoggedReview {
   readonly operation: string;
   /** The bundle that decided. */
   readonly digest: string;
-  /** These four are empty if the line lacks them. `result` is `allowed`, `denied`, `unavailable` or `invalid`. */
+  /**
+   * This field and the next three are empty if the line lacks them. `result` is `allowed`, `denied`, `unavailable` or
+   * `invalid`.
+   */
   readonly time: string;
   readonly cluster: string;
   readonly phase: string;
@@ -37,7 +42,10 @@ export interface LoggedReview {
   readonly reasons: readonly string[];
 }
 
-/** Reads a line that is given itself, or is in a file. Throws `InputError`. */
+/**
+ * Reads the argument of `--decision`: the line itself, or a file that has it. Throws `InputError`, also for a line
+ * about a subresource, since no cluster keeps such objects.
+ */
 export async function readLogLine(given: string, io: Io): Promise<LoggedReview> {
   const text = given.trimStart().startsWith('{') ? given : await readText(given, io);
   const [written = '', ...more] = text.trim().split('\n');
@@ -101,8 +109,10 @@ export function loggedLines(line: LoggedReview): readonly string[] {
 }
 
 /**
- * The one object that a line is about, or else the workload of its Pod. For an update, the cluster's object is the old one, unless
- * `--old` has it. Throws `InputError`.
+ * Finds among the targets the object that a line is about. For a Pod that is not there, it takes a workload that
+ * creates Pods, preferably the one that the line points to.
+ *
+ * For an update, the old object comes from `--old`, or else from the cluster. Throws `InputError` if nothing fits.
  */
 export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io): Promise<ObjectToJudge> {
   let found: ObjectToJudge | undefined;
@@ -133,13 +143,17 @@ export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io
   };
 }
 
+/** Whether an object is the workload of the line's Pod: by the line's `workload`, or else by the Pod's name. */
 function isWorkloadOf({ workload, name }: LoggedReview, object: JsonObject): boolean {
   const candidate = { kind: stringAt(object, 'kind'), name: stringAt(object, 'metadata', 'name') };
   if (workload) return workload.kind === candidate.kind && workload.name === candidate.name;
   return isNamedAfter([candidate], 'pods', withSampleSuffix(name));
 }
 
-/** The object of a line in a cluster. A Pod that was denied, or has no name in the log, is not there: then its workload. */
+/**
+ * Fetches the object of a line from a cluster. A Pod that was denied, or has no name in the log, cannot be found there,
+ * so it fetches the Pod's workload instead.
+ */
 export async function storedSubjectsOfLine(
   line: LoggedReview,
   context: string,
@@ -154,7 +168,7 @@ export async function storedSubjectsOfLine(
   return known ? subjectsOfLine({ resource: groupResourceText(known), namespace, name: owner.name }, context, io) : [];
 }
 
-/** The object as it is in a cluster now. */
+/** Fetches the object of this name as it is in a cluster now. With an empty name, it fetches all of the resource. */
 export function subjectsOfLine(
   { resource, namespace, name }: Pick<LoggedReview, 'resource' | 'namespace' | 'name'>,
   context: string,
@@ -167,7 +181,7 @@ export function subjectsOfLine(
   );
 }
 
-/** What the log says, and how to get the object that it does not have. */
+/** Builds the error for a line that came without an object. It shows what the log says, and how to get the object. */
 export function withoutObject(line: LoggedReview): InputError {
   const { resource, namespace, name } = line;
   const place = namespace === '' ? [] : ['-n', namespace];

@@ -1,4 +1,7 @@
-/** `postern check --outage`: which objects the function admits, and the generated webhooks would refuse while it does not answer. */
+/**
+ * Implements `postern check --outage`. It finds the objects that the function admits, but that the generated webhooks
+ * would refuse while the function does not answer.
+ */
 import { type ExitCode, type Io, oneLine, someOf } from '#authoring/output';
 import {
   configurationsOf,
@@ -47,7 +50,10 @@ interface Refusals {
   readonly statuses: ReadonlySet<Status>;
 }
 
-/** `options` are the cluster's. Exit code 1: an outage would refuse something. Rejects with `InputError`. */
+/**
+ * Prints what an outage would refuse, and returns the exit code: 1 if there is something. `options` are those of the
+ * cluster's webhooks. Rejects with `InputError`.
+ */
 export async function checkOutage(
   targets: Targets,
   policies: PolicySet,
@@ -59,13 +65,13 @@ export async function checkOutage(
   return exitCodeFor(statuses);
 }
 
-/** Writes the same report for many clusters. In the text, an object that several of them refuse stands once. */
+/** Prints the same report for many clusters. The text has one row for a refusal that several clusters share. */
 export function printFleetOutage(all: readonly InCluster<Refusals>[], isJson: boolean, io: Io): void {
-  const found = all.flatMap((one) => ('found' in one ? [{ cluster: one.cluster, ...one.found }] : []));
-  const checked = found.reduce((sum, one) => sum + one.checked, 0);
-  const refusals = found.flatMap(({ cluster, refusals }) => refusals.map((one) => ({ cluster, ...one })));
+  const found = all.flatMap((result) => ('found' in result ? [{ cluster: result.cluster, ...result.found }] : []));
+  const checked = found.reduce((sum, result) => sum + result.checked, 0);
+  const refusals = found.flatMap(({ cluster, refusals }) => refusals.map((refusal) => ({ cluster, ...refusal })));
   if (isJson) {
-    io.out(json({ checked, refusals, unchecked: all.filter((one) => 'failure' in one) }));
+    io.out(json({ checked, refusals, unchecked: all.filter((result) => 'failure' in result) }));
     io.err(failuresText(all));
     return;
   }
@@ -76,7 +82,12 @@ export function printFleetOutage(all: readonly InCluster<Refusals>[], isJson: bo
   io.out(`${textOf(rows, checked, refusals.length)}${failuresText(all)}`);
 }
 
-/** Rejects with `InputError`. */
+/**
+ * Finds the objects that the function admits but an outage would refuse, each with its cause.
+ *
+ * Each object is judged as usual, and then by the webhooks that a sync would write and by the `installed` ones. If only
+ * the latter refuse it, the cause is that they are out of date. Rejects with `InputError`.
+ */
 export async function findRefusals(
   targets: Targets,
   policies: PolicySet,
@@ -85,12 +96,15 @@ export async function findRefusals(
 ): Promise<Refusals> {
   const { compiled } = policies;
   const setup = await setupFor(targets, policies);
+
   const quietly = (engine: Engine) => judgeFor(setup, () => undefined, { engine });
   const byFunction = judgeFor(setup, io.err);
   const { routing } = planRouting([compiled], options);
   const generated = configurationsOf(routing, { url: 'https://postern.invalid' }).map(({ object }) => object);
   const afterSync = quietly(outageEngine(compiled, generated));
   const today = installed.length > 0 ? quietly(outageEngine(compiled, installed)) : undefined;
+
+  // These judges only help to explain a refusal.
   const unpatched = quietly(loadEngine({ ...compiled, mutating: [] }));
   const closing = { hasPrefilter: routing.prefilter !== undefined, ...closingForAll(routing, compiled) };
   const selecting = once(() => quietly(loadEngine(warningOfAll(routing, compiled))));
@@ -107,6 +121,7 @@ export async function findRefusals(
       unfiltered,
     };
   };
+
   const refusals: Refusal[] = [];
   const statuses = new Set<Status>();
   let count = 0;
@@ -123,7 +138,8 @@ export async function findRefusals(
       continue;
     }
     count++;
-    // What the function denies is a violator, and `check` without this flag lists it.
+
+    // What the function itself denies is no effect of an outage. `check` without this flag lists it.
     const judges = usual.result === 'denied' ? [] : [afterSync, ...(today ? [today] : [])];
     const results = await Promise.all(judges.map((judge) => judge(subject)));
     const [lasting, present] = results.map(denialIn);
@@ -131,6 +147,7 @@ export async function findRefusals(
     const isUndecided = results.some((result) => statusOf(result) === 'undecided');
     statuses.add(refusal ? 'denied' : isUndecided ? 'undecided' : 'allowed');
     if (!refusal) continue;
+
     const { dependent } = refusal;
     refusals.push({
       name: usual.name,
@@ -141,7 +158,10 @@ export async function findRefusals(
   return { checked: count, refusals, statuses };
 }
 
-/** In each phase it denies what a webhook that fails closed would get, and it patches nothing. */
+/**
+ * Loads an engine that acts like the API server in an outage. In each phase it denies the requests that would be sent
+ * to a webhook that fails closed. It patches nothing.
+ */
 function outageEngine(compiled: CompiledPolicies, configurations: readonly WebhookConfiguration[]): Engine {
   const engineOf = (phase: Phase): Engine =>
     loadEngine({ ...compiled, mutating: [], validating: refusingPolicies(configurations, phase) });
@@ -155,7 +175,10 @@ function denialIn(result: Result): Finding | undefined {
     : result.findings.find(({ action, ignored }) => action === 'Deny' || (action === 'Error' && !ignored));
 }
 
-/** An exception for some users makes a violation depend on the writer. It counts if the patches cure it. */
+/**
+ * Returns a violation that the object has without mutations. An exception for some users makes a violation depend on
+ * the writer; that counts too if the `usual` result, with patches, does not have it.
+ */
 function violationWithoutPatches(unpatched: Result, usual: Judged): Finding | undefined {
   const isCured = ({ action, policy, check }: Finding): boolean =>
     action === 'DependsOnWriter' && !usual.findings.some((other) => other.policy === policy && other.check === check);

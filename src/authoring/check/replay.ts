@@ -1,4 +1,7 @@
-/** Compares a line of the log with its replay. The log has no objects, so the two can differ, and must never be taken for each other. */
+/**
+ * Compares a line of the decision log with its replay. The log has no objects, so the two can differ, and the output
+ * must never present one as the other.
+ */
 import { oneLine } from '#authoring/output';
 import type { Admission } from '#authoring/simulate';
 import type { Outcome } from '#engine/policy';
@@ -28,7 +31,7 @@ export interface Comparison {
   readonly lacked: readonly string[];
 }
 
-/** `requests` are those of the subject and of the objects that it would create, in order. */
+/** Compares a replay with its line of the log. `requests` are those of the subject and its dependents, in order. */
 export function compareReplay(replay: Replay, requests: readonly Replayed[]): Comparison {
   const { result, time, cluster, revision, phase, reasons } = replay.line;
   const request = requests.find(({ dependent }) => dependent === (isOfWorkload(replay) ? 'Pod' : undefined));
@@ -39,7 +42,7 @@ export function compareReplay(replay: Replay, requests: readonly Replayed[]): Co
   };
 }
 
-/** For a terminal, between the logged verdict and the story of the replay. */
+/** Formats a comparison for a terminal. It is printed between the logged verdict and the explanation of the replay. */
 export function comparisonLines({ logged, differences, lacked }: Comparison): readonly string[] {
   if (differences.length === 0)
     return [`Judged now, with the same result${logged.phase === 'mutate' ? ' of the mutations' : ''}:`];
@@ -55,6 +58,7 @@ export function comparisonLines({ logged, differences, lacked }: Comparison): re
   ];
 }
 
+/** Whether the line is about a Pod, but the replay starts from the Pod's workload. */
 function isOfWorkload({ line, subject }: Replay): boolean {
   return line.resource === 'pods' && stringAt(subject.object, 'kind') !== 'Pod';
 }
@@ -74,10 +78,16 @@ function differencesOf(line: LoggedReview, request: Replayed | undefined): reado
   ];
 }
 
-/** Messages are not compared: they can quote a generated name, and the log cuts them. */
+/**
+ * Describes the logged decisions that the replay lacks. Messages are not compared: they can quote a generated name, and
+ * the log cuts them.
+ */
 function missingDecisions(line: LoggedReview, { decisions }: Outcome): readonly string[] {
   const isRepeated = ({ policy, check, action }: LoggedReview['decisions'][number]): boolean =>
-    decisions.some((one) => one.policy === policy && one.action === action && (check === '' || one.check === check));
+    decisions.some(
+      (decision) =>
+        decision.policy === policy && decision.action === action && (check === '' || decision.check === check),
+    );
 
   const texts = line.decisions
     .filter((logged) => !isRepeated(logged))
@@ -100,6 +110,7 @@ function otherPatches({ isPatched, patchedBy }: LoggedReview, outcome: Outcome):
   ];
 }
 
+/** Lists what the function had for the real request and the replay did not, with the flag that supplies it, if any. */
 function lackedBy(replay: Replay): readonly string[] {
   const { line, subject, has } = replay;
   const isUpdate = line.operation === 'UPDATE';

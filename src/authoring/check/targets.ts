@@ -1,4 +1,4 @@
-/** What `check` and `diff` judge: objects of files or of a cluster, and the cluster around them. */
+/** Opens what `check` and `diff` judge: the objects of files or of a cluster, and the cluster around them. */
 
 import { type Io, oneLine } from '#authoring/output';
 import { boundRules, CONTEXT_KINDS, typeOf } from '#authoring/simulate';
@@ -40,7 +40,10 @@ export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   readonly isOnlyContext?: boolean;
 }
 
-/** The objects that change the results of others, and the facts of a running cluster. Without `facts` and `images` it is plain data. */
+/**
+ * What can change the results of the judged objects: other objects, and the facts of a running cluster. Without `facts`
+ * and `images` it is plain data.
+ */
 export interface Surroundings {
   readonly objects: readonly JsonObject[];
   /** Those of `objects` that come from `--cluster-objects`. */
@@ -62,11 +65,14 @@ export interface Targets {
   storedObject(object: Omit<Workload, 'apiVersion'>): Promise<JsonObject | undefined>;
   /** A name, or `{username, groups}`. Without `--as` there is none, and requests are made for `tester`. */
   readonly user: string | JsonObject | undefined;
-  /** The flags are those with which the Action, GitLab's job and the hook check an application's repository. */
+  /** Whether the flags are those with which the Action, GitLab's job and the hook check an application's repository. */
   readonly isOfApplication?: boolean;
 }
 
-/** `sets` are the policies that will judge. Throws `InputError`. */
+/**
+ * Opens the files or the cluster that the options name. `sets` are the policies that will judge the objects; their
+ * rules determine which resources of a cluster are listed. Throws `InputError`.
+ */
 export async function openTargets(options: TargetOptions, sets: readonly CompiledPolicies[], io: Io): Promise<Targets> {
   const { paths, cluster, namespace } = options;
   if (paths.length === 0 && !cluster)
@@ -74,12 +80,14 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   if (paths.length > 0 && cluster && !cluster.isOnlyContext)
     throw new InputError('--context reads the objects of the cluster: give either that or files');
   requireTargetOptions(options);
+
   const user = userOf(options.user, options.groups);
   const repository = await openRepository(options, io);
   const before = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
   const clusterObjects = await readClusterObjects(options, io);
   const storedObjects = new Map(clusterObjects.map((object) => [identityOf({ object }), object]));
-  /** What `--old` has of an object, and with `orStored` what `--cluster-objects` has. */
+
+  /** Returns what `--old` knows of an object, and with `orStored` also what `--cluster-objects` knows. */
   const previousOf = (subject: ObjectToJudge, orStored: boolean): Previous | undefined => {
     const identity = identityOf(subject);
     const stored = orStored ? storedObjects.get(identity) : undefined;
@@ -88,7 +96,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const afterApply = (object: JsonObject): JsonObject =>
     appliedUpdate(object, previousOf({ object }, true) ?? {}).object;
 
-  /** By the resources whose defaults `surroundings` could not read. */
+  /** A skip for each resource whose defaults `surroundings` could not read. `subjects` reports them at its end. */
   const unread = new Map<string, Skipped>();
   const resources = once(async () => cluster?.reader.resources());
   return {
@@ -98,7 +106,8 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       const judged = cluster?.isOnlyContext ? undefined : cluster;
       const all = judged ? (judged.subjects ?? subjectsInCluster(judged, namespace, sets, io)) : repository();
       for await (const subject of all) {
-        // `--cluster-objects` can be out of date, so it must not spare a workload the checks of a new one.
+        // Only a Namespace is taken from `--cluster-objects` here. That can be out of date, so it must not spare a
+        // workload the checks for a new one.
         const previous = isSkipped(subject) ? undefined : previousOf(subject, subject.object['kind'] === 'Namespace');
         const oldObject = previous?.stored ?? previous?.manifest;
         // An object of a cluster is whole, and needs no merge.
@@ -109,13 +118,15 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
     },
     async namespaces() {
       if (cluster) return cluster.reader.list({ resource: 'namespaces' });
-      const all = [...repository(CONTEXT_KINDS.namespaces)].flatMap((one) => (isSkipped(one) ? [] : [one.object]));
+      const all = [...repository(CONTEXT_KINDS.namespaces)].flatMap((document) =>
+        isSkipped(document) ? [] : [document.object],
+      );
       return all.filter(({ kind }) => kind === 'Namespace');
     },
     async storedObject({ kind, namespace, name }) {
       const { served = [] } = (await resources()) ?? {};
-      for (const one of served.filter(({ resource }) => pluralsOf(kind).includes(resource))) {
-        const query = { resource: groupResourceText(one), name, ...(namespace && { namespace }) };
+      for (const candidate of served.filter(({ resource }) => pluralsOf(kind).includes(resource))) {
+        const query = { resource: groupResourceText(candidate), name, ...(namespace && { namespace }) };
         const [found] = (await cluster?.reader.list(query)) ?? [];
         if (found) return found;
       }
@@ -158,10 +169,10 @@ async function* subjectsInCluster(
 ): AsyncGenerator<ObjectToJudge | Skipped> {
   const rules = sets.flatMap(cluster.isInventory ? storedRules : boundRules);
   io.progress('reading the objects');
-  for await (const one of objectsInCluster(cluster.reader, rules, { ...cluster, namespace })) {
-    if ('error' in one)
-      yield skipped(one.isNeededBy(rules) ? 'unchecked' : 'harmless', one.error.message, undefined, one.name);
-    else if (one.toJudge) yield one.toJudge;
+  for await (const listed of objectsInCluster(cluster.reader, rules, { ...cluster, namespace })) {
+    if ('error' in listed)
+      yield skipped(listed.isNeededBy(rules) ? 'unchecked' : 'harmless', listed.error.message, undefined, listed.name);
+    else if (listed.toJudge) yield listed.toJudge;
   }
 }
 
@@ -175,27 +186,32 @@ function contextIn(repository: Repository, { paramKinds, access, lookups = [] }:
     ...[...paramKinds, ...lookups].map(({ apiVersion, kind }) => `${apiVersion}/${kind}`),
   ];
   const objects: JsonObject[] = [];
-  for (const one of repository(kinds)) {
-    if (isSkipped(one)) continue;
-    // An unused Namespace must not exempt anything. A definition only describes its kind.
-    if (one.role && one.object['kind'] !== 'CustomResourceDefinition') continue;
-    if (!kinds.includes(typeOf(one.object)) && !lookups.some(({ kind }) => kind === one.object['kind'])) continue;
+  for (const document of repository(kinds)) {
+    if (isSkipped(document)) continue;
+    // Skip what an install does not deploy: an unused Namespace must not exempt anything. But a definition only
+    // describes its kind, so it counts.
+    if (document.role && document.object['kind'] !== 'CustomResourceDefinition') continue;
+    if (!kinds.includes(typeOf(document.object)) && !lookups.some(({ kind }) => kind === document.object['kind']))
+      continue;
     // A copy, whose strings do not keep the text of their file alive.
-    objects.push(structuredClone(inItsNamespace(one)));
+    objects.push(structuredClone(inItsNamespace(document)));
   }
   return objects;
 }
 
-/** Throws `InputError` for a document that cannot be read, since a policy could depend on it. */
+/**
+ * Reads the files of `--cluster-objects`. Throws `InputError` for a document that cannot be read, since a policy could
+ * depend on it.
+ */
 async function readClusterObjects(
   { clusterObjects: paths = [], namespace }: TargetOptions,
   io: Io,
 ): Promise<readonly JsonObject[]> {
   const repository = await openRepository({ paths, exclude: [], namespace }, io);
-  return [...repository()].flatMap((one) => {
-    if (!isSkipped(one)) return [inItsNamespace(one)];
-    if (!failsCheck(one)) return [];
-    throw new InputError(oneLine(`--cluster-objects: ${one.name}: ${one.reason}`));
+  return [...repository()].flatMap((document) => {
+    if (!isSkipped(document)) return [inItsNamespace(document)];
+    if (!failsCheck(document)) return [];
+    throw new InputError(oneLine(`--cluster-objects: ${document.name}: ${document.reason}`));
   });
 }
 
@@ -203,7 +219,10 @@ function inItsNamespace(subject: ObjectToJudge): JsonObject {
   return editAt(subject.object, ['metadata'], (metadata) => ({ ...metadata, namespace: namespaceOf(subject) }));
 }
 
-/** By `identityOf`. An object with a uid came from a cluster. */
+/**
+ * Indexes the objects of `--old` by `identityOf`. One with a uid came from a cluster, and any other is a manifest.
+ * Throws `InputError` for an invalid document.
+ */
 function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previous> {
   const objects = new Map<string, Previous>();
   for (const document of repository()) {
@@ -216,7 +235,7 @@ function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previou
     }
 
     const { severity, name, reason } = document;
-    // Its objects would be judged as new, and pass every policy for updates.
+    // Skipping it would be unsafe: its objects would be judged as new, and pass every policy for updates.
     if (severity === 'invalid') throw new InputError(oneLine(`--old: ${name}: ${reason}`));
     if (severity === 'unchecked') io.err(`${oneLine(`--old: skipped ${name}: ${reason}`)}\n`);
   }

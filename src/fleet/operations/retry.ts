@@ -7,7 +7,7 @@ interface Retrying {
   readonly pause?: () => Promise<void>;
 }
 
-/** Runs `work` until it succeeds. Rejects with the error of the last attempt, or with the first one that is not retryable. */
+/** Runs `work` until it succeeds. Rejects with the last attempt's error, or with the first that is not retryable. */
 export async function retry<Result>(work: () => Promise<Result>, options: Retrying): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
     try {

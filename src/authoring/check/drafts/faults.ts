@@ -1,4 +1,7 @@
-/** What keeps a violator out of a draft, so that each draft compiles. A custom resource or a file can hold any value. */
+/**
+ * Finds the violators that no exception could name, so that each draft compiles. A custom resource or a file can hold
+ * any value.
+ */
 
 import type { Violator } from '../results.ts';
 import { impossibleName } from './names.ts';
@@ -6,7 +9,7 @@ import { allowedFor } from './values.ts';
 
 const MAX_PORT = 65_535;
 
-/** The start of a sentence. `undefined` if an exception can name all that the violator needs. */
+/** Returns why no exception can be written for a violator, as the start of a sentence. `undefined` if one can. */
 export function whyNotWritable({ kind, namespace, containers = [], values }: Violator): string | undefined {
   if (!/^[A-Z][\w-]*$/.test(kind)) return `no kind can be named \`${kind}\``;
   if (namespace !== '' && impossibleName('namespace', [namespace]) !== undefined)

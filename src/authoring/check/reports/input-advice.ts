@@ -1,9 +1,12 @@
-/** One message for an application's CI job: which input of the Action or of GitLab's job makes its failing skips go away. */
+/** Advice for an application's CI job: which input of the Action or of GitLab's job removes the skips that fail it. */
 import { dirname } from 'node:path';
 import { oneLine, plural, someOf } from '#authoring/output';
 import type { Skipped } from '../results.ts';
 
-/** `skips` are those that fail the check. Without any, nothing was judged. */
+/**
+ * Returns one message for all `skips`, which are those that fail the check. An empty list means that nothing was
+ * judged.
+ */
 export function inputAdvice(skips: readonly Skipped[]): string {
   if (skips.length === 0)
     return 'set the input `path` to the manifests, the kustomization or the chart that you deploy';

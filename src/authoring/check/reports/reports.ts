@@ -10,7 +10,7 @@ import { renderedBy, skippedText } from './text-report.ts';
 
 export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'codequality' | 'openreports' | 'wgpolicy';
 
-/** By the value of `--output`. `time` is in RFC 3339. */
+/** The formatters, by the value of `--output`. `time` is in RFC 3339. */
 export const REPORTS: Readonly<
   Record<Format, (results: readonly Result[], time: string, classes?: PolicyClasses) => string>
 > = {
@@ -36,13 +36,19 @@ export function isFormat(name: string): name is Format {
   return Object.hasOwn(REPORTS, name);
 }
 
-/** The report mostly goes into a file, and the log of the job should tell why it failed. */
+/**
+ * Prints the skips that are not harmless to standard error. The report usually goes into a file, and a CI job's log
+ * should show why the job failed.
+ */
 export function printSeriousSkips(results: readonly Result[], io: Io): void {
   const serious = results.filter(isSkipped).filter(({ severity }) => severity !== 'harmless');
   io.err(skippedText(serious, { colours: io.errorColours }));
 }
 
-/** Indented JSON. A patch can have a 64-bit integer, which `JSON.stringify` refuses, so that passes as a marked string. */
+/**
+ * Formats a value as indented JSON. A patch can have a 64-bit integer, which `JSON.stringify` refuses. So each is
+ * written as a string with a random mark, whose quotes and mark are then removed.
+ */
 export function json(value: unknown): string {
   const mark = randomUUID();
   const text = JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? `${mark}${item}` : item), 2);
@@ -104,7 +110,10 @@ function isHarmless(one: Result): boolean {
 
 const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as const;
 
-/** GitLab's Code Quality report. GitLab tells new findings from old ones by the fingerprint, so that leaves out the line. */
+/**
+ * Formats GitLab's Code Quality report. GitLab tells new findings from old ones by their fingerprint, so the
+ * fingerprint leaves out the line number.
+ */
 function codeQuality(all: readonly Result[]): string {
   const messages = all.filter((one) => !isHarmless(one)).flatMap(messagesOf);
   return json(
@@ -145,7 +154,7 @@ function sarifMessage({ name, level, text, place }: Message): object {
   };
   return {
     level,
-    // `[text](target)` is a link even in a plain message, and `{0}` a placeholder.
+    // Escape `[text](target)`, which is a link even in a plain message, and `{0}`, which is a placeholder.
     message: { text: (text.includes('](') ? text.replace(/[\\[\]]/g, '\\$&') : text).replace(/\{\d+\}/g, '{$&}') },
     locations: [physicalLocation ? { physicalLocation } : { logicalLocations: [{ fullyQualifiedName: name }] }],
   };

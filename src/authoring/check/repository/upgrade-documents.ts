@@ -1,4 +1,4 @@
-/** What a chart renders only on an upgrade, which each merge after the first one causes. */
+/** Finds what a chart renders only on an upgrade. Every merge after the first causes an upgrade. */
 import { filesAt, openText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { splitDocuments } from '#compiler/manifest';
@@ -7,7 +7,11 @@ import { templateOf } from './template-place.ts';
 
 const ASKS_FOR_UPGRADE = /Is(?:Upgrade|Install)/;
 
-/** Most charts never ask, and need no second rendering. `paths` are the chart's parts and values, since `tpl` runs those too. */
+/**
+ * Whether a chart could render differently on an upgrade: it mentions `IsUpgrade` or `IsInstall`, or has an archive,
+ * which is not searched. Most charts do not, and need no second rendering. `paths` has the chart's parts and also its
+ * values, because `tpl` runs those too.
+ */
 export async function canTellUpgrades(paths: readonly string[], io: Io): Promise<boolean> {
   for (const path of paths) {
     for (const file of await filesAt(path, { names: /./, ignores: () => false })) {
@@ -18,8 +22,9 @@ export async function canTellUpgrades(paths: readonly string[], io: Io): Promise
 }
 
 /**
- * The documents of `upgrade` that `install` lacks. A random password or name differs too, although the chart is the same. So the fields
- * that differ between two installs are left out of the comparison.
+ * Returns the documents of `upgrade` that `install` lacks. A random password or name differs between any two
+ * renderings. So it renders the install again, and ignores the values of the fields that differ between the two
+ * installs.
  */
 export async function upgradeDocuments(
   install: Iterable<string>,
@@ -48,7 +53,10 @@ function textsOf(output: Iterable<string>): readonly string[] {
   return [...splitDocuments(output)].map(({ text }) => `${text.trimEnd()}\n`);
 }
 
-/** `field` is the template, and the line without its last word: `templates/secret.yaml   password: `. */
+/**
+ * Splits a document into lines. `field` identifies a line without its value: it is the template's path and the line
+ * without its last word, such as `templates/secret.yaml   password: `.
+ */
 function linesOf(document: string): readonly { readonly line: string; readonly field: string }[] {
   const template = templateOf(document);
   return document

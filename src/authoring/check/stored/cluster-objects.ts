@@ -1,4 +1,4 @@
-/** The one source of stored objects: `check`, `diff`, `upgrade-check`, the impact and the sender's audit all list them here. */
+/** Lists the stored objects of a cluster, for `check`, `diff`, `upgrade-check`, the impact and the sender's audit. */
 
 import { CONTEXT_KINDS, couldMatch, WORKLOAD_RESOURCES } from '#authoring/simulate';
 import { type ClusterLister, FIRST_PAGE, limitAfter, type ServedResource } from '#cluster-client';
@@ -17,7 +17,7 @@ export interface ClusterScope {
   readonly byTemplate?: boolean;
 }
 
-/** A resource or an API whose objects are missing from here on. */
+/** A resource or an API that could not be listed, or not to its end. */
 interface Unlisted {
   readonly name: string;
   readonly error: InputError;
@@ -28,7 +28,7 @@ interface Unlisted {
 /** One for each object that was read. `toJudge` is absent where `byTemplate` leaves the object out. */
 export type Listed = { readonly toJudge: ObjectToJudge | undefined } | Unlisted;
 
-/** The groups and resources that workloads lead to. */
+/** The group and resource of each kind of object that workloads create. */
 const DEPENDENTS = [
   ['', 'pods'],
   ['', 'persistentvolumeclaims'],
@@ -43,7 +43,9 @@ export const PLUGIN_RESOURCES: readonly ServedResource[] = BUILTIN_RESOURCES.fil
   PLUGIN_KINDS.includes(`${apiVersionOf(row)}/${row.kind}`),
 );
 
-/** For each of `PLUGIN_RESOURCES`, the group and resource of what it gives defaults. The others are for Pods. */
+/**
+ * Maps a resource of `PLUGIN_RESOURCES` to the objects that get defaults from it. Those not listed here are for Pods.
+ */
 const DEFAULTED: Readonly<Record<string, readonly [string, string]>> = {
   ingressclasses: ['networking.k8s.io', 'ingresses'],
   storageclasses: ['', 'persistentvolumeclaims'],
@@ -59,7 +61,10 @@ export function matchesDependents(rules: readonly NamedRule[]): boolean {
   return DEPENDENTS.some(([group, resource]) => couldMatch(rules, group, resource));
 }
 
-/** The objects that some rule could match, one page at a time. Throws `InputError` when the cluster does not answer. */
+/**
+ * Lists the objects that some rule could match, one page at a time. A resource or an API that cannot be listed yields
+ * an `Unlisted`, and the others go on. Throws `InputError` if the cluster does not say which resources it has.
+ */
 export async function* objectsInCluster(
   client: ClusterLister,
   rules: readonly NamedRule[],
@@ -71,32 +76,34 @@ export async function* objectsInCluster(
       some.some(({ apiGroups = [] }) => apiGroups.some((group) => group === '*' || name.startsWith(`${group}/`)));
     yield { name, error: new InputError('this API of the cluster does not answer'), isNeededBy };
   }
+
   const representative = byTemplate ? representatives() : (object: JsonObject) => object;
-  for (const one of served) {
-    if (namespace && !one.namespaced) continue;
-    const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(groupResourceText(one));
+  for (const resource of served) {
+    if (namespace && !resource.namespaced) continue;
+    const isWorkload = withWorkloads === true && WORKLOAD_RESOURCES.includes(groupResourceText(resource));
     const isNeededBy = (some: readonly NamedRule[]): boolean =>
-      couldMatch(some, one.group, one.resource) || (isWorkload && matchesDependents(some));
+      couldMatch(some, resource.group, resource.resource) || (isWorkload && matchesDependents(some));
     if (!isNeededBy(rules)) continue;
-    for await (const found of objectsInVersion(client, one, rules, namespace)) {
-      if (found instanceof InputError) yield { name: groupResourceText(one), error: found, isNeededBy };
+    for await (const found of objectsInVersion(client, resource, rules, namespace)) {
+      if (found instanceof InputError) yield { name: groupResourceText(resource), error: found, isNeededBy };
       else {
         const object = representative(withoutDebugContainers(found));
-        yield { toJudge: object && { object, resource: one.resource } };
+        yield { toJudge: object && { object, resource: resource.resource } };
       }
     }
   }
 }
 
-/** `kubectl debug` adds ephemeral containers to a running Pod. No new Pod can have one. */
+/** Removes the ephemeral containers that `kubectl debug` adds to a running Pod, because no new Pod can have one. */
 function withoutDebugContainers(object: JsonObject): JsonObject {
   if (object['kind'] !== 'Pod' || valueAt(object, 'spec', 'ephemeralContainers') === undefined) return object;
   return editAt(object, ['spec'], ({ ephemeralContainers: _, ...spec }) => spec);
 }
 
 /**
- * In a version that all rules for the resource name, because the API server converts it and postern cannot. Without such a version that
- * the cluster serves, in the preferred one: a policy that needs another is then undecided.
+ * Lists a resource in an API version that all of its rules accept, because the API server can convert objects and
+ * postern cannot. If the cluster serves no such version, it uses the preferred one, and a policy that needs another is
+ * undecided.
  */
 async function* objectsInVersion(
   client: ClusterLister,
@@ -109,6 +116,7 @@ async function* objectsInVersion(
     .map(({ apiVersions = [] }) => apiVersions);
   const suitsAll = (version: string): boolean => named.every((some) => some.includes(version) || some.includes('*'));
   const isPreferred = served.version === undefined || suitsAll(served.version);
+
   for (const version of isPreferred ? [] : new Set(named.flat().filter(suitsAll))) {
     const objects = objectsOf(client, { ...served, version }, namespace);
     const first = await objects.next();
@@ -128,16 +136,16 @@ export async function pluginObjects(
 ): Promise<readonly JsonObject[]> {
   const lists = PLUGIN_RESOURCES.map(async (served) => {
     const objects: JsonObject[] = [];
-    for await (const one of objectsOf(client, served, namespace)) {
-      if (one instanceof InputError) onFailure(served, one);
-      else objects.push(one);
+    for await (const found of objectsOf(client, served, namespace)) {
+      if (found instanceof InputError) onFailure(served, found);
+      else objects.push(found);
     }
     return objects;
   });
   return (await Promise.all(lists)).flat();
 }
 
-/** A page that cannot be read ends the list with its error. */
+/** Lists a resource page by page. If a page cannot be read, it yields that error and ends. */
 async function* objectsOf(
   client: ClusterLister,
   served: ServedResource,

@@ -34,7 +34,10 @@ export interface Transition {
   readonly next: EnforcedView;
 }
 
-/** The excluded namespaces go from those of the store to those of postern.yaml. */
+/**
+ * Describes what a sync does to a cluster. The present view has the excluded namespaces from the store, and the next
+ * one those from postern.yaml.
+ */
 export function transitionOf(
   project: Project,
   name: string,
@@ -62,7 +65,11 @@ function excludedIn(name: string, cluster: Cluster): readonly string[] {
   return excludedNamespacesOf(routingOptionsOf(connectionOf(name, cluster)));
 }
 
-/** With the exceptions that hold now, deciding like the version of the cluster, and mutating in the order of its `settings`. Rejects with `StoreError` or `BundleError`. */
+/**
+ * Loads the policies of a view as the cluster runs them: with the exceptions that hold now, without its excluded
+ * namespaces, deciding like its version of Kubernetes, and mutating in the order that its `settings` give. Rejects with
+ * `StoreError` or `BundleError`.
+ */
 export async function policiesIn(
   { archive, now }: Fleet,
   name: string,

@@ -1,4 +1,7 @@
-/** What a sync would change for the stored objects of each cluster. It reads the cluster, or else its sender's audit of the shadow, or else its inventory. */
+/**
+ * Finds what a sync would change for the stored objects of each cluster. It reads the cluster itself if it can, or else
+ * its sender's audit of the shadow, or else its inventory.
+ */
 
 import pMap from 'p-map';
 import type { Provider } from '#compiler/webhook';
@@ -23,7 +26,9 @@ import { readSurroundings, refuseOtherUid } from './surroundings.ts';
 
 export interface ClusterImpact {
   readonly cluster: string;
-  /** `unchanged`: no policy that judges stored objects differs, so nothing was read. `none`: the impact is not known. */
+  /**
+   * `unchanged`: no policy that judges stored objects differs, so nothing was read. `none`: the impact is not known.
+   */
   readonly source: 'cluster' | 'sender' | 'inventory' | 'unchanged' | 'none';
   /** For `sender` and `inventory`: when the listing began, RFC 3339. Later objects are not in the result. */
   readonly auditedAt?: string;
@@ -31,16 +36,21 @@ export interface ClusterImpact {
   readonly objects: number;
   readonly changes: readonly (Change & { readonly owner: string })[];
   readonly gaps: readonly Gap[];
-  /** Absent if there is none. No source can tell their impact. */
+  /**
+   * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
+   */
   readonly unjudged?: readonly Unjudged[];
 }
 
 /** A sender looks for a new revision each minute. */
 const POLL_MS = 10_000;
-/** For each of the clusters that are read at the same time. */
+/** The limit for each cluster. Several clusters are read at the same time. */
 const MOST_FINDINGS = 200_000;
 
-/** `waitMs` is how long senders get to audit a shadow that was just published. Rejects with `StoreError`. */
+/**
+ * Returns the impact on each cluster. `waitMs` is how long the senders get, from the start of the call, to audit a
+ * shadow that was just published. Rejects with `StoreError`.
+ */
 export async function fleetImpact(
   fleet: Fleet,
   transitions: readonly Transition[],
@@ -53,6 +63,8 @@ export async function fleetImpact(
     // CI has no kubeconfig for an exported cluster, so the error of kubectl would only confuse.
     if (!cluster && impact.source === 'none' && deliveryTo(fleet.project.out).kind === 'export')
       return { ...impact, ...unknown(name, 'it is new, so no sender has reported its objects yet') };
+
+    // Turn to the sender only if this machine could not read the cluster, or may not read all of it.
     const isBlind = impact.source === 'none' || impact.gaps.some(({ code }) => code === 'forbidden');
     if (!isBlind || !cluster || !isAudited(connectionOf(name, cluster))) return impact;
     const leftMs = waitMs - timeSince(started, fleet.now());
@@ -61,6 +73,7 @@ export async function fleetImpact(
       longestPauseMs: POLL_MS,
       onWait: () => fleet.progress(`waiting for the sender of ${name} to audit the shadow`),
     });
+
     const hasInventory = found.source === 'none' && connectionOf(name, cluster).inventory;
     const stored = hasInventory ? await fromInventory(fleet, one, cluster) : found;
     const { unjudged } = impact;
@@ -101,6 +114,10 @@ async function impactIn(fleet: Fleet, transition: Transition, open: () => Promis
   }
 }
 
+/**
+ * Judges a cluster's objects by its present and its next policies. It calls `open` only if a policy that judges stored
+ * objects differs between the two.
+ */
 async function scanForImpact(
   fleet: Fleet,
   { name, cluster, ...views }: Transition,
@@ -124,16 +141,19 @@ async function scanForImpact(
     const present = views.present && (await policiesIn(fleet, name, views.present, { kubernetes, celCosts }, known));
     return { present: present ?? { ...next, validating: [], mutating: [] }, next };
   };
+
   const planned = await setsFor(undefined);
   const { rules, unjudged } = differenceOf(planned.present, planned.next);
   const head = { cluster: name, ...(unjudged.length > 0 && { unjudged }) };
   if (rules.length === 0) return { ...head, source: 'unchanged', objects: 0, changes: [], gaps: [] };
+
   const opened = await open().catch((error: unknown) => {
     if (error instanceof InputError) return error;
     throw error;
   });
   if (opened instanceof InputError) return { ...unknown(name, opened.message), ...head };
   const { reader, kubernetes, provider, ...origin } = opened;
+
   const { present, next } = await setsFor(kubernetes);
   const { ownerLabel = DEFAULT_OWNER_LABEL } = fleet.project;
   const around = await readSurroundings(
@@ -148,7 +168,7 @@ async function scanForImpact(
   return { ...head, ...origin, objects: scan.objects, changes: owned(scan, around.owners), gaps: scan.gaps };
 }
 
-/** An audit counts only if it has compared exactly these two views. */
+/** Takes the impact from the sender's audit. That counts only if it has compared exactly these two views. */
 async function fromSender(fleet: Fleet, { name, present, next }: Transition, cluster: Cluster): Promise<ClusterImpact> {
   const audit = await readAudit(fleet.store, name, cluster);
   if (audit instanceof Error) return unknown(name, `the audit of its sender cannot be used: ${audit.message}`);
@@ -169,9 +189,10 @@ function unknown(cluster: string, reason: string): ClusterImpact {
   return { cluster, source: 'none', objects: 0, changes: [], gaps: [{ code: 'failed', what: 'the cluster', reason }] };
 }
 
+/** Adds the owner of its namespace to each change. It is empty if the namespace has none. */
 export function owned(
   { changes }: { readonly changes: readonly Change[] },
   owners: ReadonlyMap<string, string>,
 ): ClusterImpact['changes'] {
-  return changes.map((one) => ({ ...one, owner: owners.get(one.namespace) ?? '' }));
+  return changes.map((change) => ({ ...change, owner: owners.get(change.namespace) ?? '' }));
 }

@@ -9,7 +9,10 @@ import type { Inventory, Listed } from '#runtime/report-schemas';
 import { cutterFor } from '#snapshots';
 import { type AuditReader, refuseSecrets } from './reader.ts';
 
-/** The inventory has only one Pod of each template, and no old revisions or runs. So it cannot answer a query for them. */
+/**
+ * The inventory has only one Pod of each template, and no old revisions or runs. So it cannot answer a query for these
+ * resources.
+ */
 const THINNED: readonly string[] = ['pods', 'replicasets.apps', 'jobs.batch'];
 
 export function inventoryReader({ resources, facts, unavailable }: Inventory): AuditReader {

@@ -5,7 +5,10 @@ import { type Inventory, inventoryIn } from '#runtime/report-schemas';
 import { reportSigners, signedReport, unusable } from '../documents/reports.ts';
 import { timeProblem } from './standing.ts';
 
-/** Rejects with `InputError` when the cluster has no inventory that is trusted and recent, and with `StoreError` when the store does not answer. */
+/**
+ * Reads a cluster's inventory. Rejects with `InputError` if there is none that is trusted and recent, and with
+ * `StoreError` if the store does not answer. `now` is in milliseconds since the epoch.
+ */
 export async function readInventory(
   store: BundleStore,
   name: string,

@@ -1,4 +1,4 @@
-/** How an audit reads a cluster: one request at a time, at a limited rate, without Secrets, and with no method that writes. */
+/** Reads a cluster for an audit: one request at a time, at a limited rate, without Secrets, and without writing. */
 import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, timeSince } from '#engine/values';
@@ -21,21 +21,25 @@ export function auditReader({ cluster, now, sleep }: Fleet, context: string, max
   const client = cluster(context);
   let turn: Promise<unknown> = Promise.resolve();
   let lastAt = Number.NEGATIVE_INFINITY;
+
   const wait = async (): Promise<void> => {
     const pause = REQUEST_INTERVAL_MS - timeSince(lastAt, now());
     if (pause > 0) await sleep(pause);
     lastAt = now();
   };
+
   const inTurn = <T>(request: () => Promise<T>): Promise<T> => {
     const answer = turn.then(wait).then(request);
     turn = answer.catch(() => undefined);
     return answer;
   };
+
   async function* pagesInTurn(pages: AsyncIterable<readonly JsonObject[]>): AsyncGenerator<readonly JsonObject[]> {
     const iterator = pages[Symbol.asyncIterator]();
     for (let page = await inTurn(() => iterator.next()); !page.done; page = await inTurn(() => iterator.next()))
       yield page.value;
   }
+
   const { pages } = client;
   return {
     maxFactsBytes,

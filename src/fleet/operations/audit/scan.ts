@@ -1,4 +1,6 @@
-/** Judges the stored objects of one cluster, by one set of policies or by two. It holds one page of objects at a time. */
+/**
+ * Judges the stored objects of one cluster, by one set of policies or by two. It holds one page of objects at a time.
+ */
 import { setImmediate } from 'node:timers/promises';
 import {
   believingRealPods,
@@ -18,16 +20,18 @@ import type { Surroundings } from './surroundings.ts';
 import { unpatchedJudge } from './unpatched.ts';
 
 export interface ScanRequest {
-  /** Views of the cluster, with its version and without its excluded namespaces. */
+  /** The views of the cluster, for its Kubernetes version and without its excluded namespaces. */
   readonly present: CompiledPolicies;
   readonly next?: CompiledPolicies | undefined;
-  /** It reads what these match, and the workloads that lead to that. */
+  /** The scan reads the objects that these rules match, and the workloads that create such objects. */
   readonly rules: readonly NamedRule[];
-  /** Where `next` is a shadow: the rules of `present`. A gap that these do not need is the shadow's. */
+  /**
+   * Set if `next` is a shadow: the rules of `present`. A gap that these rules do not need is marked as the shadow's.
+   */
   readonly enforcedRules?: readonly NamedRule[];
-  /** Whether a workload can have findings, and whether it can have a change. By default each can. */
+  /** Filters the workloads for which findings, and changes, are kept. By default they are kept for all. */
   readonly keeps?: { findings(workload: Workload): boolean; changes(workload: Workload): boolean } | undefined;
-  /** It stops at so many objections, of both sets together. */
+  /** The scan stops at this many objections, counting both sets of policies together. */
   readonly mostFindings: number;
   /** Called now and then with the number of objects so far. It returns why the scan must stop, if it must. */
   onProgress(objects: number): string | undefined;
@@ -51,13 +55,17 @@ interface Found extends Verdicts {
 
 const NO_VERDICTS: Found = { present: [], next: [], patched: [], unpatched: [] };
 
-/** Throws `InputError` when the cluster does not say which resources it has. */
+/**
+ * Lists and judges a cluster's objects, and merges the results of each workload. A resource that cannot be listed, or a
+ * stop at a limit, becomes a gap. Throws `InputError` if the cluster does not say which resources it has.
+ */
 export async function scanCluster(reader: AuditReader, around: Surroundings, request: ScanRequest): Promise<Scan> {
   const { present, next, rules, enforcedRules, mostFindings, keeps } = request;
   const judge = verdictsBy(present, next, around, reader);
   const workloads = new Map<string, Found>();
   const gaps = [...around.gaps];
   let [objects, judged, kept] = [0, 0, 0];
+
   for await (const listed of objectsInCluster(reader, rules, { withWorkloads: true, byTemplate: true })) {
     if ('error' in listed) {
       const isOfShadow = enforcedRules && !listed.isNeededBy(enforcedRules);
@@ -77,7 +85,8 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
     const workload = workloadOf(toJudge.object);
     if (keeps && !keeps.findings(workload) && !(next && keeps.changes(workload))) continue;
 
-    // The sender's snapshots share this thread, and one upload takes dozens of turns of the event loop. So turns must be short.
+    // Yield to the event loop. The sender's snapshots share this thread, and one upload takes dozens of turns, so each
+    // turn must be short.
     await setImmediate();
     judged++;
 
@@ -89,18 +98,20 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
     workloads.set(key, all);
     kept += sizeOf(all) - sizeOf(known);
   }
+
   const difference = next && differenceOf(present, next);
   const [findings, changes] = [[] as AuditFinding[], [] as Change[]];
   for (const [key, verdicts] of workloads) {
     const workload: Workload = JSON.parse(key);
     const effect = difference && effectOf(verdicts, difference);
     if (keeps?.findings(workload) !== false)
-      findings.push(...standingOf(verdicts).map((one) => ({ ...workload, ...one })));
+      findings.push(...standingOf(verdicts).map((objection) => ({ ...workload, ...objection })));
     if (effect && keeps?.changes(workload) !== false) changes.push({ ...workload, ...effect });
   }
   return { objects, judged, findings, changes, gaps };
 }
 
+/** Returns a workload's violations under the present policies, including those that a patch would cure. */
 function standingOf({ present, unpatched }: Found): readonly Objection[] {
   return [...present, ...unpatched.filter((objection) => !present.some((known) => isSameCheck(known, objection)))];
 }

@@ -21,12 +21,17 @@ export interface Surroundings {
   readonly gaps: readonly Gap[];
 }
 
-/** The facts that an audit reads for some views. It has no Secret, and all namespaces, because they name the owners. */
+/**
+ * Returns the facts that an audit reads for some views: no Secrets, and all namespaces, because they name the owners.
+ */
 export function auditScope(views: readonly CompiledPolicies[]): FactsScope {
   return { ...providedScope(views.map((view) => ({ facts: scopeOf(view) }))), namespaces: true };
 }
 
-/** Never rejects for what the cluster refuses: that becomes a gap, and the bindings that need it are undecided. */
+/**
+ * Reads the surroundings for some views. What the cluster refuses does not reject: it becomes a gap, and the bindings
+ * that need it are undecided.
+ */
 export async function readSurroundings(
   reader: AuditReader,
   views: readonly CompiledPolicies[],
@@ -38,9 +43,11 @@ export async function readSurroundings(
   const objects = await pluginObjects(reader, undefined, (served, error) =>
     gaps.push(gapOf(groupResourceText(served), error)),
   );
-  const namespaces = new Map(objectsAt(document, 'namespaces').map((one) => [stringAt(one, 'metadata', 'name'), one]));
+  const namespaces = new Map(
+    objectsAt(document, 'namespaces').map((namespace) => [stringAt(namespace, 'metadata', 'name'), namespace]),
+  );
   const owners = [...namespaces]
-    .map(([name, one]) => [name, stringAt(one, 'metadata', 'labels', ownerLabel)] as const)
+    .map(([name, namespace]) => [name, stringAt(namespace, 'metadata', 'labels', ownerLabel)] as const)
     .filter(([, owner]) => owner !== '');
   return { facts: sourceOf(document), objects, namespaces, owners: new Map(owners), gaps };
 }
@@ -49,12 +56,16 @@ export async function readSurroundings(
 export function withShadowGaps(all: Surroundings, enforced: Surroundings): Surroundings {
   const isOfBoth = (gap: Gap): boolean =>
     enforced.gaps.some(({ what, reason }) => what === gap.what && reason === gap.reason);
-  // The scan uses the facts of `all`. A failure that has passed since may have cost the enforced policies a fact, too.
+  // Only missing rights are blamed on the shadow. The scan uses the facts of `all`, so a passing failure may have cost
+  // the enforced policies a fact too.
   const isOfShadow = (gap: Gap): boolean => gap.what === 'facts' && gap.code === 'forbidden' && !isOfBoth(gap);
   return { ...all, gaps: all.gaps.map((gap) => (isOfShadow(gap) ? { ...gap, isOfShadow: true } : gap)) };
 }
 
-/** The objects of another cluster must not count as this one's. `uid` is that of its namespace kube-system. Throws `InputError`. */
+/**
+ * Throws `InputError` if the surroundings are those of another cluster, whose objects must not count as this one's.
+ * `uid` is the expected uid of the namespace kube-system.
+ */
 export function refuseOtherUid(name: string, uid: string | undefined, { namespaces }: Surroundings): void {
   const found = stringAt(namespaces.get('kube-system'), 'metadata', 'uid');
   if (uid && found && found !== uid)

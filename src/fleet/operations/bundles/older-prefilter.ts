@@ -1,7 +1,13 @@
-/** Routings of store format 3 hold a prefilter as two lists of conditions. Clusters keep those webhooks until their next sync. */
+/**
+ * Reads routings of store format 3, which hold a prefilter as two lists of conditions. Clusters keep those webhooks
+ * until their next sync.
+ */
 import { keptConditions, part, type RoutingEntry } from '#compiler/webhook';
 
-/** The entry with the parts that format 3 installed: the first has the entry's name, and a second one `open.` before it. */
+/**
+ * Adds to an entry of format 3 the `parts` that this format installed. The first has the entry's name, and a second has
+ * `open.` before that. An entry of another format is returned unchanged.
+ */
 export function withFormat3Parts(entry: RoutingEntry): RoutingEntry {
   const { closed, open } = (entry.prefilter ?? {}) as { readonly closed?: string[]; readonly open?: string[] };
   if (!closed || !open) return entry;

@@ -1,12 +1,13 @@
 /**
- * Replaces the self-signed certificate of `postern init`, without a moment in which a cluster does not trust the function.
+ * Replaces the self-signed certificate of `postern init`, so that the clusters trust the function at all times.
  *
- * `.postern/tls.crt` is both what clusters trust and what the function presents; of several certificates it presents the first. So:
- * 1. the new certificate is appended, and a sync makes the clusters trust both;
- * 2. once all do, it becomes the first, and its key replaces `tls.key`;
- * 3. once the function presents it, the old one is dropped, and a last sync tells the clusters.
+ * Clusters trust all certificates in `.postern/tls.crt`, and the function presents the first. So there are three steps:
  *
- * The files hold the whole state, so a run that was killed is continued by the next. The old key is never needed.
+ * 1. The new certificate is appended, and a sync makes the clusters trust both.
+ * 2. Once all do, it becomes the first, and its key replaces `tls.key`.
+ * 3. Once the function presents it, the old one is dropped, and a last sync tells the clusters.
+ *
+ * The files hold the whole state, so the next run continues one that was killed. The old key is never needed.
  */
 
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
@@ -50,20 +51,28 @@ export function isRenewable(project: Project, trusted: readonly X509Certificate[
   );
 }
 
-/** Step 1, unless a renewal is under way. Returns why the function needs the user first, if it does. Throws `InputError`. */
+/**
+ * Does step 1, unless a renewal is under way. If the old certificate has expired, or the function cannot start for lack
+ * of its key, it also does step 2. Returns what the user must do before a sync, if anything. Throws `InputError`.
+ */
 export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<string | undefined> {
   const { project } = fleet;
   const { trusted, hasKey, next } = await readFiles(fleet);
   const [first, ...others] = trusted;
+
+  // After step 2, the newest certificate is the first of several.
   const isSwitched =
     others.length > 0 && others.every((one) => Date.parse(one.validFrom) <= Date.parse(first.validFrom));
   if (!next && isSwitched && (hasKey || (await presented(fleet, trusted))?.raw.equals(first.raw))) return undefined;
+
   if (!next) {
     const { cert, key } = await certify([...new Set([hostOf(new URL(urlOf(project))), ...hostsOf(first)])]);
     await fleet.writeFile(pathOf(project, 'tls.next.key'), key, KEY_MODE);
     await fleet.writeFile(pathOf(project, 'tls.crt'), `${trusted.join('')}${cert}`, {});
   }
-  // A sync needs a function that answers. One with an expired certificate, or one that cannot start, has nothing left to lose.
+
+  // A sync needs a function that answers. One with an expired certificate, or one that cannot start, has nothing left
+  // to lose, so switch at once.
   const isExpired = Date.parse(first.validTo) < fleet.now();
   const isDown = !hasKey && !(await hasService(fleet)) && !(await presented(fleet, trusted));
   if (!isExpired && !isDown) return undefined;
@@ -74,8 +83,8 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
 const NOT_PRESENTED = `the function does not present the new certificate yet: start it with ${SECRETS}/tls.crt and ${SECRETS}/tls.key, or put them into its Secret`;
 
 /**
- * Steps 2 and 3, after a sync. Returns what it waits for, or `undefined` when only the last sync is left. With `isApplied`, the user vouches
- * for clusters and a function that this machine cannot see. Throws `InputError`.
+ * Does steps 2 and 3, after a sync. Returns what it is waiting for, or `undefined` if only the last sync is left. With
+ * `isApplied`, the user vouches for the clusters and the function that this machine cannot see. Throws `InputError`.
  */
 export async function continueRenewal(fleet: Fleet, isApplied: boolean): Promise<string | undefined> {
   const { next } = await readFiles(fleet);
@@ -85,15 +94,20 @@ export async function continueRenewal(fleet: Fleet, isApplied: boolean): Promise
     await fleet.sleep(SETTLE_MS);
     await switchToNext(fleet);
   }
+
   // In the run that switches, nobody can have deployed the new files yet.
   const isVouchedFor = isApplied && !next && (await hasService(fleet));
   if (!isVouchedFor && !(await awaitPresented(fleet)))
     return `${NOT_PRESENTED}${(await hasService(fleet)) ? '; this machine cannot see a Service, so then add --certificate-applied' : ''}`;
+
   await fleet.writeFile(pathOf(fleet.project, 'tls.crt'), String((await readFiles(fleet)).trusted[0]), {});
   return undefined;
 }
 
-/** Names the connected clusters that are not known to trust a certificate; `undefined` when there are none. */
+/**
+ * Returns a message that names the clusters which are not known to trust a certificate, or `undefined` if there are
+ * none. `isApplied` excuses the clusters that cannot be seen, but not those that are seen to lack it.
+ */
 async function clustersWithout(
   fleet: Fleet,
   certificate: X509Certificate,
@@ -113,12 +127,14 @@ async function clustersWithout(
       behind.push(name);
   };
   await pMap(clusters, look, IN_PARALLEL);
+
   if (behind.length > 0)
     return `${someOf(behind.sort(), 'clusters')} must first get the webhooks that trust the new certificate`;
   if (unseen.length === 0 || isApplied) return undefined;
   return `nothing shows that ${someOf(unseen.sort(), 'clusters')} got the webhooks that trust the new certificate: once that is so, add --certificate-applied`;
 }
 
+/** Does step 2: puts the new certificate first in `tls.crt`, and its key into `tls.key`. */
 async function switchToNext(fleet: Fleet): Promise<void> {
   const { project } = fleet;
   const { trusted, next } = await readFiles(fleet);
@@ -129,7 +145,9 @@ async function switchToNext(fleet: Fleet): Promise<void> {
   await fleet.removeFile(pathOf(project, 'tls.next.key'));
 }
 
-/** Whether the function comes to present the first certificate of the file. */
+/**
+ * Waits up to `RELOAD_MS` for the function to present the first certificate of `tls.crt`, and returns whether it did.
+ */
 async function awaitPresented(fleet: Fleet): Promise<boolean> {
   const { trusted } = await readFiles(fleet);
   const isPresented = async (): Promise<boolean> =>
@@ -140,7 +158,7 @@ async function awaitPresented(fleet: Fleet): Promise<boolean> {
   });
 }
 
-/** `undefined` when the function does not answer this machine with one of the certificates. */
+/** Returns the certificate that the function presents, or `undefined` if it does not answer with a trusted one. */
 async function presented({ project }: Fleet, trusted: Files['trusted']): Promise<X509Certificate | undefined> {
   const chain = callFromHere(project, urlOf(project), (url) => presentedChain(new URL(url), trusted.join('')));
   return (await chain.catch(() => []))[0];
@@ -165,7 +183,7 @@ async function readFiles({ project, readFile }: Fleet): Promise<Files> {
   };
 }
 
-/** False too for a key that is missing or damaged. */
+/** Whether a private key in PEM belongs to a certificate. False for a key that is missing or damaged. */
 export function fits(certificate: X509Certificate, key: string): boolean {
   try {
     return certificate.checkPrivateKey(createPrivateKey(key));

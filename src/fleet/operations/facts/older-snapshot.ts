@@ -5,7 +5,10 @@ import type { FleetRouting } from '../bundles/routings.ts';
 import type { Fleet } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
 
-/** The routings that a cluster of store format 1 is assumed to have. They say which facts it needs, which its document does not. */
+/**
+ * Returns the routings that a cluster of store format 1 is assumed to have. Unlike its document, they say which facts
+ * it needs.
+ */
 export async function assumedRoutings(
   { store, archive }: Fleet,
   name: string,
@@ -16,7 +19,7 @@ export async function assumedRoutings(
   return Promise.all(pins.map(({ routing }) => archive.routing(routing)));
 }
 
-/** In format 1 a kind of params is there whole, or not at all. */
+/** Widens a scope to all objects of each kind of param. Format 1 stores a kind either whole or not at all. */
 export function withWholeParams({ namespaces, access, params }: FactsScope): FactsScope {
   const kinds = params.map(({ namespace: _, name: __, ...kind }) => ({ ...kind, selector: '' }));
   return joinScopes([{ namespaces, access, params: kinds }]);

@@ -1,4 +1,7 @@
-/** Names the custom resources that policies look up and a cluster does not have. That is no failure: their look-ups find nothing. */
+/**
+ * Finds the custom resources that policies look up but a cluster does not serve. That is no failure: their look-ups
+ * find nothing.
+ */
 import type { ClusterClient } from '#cluster-client';
 import { hasGoTypes } from '#engine/kubernetes';
 import type { FactsScope } from '#runtime/facts';

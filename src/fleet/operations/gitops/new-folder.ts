@@ -1,4 +1,7 @@
-/** A mistyped `--out` writes a second tree beside the one that Flux or Argo CD applies, and the clusters never get the change. */
+/**
+ * Warns of a mistyped `--out`. That writes a second tree beside the one that Flux or Argo CD applies, so the clusters
+ * never get the change.
+ */
 
 import { resolve } from 'node:path';
 import type { Diagnostic } from '#engine/diagnostics';
@@ -8,7 +11,7 @@ import { lastDeliveryOf } from '../documents/connection.ts';
 import { syncCommand } from '../hints.ts';
 import type { Exported } from './folder.ts';
 
-/** For a cluster that has no files in `out`, although it has had files before or postern.yaml names another folder. */
+/** Warns if a cluster has no files in `out`, although it had files elsewhere or postern.yaml names another folder. */
 export function newFolderWarnings(
   project: Project,
   name: string,

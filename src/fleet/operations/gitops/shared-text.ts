@@ -1,19 +1,20 @@
 /**
- * The manifests of most clusters are the same except for their address, and reading or writing YAML takes longer than
- * the rest of a cluster's plan. So the text is converted once, with placeholders for what differs.
+ * Converts a manifest between JSON and YAML once for many clusters, with placeholders for what differs. Most clusters'
+ * manifests differ only in their address, and reading or writing YAML takes longer than the rest of a cluster's plan.
  */
 import { randomBytes } from 'node:crypto';
 import { memo } from '#engine/values';
 
 /**
- * The name, the token and the routing in the path of a webhook, and a certificate in base64 after its `-----BEGI`. Neither JSON nor YAML
- * escapes these characters, or quotes a string because of them.
+ * Matches what differs in webhooks: the cluster's name, the token and the routing in a path, and a certificate in
+ * base64 after its `-----BEGI`. Neither JSON nor YAML escapes these characters, or quotes a string because of them.
  */
 export const ADDRESS_PARTS: RegExp = /(\/v1\/clusters\/|\/routing-|LS0tLS1CRUdJ)([\w.+/=-]+)/g;
 
 /**
- * In the JSON of a sender's Deployment: the name of its cluster, and its digest. It matches only words that YAML never quotes. They are
- * longer than `false`, have a letter that no decimal number has, and do not begin like `0x1f`.
+ * Matches what differs in the JSON of a sender's Deployment: the name of its cluster, and its digest. It matches only
+ * words that YAML never quotes: they are longer than `false`, have a letter that no decimal number has, and do not
+ * begin like `0x1f`.
  */
 export const SENDER_PARTS: RegExp =
   /("watch","|"postern\/digest":")(?!-|0[box])(?=[\de-]*[a-df-z])([a-z\d-]{6,})(?=")/g;
@@ -28,7 +29,10 @@ const MOST_TEXTS = 64;
 /** Makes YAML of JSON, or JSON of YAML. Equal texts must have equal results. */
 type Convert = (text: string) => string;
 
-/** A cache whose results are those of `convert`. `ownParts` has two groups: what comes before a part that differs, and that part. */
+/**
+ * Creates a function that returns what `convert(text)` would, but converts only once for texts that differ just in
+ * `ownParts`. That has two groups: the text before a part that differs, and the part itself.
+ */
 export function sharedByClusters(ownParts: RegExp): (text: string, convert: Convert) => string {
   const templates = memo<readonly string[]>(MOST_TEXTS);
   return (text, convert) => {

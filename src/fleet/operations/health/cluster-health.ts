@@ -1,4 +1,7 @@
-/** Sums up the conditions of a cluster. Only one without an unmet condition is `enforcing`, and that needs a probe through its API server. */
+/**
+ * Sums up the conditions of a cluster. It is `enforcing` only if all of them hold, which needs a probe through its API
+ * server.
+ */
 import type { Fleet } from '../fleet.ts';
 import { fixFor } from '../hints.ts';
 import { failsClosed } from '../objects/installed.ts';
@@ -19,11 +22,11 @@ export interface Health extends OutageRisks {
   readonly reserve?: number | undefined;
   /** Why it is not enforcing, and the fix. */
   readonly reason?: string;
-  /** The conditions that do not hold. `state` and `reason` are those of the first. Absent for a cluster that is enforcing. */
+  /** The unmet conditions. `state` and `reason` are those of the first. Absent for a cluster that is enforcing. */
   readonly unmet?: readonly Unmet[];
-  /** By the entries in the cluster. Absent when they were not read. */
+  /** Whether some webhook in the cluster fails closed. Absent if the webhooks were not read. */
   readonly failClosed?: boolean;
-  /** By the routing in the cluster, if that has a prefilter. */
+  /** What an outage would do. Present if the cluster's routing has a prefilter. */
   readonly outage?: ClusterOutage;
   /** For a cluster that is enforcing: what brings an `outdated` outage up to date. */
   readonly fix?: string;
@@ -46,12 +49,14 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
     ...(reported && { sender: reported }),
     ...(copy && { copy: { uid: copy.uid, time: copy.time } }),
   };
+
   const unmet = unmetConditions(state);
   if (installed && isSuspended(installed)) {
     // Nothing else matters while it admits everything.
     const suspension = unmet.filter(({ type }) => type === 'webhooks');
     return { ...seen, ...summaryOf(suspension), suspended: true };
   }
+
   const needsSync = unmet.length === 0 && outage?.outdated;
   return {
     ...seen,

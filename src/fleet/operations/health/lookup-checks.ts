@@ -5,7 +5,10 @@ import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';
 import type { Check } from './checks.ts';
 
-/** A line for each looked-up resource that the cluster does not serve. It does not fail: a policy may be meant for other clusters. */
+/**
+ * Returns a note for each looked-up resource that the cluster does not serve. That is no failure, because a policy may
+ * be meant for other clusters.
+ */
 export async function lookupChecks({ routings = [] }: Cluster, client: ClusterClient): Promise<readonly Check[]> {
   const notes = await unservedLookups(client, providedScope(routings.slice(-1)));
   return notes.map((note) => ['look-up', async () => note]);

@@ -1,9 +1,12 @@
-/** GKE Autopilot excludes its own namespaces from what it stores. Asking the cluster what it would add needs the right to write. */
+/**
+ * GKE Autopilot adds exclusions of its own namespaces to the objects that it stores. This file removes them before a
+ * comparison, because asking the cluster what it would add needs the right to write.
+ */
 import { PROVIDERS, type Provider } from '#compiler/webhook';
 import { NAMESPACE_NAME } from '#engine/kubernetes';
 import { isList, type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 
-/** A stored object, without those namespaces of the provider that it excludes and `wanted` does not. */
+/** Returns a stored object without the exclusions of the provider's namespaces that `wanted` does not have. */
 export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject, provider: Provider): JsonObject {
   const { managedNamespaces } = PROVIDERS[provider];
   if (!managedNamespaces) return actual;
@@ -19,7 +22,10 @@ export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject,
   return { ...actual, spec };
 }
 
-/** Both have a `namespaceSelector`. The names may be in a requirement of their own, or in one that was there. */
+/**
+ * Replaces the exclusions in the `namespaceSelector` of `actual` with those of `wanted`, if the only difference is
+ * extra `managed` namespaces. The provider may have put their names into a new requirement or into an existing one.
+ */
 function restored(actual: JsonObject, wanted: JsonObject | undefined, managed: RegExp): JsonObject {
   const [has, needs] = [partsOf(actual), partsOf(wanted)];
   const isSame =

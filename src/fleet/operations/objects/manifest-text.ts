@@ -3,7 +3,10 @@ import { parseAllDocuments } from 'yaml';
 import { type Commented, writeYaml } from '#compiler/manifest';
 import { isList, isObject, type Json, type JsonObject, stringAt } from '#engine/values';
 
-/** The text means the same after Flux's substitution in webhooks, and a second apply of it changes nothing. */
+/**
+ * Writes objects as YAML. Flux's variable substitution does not change the meaning of the webhooks' expressions, and
+ * applying the text a second time changes nothing.
+ */
 export function manifestText(documents: readonly Commented[]): string {
   return writeYaml(
     documents.map(({ object, comments }) => {
@@ -23,7 +26,11 @@ export function objectsIn(text = ''): readonly JsonObject[] {
 
 const RULE_LISTS = ['rules', 'resourceRules', 'excludeResourceRules'];
 
-/** k8s: a client-side apply compares lists of rules as a whole with the stored ones, which have their defaults. No empty list is stored. */
+/**
+ * Gives an object the form in which the API server stores it: without empty lists, and with a `scope` in each rule. In
+ * a webhook it also escapes the expressions for Flux.
+ * k8s: a client-side apply compares a list of rules as a whole with the stored one, which has its defaults.
+ */
 function asStored(value: JsonObject, parent: string, isWebhook: boolean): JsonObject {
   const convert = (field: Json, key: string): Json => {
     if (isList(field)) return field.map((item) => convert(item, key));
@@ -43,7 +50,10 @@ const SUBSTITUTED = /\$(?=[${])/g;
 /** The parts of CEL with free text: a quoted name, a comment, a raw literal, another literal. */
 const TEXTS = /`[^`]*`|\/\/.*|[rR]('''|"""|'|")([\s\S]*?)\1|('''|"""|'|")(?:\\[\s\S]|[^\\])*?\3/g;
 
-/** A CEL expression of the same meaning in which Flux substitutes nothing. */
+/**
+ * Rewrites a CEL expression so that Flux substitutes nothing in it, without changing its meaning. For example, `'${a}'`
+ * becomes `'\x24{a}'`. A raw literal has no escapes, so it becomes an ordinary one.
+ */
 export function withoutVariables(expression: string): string {
   if (!expression.includes('${') && !expression.includes('$$')) return expression;
   return expression.replace(TEXTS, (text, quote?: string, raw?: string) => {

@@ -29,7 +29,10 @@ function sharedResources(rules: readonly NamedRule[], others: readonly NamedRule
   return [...new Set(rules.flatMap((rule) => others.flatMap((other) => commonRule(rule, other)?.resources ?? [])))];
 }
 
-/** A sentence for each configuration that the API server calls before postern's, for the same resources. */
+/**
+ * Returns a warning for each foreign configuration that mutates some of the same resources before postern does. The API
+ * server calls configurations in the order of their names.
+ */
 export function earlierWebhooks(neighbours: readonly Neighbour[], own: Own): readonly string[] {
   const [first] = earlyConfigurations(own);
   if (!first) return [];
@@ -57,7 +60,10 @@ const SPARING_PLACEHOLDERS: ReadonlySet<string> = new Set([
   'security-context-defaults',
 ]);
 
-/** For a cluster with `mutateFirst`. It reads the expressions, because a rollback has no files that tell a copy's release. */
+/**
+ * Warns of copies of shipped mutations that do not skip the image `auto`. Use it for a cluster with `mutateFirst`. It
+ * searches the expressions, because in a rollback there are no files that tell which release a copy is from.
+ */
 export function placeholderWarnings({ mutating }: CompiledPolicies): readonly Diagnostic[] {
   return mutating
     .filter(({ name, bindings }) => SPARING_PLACEHOLDERS.has(name) && bindings.length > 0)
@@ -90,7 +96,9 @@ export async function defaultingLimitRanges(client: ClusterReader): Promise<read
     .map((range) => `${stringAt(range, 'metadata', 'namespace')}/${stringAt(range, 'metadata', 'name')}`);
 }
 
-/** The names of the policies that fill in the resources of containers: they look at those, and can write them. */
+/**
+ * Returns the names of the bound policies that fill in containers' resources: those that both read and can write them.
+ */
 export function resourceDefaulters({ mutating }: CompiledPolicies): readonly string[] {
   const resources = ['spec', 'containers', '*', 'resources'];
 

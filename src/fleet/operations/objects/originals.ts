@@ -1,6 +1,6 @@
 /**
- * A team that moves from native policies can leave the originals in the cluster. The API server runs those whatever postern decides, so
- * they overrule its exceptions and rollbacks.
+ * Finds originals: native policies that a team has imported into postern, and left in the cluster. The API server runs
+ * them whatever postern decides, so they overrule its exceptions and rollbacks.
  */
 
 import { shellCommand, someOf } from '#authoring/output';
@@ -31,8 +31,9 @@ const KINDS = { validating: 'ValidatingAdmissionPolicy', mutating: 'MutatingAdmi
 const PHASES = { validating: 'validate', mutating: 'mutate' } as const;
 
 /**
- * The foreign native policies that deny or patch, and have the name or the expressions of one that the cluster is served.
- * The user can delete one only if that policy covers it. Throws `InputError`, `StoreError` or `BundleError`.
+ * Finds the foreign native policies that deny or patch, and share their name or validations with a policy that postern
+ * serves to the cluster. The user can delete one only if that policy covers it. Throws `InputError`, `StoreError` or
+ * `BundleError`.
  */
 export async function findOriginals(
   source: OriginalSource,
@@ -70,7 +71,10 @@ interface Comparison {
   readonly routing: Routing;
 }
 
-/** What to say of a native policy. Nothing, if it only shares its expressions with a policy that does another job. */
+/**
+ * Returns the advice on one native policy: delete it, keep it, or that it could not be checked. Returns `undefined` if
+ * it only shares its expressions with a policy that does another job.
+ */
 async function adviceOn(
   policy: ForeignPolicy,
   copies: readonly OwnPolicy[],
@@ -101,7 +105,9 @@ async function adviceOn(
     : { list: 'needed', text: `keep the native ${kind} ${name}: postern's ${reasonToKeep}` };
 }
 
-/** Tells the user how to delete a native policy. It also says where postern does not enforce the copy, such as in `kube-system`. */
+/**
+ * Tells the user how to delete a native policy, and where postern does not enforce the copy, such as in `kube-system`.
+ */
 function howToDelete(
   context: string,
   kind: string,
@@ -123,7 +129,7 @@ function howToDelete(
   return `run \`${command}\`, and delete its bindings${after}`;
 }
 
-/** The policies with its name, or with its validations: it can have been renamed on its way to postern. */
+/** Returns postern's policies with the same name or the same validations, since an import may have renamed it. */
 function possibleCopies({ name, validations }: ForeignPolicy, own: readonly OwnPolicy[]): readonly OwnPolicy[] {
   const hasItsValidations = (policy: OwnPolicy): boolean =>
     'validations' in policy &&

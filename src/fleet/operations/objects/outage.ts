@@ -1,4 +1,4 @@
-/** What an outage of the function would do to a cluster with a prefilter. Without one, `failClosed` says it all. */
+/** Predicts what an outage of the function does to a cluster with a prefilter. Without one, `failClosed` alone says. */
 
 import { someOf } from '#authoring/output';
 import { type Outage, outageOf, WIDENED } from '#compiler/webhook';
@@ -13,13 +13,13 @@ import { wantedNativeCopies } from '../objects/native-copies.ts';
 export interface ClusterOutage extends Outage {
   /** One sentence for people. */
   readonly summary: string;
-  /** Nobody has seen the cluster's webhooks lately. This is by those that were last written for it. */
+  /** Set if no recent report shows the cluster's webhooks. The prediction then assumes those that were last written. */
   readonly isAssumed?: true;
 }
 
 const outages = memoFor<Outage>();
 
-/** What an outage does under the routing of `served`. Empty without a prefilter, and when the routing or the bundle is lost. */
+/** Predicts an outage under the routing of `served`. Empty without a prefilter, or if the routing or bundle is lost. */
 export async function outageIn(
   fleet: Fleet,
   name: string,
@@ -39,16 +39,21 @@ export async function outageIn(
 const OLD_FILTER =
   'its prefilter is of an older postern, so an outage can also refuse excepted workloads and large objects until the next sync';
 
-/** It says only what test/cluster/prefilter/outage.cluster.ts and the property tests show, for each of these lists. */
+/**
+ * Describes an outage in one sentence. For each list, it claims only what test/cluster/prefilter/outage.cluster.ts and
+ * the property tests show.
+ */
 function summaryOf({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
   const lasting = skips.filter((name) => !notYetRefused.includes(name));
   const said = (what: string, names: readonly string[] = [], noun = 'bindings'): readonly string[] =>
     names.length > 0 ? [`${what} ${someOf(names, noun)}`] : [];
+
   const refused = [
     ...said('refuses violators of', refusesViolators),
     ...said('refuses compliant requests too for', refusesAll),
   ];
+
   // A binding whose rules have changed is in both lists.
   const changed = stillRefused.filter((name) => notYetRefused.includes(name));
   const others = (names: readonly string[]): readonly string[] => names.filter((name) => !changed.includes(name));
@@ -59,6 +64,7 @@ function summaryOf({ refusesViolators, refusesAll, skips, outdated, widened }: O
     ...said('refuses the workloads of', outdated?.newExceptions, 'exceptions'),
     ...said('admits the former workloads of', outdated?.endedExceptions, 'exceptions'),
   ];
+
   const everything = skips.length > 0 ? 'admits everything' : 'admits everything, as no binding denies yet';
   const rest = refused.length + untilSync.length > 0 ? 'admits the rest' : everything;
   return [

@@ -9,7 +9,10 @@ import { reasonToDeploy, requireDeployed } from '../documents/deployed.ts';
 import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
 
-/** Throws `InputError` when the function does not read the format `needed`. A rollback never waits for a function that hangs. */
+/**
+ * Chooses the store format in which to write a channel: at least `needed`. Throws `InputError` if the function does not
+ * read that. A rollback (`restored`) skips optional questions, so that it does not wait for a function that hangs.
+ */
 export async function formatFor(
   fleet: Fleet,
   { found, restored }: { readonly found: StoredChannel | undefined; readonly restored?: Channel },
@@ -18,11 +21,15 @@ export async function formatFor(
 ): Promise<number> {
   const written = found?.channel.bundleFormat;
   if (written && written >= needed) return written;
-  // From 4 on, a format only says that a bundle needs it. Writing it any earlier would lock out older commands for nothing.
+
+  // From 4 on, a format only says that a bundle needs it. Writing it before that would needlessly lock out older
+  // commands.
   if (needed >= 4) return written && restored ? needed : requireDeployed(fleet, needed).then(() => needed);
+
   if (found?.channel.labels) return 3;
   // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
   if (!restored && (await reasonToDeploy({ ...fleet, isDeployed: false }, 3)) === undefined) return 3;
+
   const readsPins =
     [...clusters.values()].some(({ routings }) => routings) || (await reasonToDeploy(fleet, 2)) === undefined;
   const known = readsPins ? 2 : 1;
@@ -31,8 +38,10 @@ export async function formatFor(
 }
 
 /**
- * From 4 on, a format only says that a bundle needs it. So a channel leaves it when it names no such bundle any more, and a team can go back to an
- * older function. The bundle that a pin switches away from does not count: a function that cannot load it switches at once.
+ * Lowers a format of 4 or more to the oldest that the channel's bundles need, but not below 3. Such a format only says
+ * that a bundle needs it, and leaving it lets a team go back to an older function.
+ *
+ * The bundle that a pin switches away from does not count: a function that cannot load it switches at once.
  */
 export async function oldestFormat(
   archive: Archive,
@@ -49,7 +58,7 @@ export async function oldestFormat(
   return oldest;
 }
 
-/** Without the fields of later formats. */
+/** Converts a channel to a store format, by dropping the fields of later formats or by setting `bundleFormat`. */
 export function inFormat(format: number, channel: Channel): Channel {
   if (format >= 4) return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
   if (format === 3) return channel;

@@ -1,4 +1,7 @@
-/** Store format 1 has no routings. A cluster is assumed to have the webhooks that a command of that format wrote for its bundle. */
+/**
+ * Store format 1 has no routings. So a cluster is assumed to have the webhooks that a command of that format wrote for
+ * its bundle.
+ */
 import type { Cluster } from '#runtime/bundle';
 import { type Archive, unlessLost } from '../bundles/archive.ts';
 import { connectionOf, routingOptionsOf } from '../documents/connection.ts';

@@ -1,4 +1,7 @@
-/** The first release wrote no signatures. This signs its documents as they are, so the user must trust what the store holds. */
+/**
+ * Signs the documents of the first release, which wrote no signatures. They are signed as they are, so the user must
+ * trust what the store holds.
+ */
 
 import { InputError } from '#engine/diagnostics';
 import { FOLDERS } from '#runtime/bundle';
@@ -6,17 +9,22 @@ import { type Fleet, requireSigner } from '../fleet.ts';
 
 const SIGNED = '{"signatures":';
 
-/** Returns the keys that it signed. A document with a signature is left alone, valid or not. It can be repeated. Throws `InputError`. */
+/**
+ * Signs each unsigned snapshot, cluster and channel, and returns their keys in the store. A document that has a
+ * signature is left alone, valid or not, so it is safe to repeat. Throws `InputError`.
+ */
 export async function signStore(fleet: Fleet): Promise<readonly string[]> {
   const { store, project } = fleet;
   if (project.publicKeys.length === 0)
     throw new InputError('postern.yaml has no `publicKeys`; `postern init` makes a project with keys');
   requireSigner(fleet);
+
   const signed: string[] = [];
   for (const folder of [FOLDERS.facts, FOLDERS.clusters, FOLDERS.channels]) {
     for (const key of await store.list(folder)) {
       const got = await store.get(key, { isUnverified: true });
       if (got.kind !== 'object' || new TextDecoder().decode(got.bytes.subarray(0, SIGNED.length)) === SIGNED) continue;
+      // The project's store signs what is written to it, so writing the same bytes back adds the signature.
       if ((await store.putIfMatch(key, got.bytes, got.etag)).kind === 'conflict')
         throw new InputError(`somebody else changed \`${key}\` at the same time; try again`);
       signed.push(key);

@@ -1,6 +1,6 @@
 /**
- * The plan for one cluster: observe, render, diff. It reads the store, the cluster and the files, and writes to none of
- * them.
+ * Makes the plan for one cluster: it observes the cluster, renders what that should have, and compares the two. It
+ * reads the store, the cluster and the files, and writes to none of them.
  */
 
 import { join } from 'node:path';
@@ -57,8 +57,8 @@ export interface PlanOptions {
 }
 
 /**
- * `channel` is the one that the cluster should follow, also one that is only planned. Throws `InputError` when a guard
- * refuses.
+ * Plans the sync of one cluster. `channel` is the one that the cluster should follow, and need not be stored yet.
+ * Throws `InputError` if a guard refuses, for example because the deployed function is too old.
  */
 export async function planCluster(
   fleet: Fleet,
@@ -89,8 +89,8 @@ export async function planCluster(
 }
 
 /**
- * The plan after its channel was written. The cluster is not read again, unless the routing turns out to be another
- * one: the planned channel had no copy of its last revision in the history, for example.
+ * Updates a plan after its channel was written. It reads the cluster again only if the routing turns out to be another
+ * one, for example because the planned channel had no copy of its last revision in the history.
  */
 export async function afterMove(fleet: Fleet, plan: Plan, channel: Channel): Promise<Plan> {
   if (channel === plan.published.channel) return plan;
@@ -105,7 +105,7 @@ export async function afterMove(fleet: Fleet, plan: Plan, channel: Channel): Pro
   return next.served.routing === plan.served.routing ? next : planCluster(fleet, plan.request, channel);
 }
 
-/** The plan for other inputs, against what was read before. */
+/** Renders a plan again with changed inputs, and compares it with what was read before. It reads nothing. */
 export function renderAgain({ input, present, advice }: Plan, changes: Partial<RenderInput>): Plan {
   const next = { ...input, ...changes };
   return planOf(next, renderTarget(next), present, advice);
@@ -136,6 +136,7 @@ function planDelivery(
   }
 }
 
+/** Plans for a cluster that this machine can reach. */
 async function planWithAccess(
   fleet: Fleet,
   request: ClusterRequest,
@@ -179,6 +180,7 @@ async function planWithAccess(
   return plan;
 }
 
+/** Plans for a cluster that gets its manifests as files in the folder `out`. It needs no access to the cluster. */
 async function planExport(
   fleet: Fleet,
   request: ClusterRequest,
@@ -250,7 +252,7 @@ function planOf(input: RenderInput, target: ClusterTarget, present: Present, adv
   };
 }
 
-/** Throws `InputError`, `StoreError` or `BundleError`. */
+/** Returns the warnings that need a look at the cluster. Throws `InputError`, `StoreError` or `BundleError`. */
 async function adviceFor(
   fleet: Fleet,
   { request, connection, observed, document, served }: ClusterTarget,

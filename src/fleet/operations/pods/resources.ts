@@ -1,10 +1,16 @@
-/** The requests and limits of postern's containers. Flux applies nothing of a folder in which the API server refuses one Deployment. */
+/**
+ * The requests and limits of postern's containers. They are validated here, because Flux applies nothing of a folder in
+ * which the API server refuses one Deployment.
+ */
 import { InputError } from '#engine/diagnostics';
 import { compareQuantities, parseQuantity, type Quantity, quantitySign } from '#engine/kubernetes';
 
 export type Resources = Readonly<Record<'requests' | 'limits', Readonly<Record<string, string | number>>>>;
 
-/** Throws `InputError` for a quantity that the API server refuses (k8s: `ValidateContainerResourceRequirements`). */
+/**
+ * Overrides the default requests and limits with the given ones. Throws `InputError` for what the API server refuses:
+ * an invalid or negative quantity, or a request above its limit (k8s: `ValidateContainerResourceRequirements`).
+ */
 export function mergeResources(defaults: Resources, given: Partial<Resources> = {}): Resources {
   const merged = {
     requests: { ...defaults.requests, ...given.requests },

@@ -24,10 +24,13 @@ export interface MoveOptions {
 type Rollback = Intent & { readonly kind: 'rollback' };
 type Forward = Exclude<Intent, { readonly kind: 'rollback' }>;
 
-/** An attempt is repeated only if another writer came between. The limit ends a race of two commands that keep doing so. */
+/** An attempt is repeated only if another writer came in between. The limit ends a race of two such commands. */
 const MOST_ATTEMPTS = 5;
 
-/** Returns the plan, with the channel as it was written. Throws `InputError`. */
+/**
+ * Plans a move and, unless it is a dry run, writes it under the lease. Returns the plan, with the channel as it was
+ * written. Throws `InputError`.
+ */
 export function makeMove(fleet: Fleet, intent: Intent, options: MoveOptions = {}): Promise<MovePlan> {
   if (intent.kind === 'rollback') return options.isDryRun ? planMove(fleet, intent) : rollBack(fleet, intent);
 
@@ -45,7 +48,7 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
   if (promotesCandidate && !allowStale) await refuseStaleCandidate(fleet.store, channel);
 
   const plan = await planMove(fleet, intent);
-  // All that a promotion takes from the checkout is labels.
+  // A promotion takes only labels from the checkout, so the checkout matters only if labels change.
   if (promotesOtherChannel && plan.changesLabels)
     await requirePublishedCommit(fleet, fleet.project.channel, allowStale);
 
@@ -65,8 +68,9 @@ async function moveForward(fleet: Fleet, intent: Forward, options: MoveOptions):
 }
 
 /**
- * When another write comes between, it goes back to the same revision again. Also when the lease was lost while its own
- * write was under way: a sync may have given clusters routings that the rollback has no pins for.
+ * Rolls a channel back. If another write comes in between, it tries again with the same target revision. So it does if
+ * the lease was lost during its own write: a sync may then have given clusters routings that the rollback has no pins
+ * for.
  */
 async function rollBack(fleet: Fleet, intent: Rollback): Promise<MovePlan> {
   // Taking the lease stops a running sync. A rollback that cannot work, such as one with a mistyped channel, must fail

@@ -1,8 +1,10 @@
 /**
- * A cluster's sender and local copy read its channel too. A copy that cannot read it has no policies after a restart.
+ * Keeps a channel readable for the sender and the local copy of each cluster. Both read the channel too, and a copy
+ * that cannot read it has no policies after a restart.
  *
- * So a newer format waits until they have reported that they read it. A silent cluster must not block the fleet. It moves
- * to a holding channel instead: a copy of its channel from before the change, which it leaves once it has reported.
+ * So a newer store format waits until they have reported that they can read it. But a silent cluster must not block the
+ * fleet. It moves to a holding channel instead: a copy of its channel from before the change, which it leaves once it
+ * has reported.
  */
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
@@ -25,15 +27,18 @@ export interface OlderReader {
   readonly isSilent: boolean;
 }
 
-/** A sync goes on after this, because it delivers the newer readers. */
+/** A sync continues after this error, because it is the sync that delivers the newer readers. */
 export class WaitsForReaders extends InputError {}
 
-/** The first senders that report do not state their format. */
+/** The format to assume for a sender whose report states none. The first senders that reported did not. */
 const FIRST_REPORTING_FORMAT = 4;
-/** Nor do servers up to this format. */
+/** The format to assume for a server whose answer states none. Servers up to this format did not. */
 const LAST_UNSTATED_FORMAT = 7;
 
-/** What cannot read a format in a cluster, by its last report. Nothing is known without one. Rejects with `StoreError`. */
+/**
+ * Returns what in a cluster cannot read a store format, according to the sender's last report. `undefined` if all can,
+ * or if there is no report. Rejects with `StoreError`.
+ */
 export async function olderReaderIn(
   { store, now }: Fleet,
   name: string,
@@ -60,8 +65,8 @@ export async function olderReaderIn(
 }
 
 /**
- * The readers whose clusters must leave a channel before it gets the revision `next`. Throws `WaitsForReaders` if one
- * of them is reporting, except in a rollback, which never waits.
+ * Returns the readers whose clusters must leave a channel before it gets the revision `next`. Throws `WaitsForReaders`
+ * if one of them still reports, except in a rollback, which never waits.
  */
 export async function readersToHold(
   fleet: Fleet,
@@ -84,7 +89,10 @@ export async function readersToHold(
   );
 }
 
-/** Moves the clusters to a holding channel with what `current` gives them. It can be repeated. Throws `InputError`. */
+/**
+ * Copies `current` into a holding channel, and moves the readers' clusters there. It is safe to repeat. Throws
+ * `InputError`.
+ */
 export async function holdClusters(
   { store, now }: Fleet,
   name: string,
@@ -92,7 +100,7 @@ export async function holdClusters(
   readers: readonly OlderReader[],
 ): Promise<void> {
   const holding = holdingChannelName(name, current.revision);
-  // No sync renews it, so it must not expire. The other fields refer to a history that it lacks.
+  // No sync renews a holding channel, so it must not expire. The other fields refer to a history that it lacks.
   const content = without(
     current,
     'revision',

@@ -1,10 +1,16 @@
-/** A rollback runs in a checkout that still has the bad change, so its commit says nothing about the restored policies. */
+/**
+ * Finds the commit of the policies that a rollback restores. The checkout's own commit will not do, because it still
+ * has the bad change.
+ */
 import { type BundleStore, type Channel, readRevision } from '#runtime/bundle';
 
 /** A rollback is urgent, so the search reads no more revisions than these. */
 const MOST_READS = 20;
 
-/** The commit from which the bundle of a revision was published; `undefined` if the history does not tell. Never rejects. */
+/**
+ * Returns the commit from which the bundle of the revision `start` was published. It walks back through the history,
+ * following promotions and rollbacks. Returns `undefined` if the history does not tell, and never rejects.
+ */
 export async function commitOfBundle(store: BundleStore, name: string, start: Channel): Promise<string | undefined> {
   let channelName = name;
   let found: Channel | undefined = start;

@@ -5,10 +5,13 @@ import { InputError } from '#engine/diagnostics';
 import { nearest } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 
-/** `undefined` stands for one that the store has lost. */
+/** An element is `undefined` if the store has lost that bundle. */
 export type Bundles = readonly (CompiledPolicies | undefined)[];
 
-/** The policy of this name, or the one whose native copy has it: `<policy>.<namespace>.<param>`. Otherwise the name itself. */
+/**
+ * Resolves a name to a policy: the one of that name, or the one whose native copy has it, as
+ * `<policy>.<namespace>.<param>`. Any other name is returned unchanged.
+ */
 export function policyNamed(bundles: Bundles, name: string): string {
   const found = bundles.filter((bundle) => bundle !== undefined);
   if (found.some(({ validating, mutating }) => [...validating, ...mutating].some((policy) => policy.name === name)))
@@ -22,7 +25,7 @@ export function policyNamed(bundles: Bundles, name: string): string {
   return copied?.name ?? name;
 }
 
-/** What a suspension of `policy` opens besides the denial that showed the name `given`. */
+/** Warns of what else a suspension of `policy` switches off, besides the denial that showed the name `given`. */
 export function extentWarnings(bundles: Bundles, policy: string, given: string): readonly string[] {
   const validations = bundles.flatMap((bundle) => bundle?.validating ?? []).filter(({ name }) => name === policy);
   const mutations = bundles.flatMap((bundle) => bundle?.mutating ?? []).filter(({ name }) => name === policy);
@@ -38,7 +41,10 @@ export function extentWarnings(bundles: Bundles, policy: string, given: string):
   ].filter((warning) => warning !== false);
 }
 
-/** A lost bundle gets only a warning: a running function still denies with it. Throws `InputError`. */
+/**
+ * Throws `InputError` if no bundle has a policy of this name. If a bundle is lost, it returns a warning instead,
+ * because a running function may still deny with it.
+ */
 export function checkPolicyName(bundles: Bundles, name: string): readonly string[] {
   const policies = bundles.flatMap((bundle) => (bundle ? [...bundle.validating, ...bundle.mutating] : []));
   const names = policies.map((policy) => policy.name);

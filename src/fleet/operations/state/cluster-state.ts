@@ -1,4 +1,7 @@
-/** One value for a cluster: what was observed of it, and what the store says that it should have. Its conditions follow from this alone. */
+/**
+ * The state of a cluster: what was observed of it, and what the store says it should have. Its conditions are computed
+ * from this alone.
+ */
 import type { Project, SyncDelivery } from '#fleet/project';
 import type { Channel, Cluster, Pin } from '#runtime/bundle';
 import type { View } from '../bundles/archive.ts';
@@ -8,7 +11,7 @@ import type { OutageRisks } from '../render/outage-risks.ts';
 import type { Drift } from './drift.ts';
 import type { SourceReaders } from './source-problems.ts';
 
-/** Enough for the conditions that a sync cannot repair. A plan has this much. */
+/** The part of the state that a plan has too. It is enough for the conditions that a sync cannot repair. */
 export interface ObservedCluster {
   readonly name: string;
   readonly cluster: Cluster;

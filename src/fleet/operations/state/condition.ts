@@ -1,4 +1,4 @@
-/** One thing that must hold for a cluster to enforce its channel, like a condition in the status of a Kubernetes object. */
+/** A condition is one thing that must hold for a cluster to enforce its channel, as in a Kubernetes object's status. */
 
 /**
  * - `identity`: what is known of the cluster is its own, and not that of a copy.

@@ -19,13 +19,19 @@ export interface FormatQuestion {
   readonly observed: Observation;
   /** The ids of the routings that the cluster has. */
   readonly routings: readonly string[];
-  /** Asks the function at the project's `url` for the newest store format that it reads. A string says why it did not tell. */
+  /**
+   * Asks the function at the project's `url` for the newest store format that it reads. A string is the reason why it
+   * did not answer.
+   */
   readonly functionFormat: () => Promise<number | string>;
 }
 
 type Need = Omit<EntryFeature, 'isUsedBy'>;
 
-/** What goes wrong, with the fix. `undefined` if nothing does, or if the version is not known. Rejects with `StoreError`. */
+/**
+ * Describes what goes wrong because the function is too old, and the fix. Returns `undefined` if nothing does, or if
+ * its version is not known. Rejects with `StoreError`.
+ */
 export async function olderFunctionProblem(fleet: Fleet, question: FormatQuestion): Promise<string | undefined> {
   const { name, cluster, observed } = question;
   const needs = [...(await webhookNeeds(fleet, question)), ...suspensionNeeds(cluster, fleet.now())];
@@ -52,7 +58,10 @@ function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly N
   return policies.length === 0 ? [] : [{ format: SUSPENSION_FORMAT, release: '0.8.0', harm }];
 }
 
-/** Before `SOURCES_FORMAT`, a server does not state its format to a probe, and a sender does not ask for it. */
+/**
+ * Returns the newest format that a server inside the cluster reads, according to the probe. Before `SOURCES_FORMAT`, a
+ * server does not state its format and a sender does not ask. So no answer means an old server only if it was asked.
+ */
 function serverFormat({ probed, reported, sender }: Observation): number | undefined {
   if (probed?.kind !== 'answered') return undefined;
 

@@ -7,13 +7,16 @@ import { heldText, olderReaderIn } from '../publish/older-readers.ts';
 import type { SyncJob } from './plan-channels.ts';
 
 interface HeldClusters {
-  /** Its project declares for each such cluster the channel that it has now. So the sync still delivers to it. */
+  /** A fleet whose project declares each held cluster's present channel, so that the sync still delivers to it. */
   readonly fleet: Fleet;
-  /** One for each such cluster. */
+  /** One for each held cluster. */
   readonly warnings: readonly string[];
 }
 
-/** Rejects with `StoreError`. */
+/**
+ * Keeps a cluster in its present channel if its sender or local copy could not read the declared one after this sync.
+ * Rejects with `StoreError`.
+ */
 export async function withHeldClusters(
   fleet: Fleet,
   request: SyncJob,
@@ -37,7 +40,10 @@ export async function withHeldClusters(
   return { fleet: warnings.length > 0 ? { ...fleet, project: { ...project, clusters } } : fleet, warnings };
 }
 
-/** For `connect` and `rotate`: a cluster stays in its holding channel while it cannot read the other. Rejects with `StoreError`. */
+/**
+ * Returns the settings for `connect` and `rotate`. They keep a cluster in its holding channel while it cannot read the
+ * declared one. Rejects with `StoreError`.
+ */
 export async function withReadableChannel(
   fleet: Fleet,
   name: string,

@@ -1,4 +1,4 @@
-/** What a sync publishes, with every guard that needs no cluster. It writes nothing. */
+/** Plans what a sync publishes, and runs every guard that needs no cluster. It writes nothing. */
 
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -52,24 +52,25 @@ export interface SyncRequest {
   readonly out?: string | undefined;
 }
 
-/** A request whose `out` has been read. */
+/** A request in which `out` has been resolved to a `delivery`. */
 export interface SyncJob extends Omit<SyncRequest, 'out'> {
   readonly delivery: SyncDelivery;
 }
 
 export interface PlannedChannels {
   readonly plans: readonly ChannelPlan[];
-  /** As they are after the moves. */
+  /** The channels by name, as they will be after the moves. */
   readonly channels: Map<string, Channel>;
   /** By the name of each selected cluster. */
   readonly gains: ReadonlyMap<string, Gains>;
-  /** For a shadow, they lead to what it would enforce. */
+  /** Each cluster's views before and after. For a shadow, the view after is what the shadow would enforce. */
   readonly transitions: readonly Transition[];
 }
 
 /**
- * The policies go to the project's channel, and to channels that do not exist yet. Others get only labels. Throws
- * `InputError`.
+ * Plans the move of each channel that the sync concerns, and finds what its selected clusters gain and lose. The
+ * policies go to the project's channel, and to channels that do not exist yet. Other channels get only labels. Throws
+ * `InputError` if a guard refuses.
  */
 export async function planChannels(
   fleet: Fleet,
@@ -102,12 +103,14 @@ export async function planChannels(
       const before = cluster && (await presentPins(archive, old, member.name, cluster)).at(-1);
       const after = wantedView(channel, member.name, member.first);
 
-      // While a revision is pending, the cluster runs one view and is meant to run another.
+      // A cluster that changes its channel must not lose Deny bindings. Check two views: while a revision is pending,
+      // the cluster runs one and is meant to run another.
       const left =
         isJoining && !request.allowRemoval
           ? [before, old && wantedView(old, member.name, firstLabels(member.name, cluster))]
           : [];
-      // Bindings that were deleted while it was held have passed their own guard. Its labels and their selectors have not.
+      // For a cluster that was held, deleted bindings have already passed their own guard. But bindings that it loses
+      // through its labels or their selectors have not.
       const wasHeld = cluster !== undefined && isHoldingChannel(cluster.channel);
       for (const view of left)
         if (view) refuseLostDenials(member.name, after, await lostDenials(fleet, view, after, !wasHeld));
@@ -147,7 +150,10 @@ async function planChannel(
     : planPublish(fleet, name, current, members, request);
 }
 
-/** A shadow enforces nothing, so it may lack policies, and may be what a rollback took back. */
+/**
+ * Plans to publish the bundle as a shadow. A shadow enforces nothing, so it may lack policies, and may contain what a
+ * rollback took back. Throws `InputError` if it would replace a canary.
+ */
 async function planShadow(fleet: Fleet, name: string, current: Channel, { bundle }: SyncJob): Promise<ChannelPlan> {
   if (bundle.digest === current.digest)
     return { warnings: [`${name} enforces these policies already, so they make no shadow`] };
@@ -164,6 +170,10 @@ async function planShadow(fleet: Fleet, name: string, current: Channel, { bundle
   };
 }
 
+/**
+ * Plans to publish the bundle, as a canary if the sync has a selector. Without `republishes`, it withholds a change
+ * that a rollback took back.
+ */
 async function planPublish(
   fleet: Fleet,
   name: string,
@@ -212,7 +222,10 @@ async function planPublish(
   };
 }
 
-/** A channel has one canary. A sync of some clusters must not take it from the others. Throws `InputError`. */
+/**
+ * Returns the clusters of the canary after this sync, or `undefined` if the bundle is already the active one. A channel
+ * has only one canary, so it throws `InputError` if unselected clusters would lose theirs.
+ */
 function canaryFor(
   { digest: active, candidate }: Channel,
   digest: string,
