@@ -1,10 +1,18 @@
-/** The setting `auditExcludes`. With it the audit and admission leave out different objects, so the scan reads all and then chooses. */
+/**
+ * Applies the setting `auditExcludes`. With it, the audit and admission leave out different objects, so the scan reads
+ * all objects and then filters.
+ */
 import type { Workload } from '#authoring/check';
 import { matchesName } from '#engine/policy';
 import type { ScanRequest } from '#fleet/operations/for-sender.ts';
 import type { DeclaredCluster } from '#fleet/project';
 
-/** `excluded` are the namespaces without policies. The changes of a shadow are about admission, so only those count for them. */
+/**
+ * Builds the scan's filters. `excluded` are the namespaces that admission leaves out.
+ *
+ * Findings are filtered by `auditExcludes`, whose `namespaces` default to `excluded`. The changes of a shadow are about
+ * admission, so they are filtered only by `excluded`.
+ */
 export function keptBy(
   { namespaces, objects = [] }: NonNullable<DeclaredCluster['auditExcludes']>,
   excluded: readonly string[],
@@ -20,7 +28,9 @@ export function keptBy(
   };
 }
 
-/** A Namespace object is matched by its own name, as a webhook's namespace selector does. */
+/**
+ * Whether a workload is in one of the namespaces. A Namespace is matched by its own name, as in a webhook's selector.
+ */
 function isIn(namespaces: readonly string[], { kind, namespace, name }: Workload): boolean {
-  return namespaces.some((one) => matchesName(one, kind === 'Namespace' ? name : namespace));
+  return namespaces.some((pattern) => matchesName(pattern, kind === 'Namespace' ? name : namespace));
 }

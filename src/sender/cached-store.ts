@@ -1,9 +1,10 @@
 /**
- * Each call of a sender to its store is a call of the function, which is billed. This saves two kinds of reads.
+ * A cache in front of the sender's store. Each call to that store is a call of the function, which is billed. The cache
+ * saves two kinds of reads:
  *
- * A sender reads its snapshot and its report only to replace them, so it keeps what it wrote last. If somebody else has written since, the
- * conditional write fails, and the next read asks the store. And its three jobs begin their turns together, so they share one read of the
- * cluster's document.
+ * - A sender reads its snapshot and its report only to replace them, so it keeps what it wrote last. If somebody else
+ *   has written since, the conditional write fails, and the next read asks the store.
+ * - Its three jobs begin their turns together, so they share one read of the cluster's document.
  */
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult, probeKey } from '#runtime/bundle';
@@ -11,7 +12,7 @@ import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult,
 /** Half of the least pause between two turns of a job, so that each turn gets a new document. */
 const SHARED_READ_MS = 500;
 
-/** `store` has the documents with their signatures. `now` gives milliseconds. */
+/** Wraps `store` in the cache. `store` must hold the documents with their signatures. `now` gives milliseconds. */
 export function cachedStore(store: BundleStore, cluster: string, now: () => number): BundleStore {
   const ownKeys = [factsKey(cluster), probeKey(cluster)];
   const written = new Map<string, GetResult>();
@@ -23,23 +24,29 @@ export function cachedStore(store: BundleStore, cluster: string, now: () => numb
         shared = { at: now(), result: store.get(key, options) };
       return shared.result;
     }
+
     const known = written.get(key);
     if (known) return known;
+
     const got = await store.get(key, options);
-    // A sync may have written this snapshot, for a newer document. Whoever replaces it must have read that document.
+    // A sync may have written this snapshot, for a newer document of the cluster. Whoever replaces the snapshot must
+    // have read that document, so drop the shared read.
     if (key === factsKey(cluster) && got.kind === 'object') shared = undefined;
     return got;
   };
 
+  /** Awaits a write, and keeps its bytes if it has stored this cluster's snapshot or report. */
   const remember = async (
     key: string,
     bytes: Uint8Array<ArrayBuffer>,
     putting: Promise<PutResult>,
   ): Promise<PutResult> => {
-    // A write without an answer may have been stored or not.
+    // Forget the old value first: a write that gets no answer may or may not have been stored.
     written.delete(key);
     const put = await putting;
-    // The other writer can be the sender of a rebuilt cluster, and only its report shows that. So drop the whole cache.
+
+    // After a conflict, drop all that was kept. The other writer can be the sender of a rebuilt cluster, and only its
+    // report shows that.
     if (put.kind === 'conflict') written.clear();
     else if (ownKeys.includes(key)) written.set(key, { kind: 'object', bytes, etag: put.etag });
     return put;

@@ -1,14 +1,19 @@
-/** Shows the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job that fails does not hang. */
+/**
+ * Shows the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job that fails
+ * still ends its turns, so it does not count as hanging.
+ */
 import { writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';
 
-/** How long one turn of each job may take. Each request has a timeout of about a minute, and an audit ends after half an hour. */
+/** How long one turn of each job may take. A request times out after about a minute, and an audit after 30 minutes. */
 const LONGEST_TURN_MS = { snapshot: 15 * 60_000, probe: 15 * 60_000, audit: 120 * 60_000 };
 const BEAT_MS = 10_000;
 
 /**
- * Writes the file `POSTERN_HEARTBEAT_FILE` until the signal, except while a job is overdue. `everyMs` is the pause between two turns.
- * Call the result whenever a job has ended a turn.
+ * Rewrites the file named by `POSTERN_HEARTBEAT_FILE` every ten seconds until the signal, except while a job is
+ * overdue. Without that variable it does nothing. `everyMs` is the pause between two turns.
+ *
+ * Call the returned function whenever a job has ended a turn.
  */
 export function startHeartbeat(
   io: Io,
@@ -16,6 +21,7 @@ export function startHeartbeat(
 ): (job: string) => void {
   const file = io.env['POSTERN_HEARTBEAT_FILE'];
   if (!file) return () => undefined;
+
   const startedAt = performance.now();
   const endedAt = new Map<string, number>();
   const beat = (): void => {
@@ -30,6 +36,7 @@ export function startHeartbeat(
     }
   };
   beat();
+
   const timer = setInterval(beat, BEAT_MS).unref();
   signal.addEventListener('abort', () => clearInterval(timer));
   return (job) => void endedAt.set(job, performance.now());

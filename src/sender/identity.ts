@@ -1,6 +1,8 @@
 /**
- * A backup of a cluster has the sender's key. So a sender in a copy of the cluster could replace the facts of the original, whose requests
- * would then be judged by the objects of the copy. Before it stores anything, a sender makes sure that it runs in the right cluster.
+ * Makes sure that a sender runs in the right cluster, before it stores anything.
+ *
+ * A backup of a cluster has the sender's key. So a sender in a copy of the cluster could replace the facts of the
+ * original, whose requests would then be judged by the objects of the copy.
  */
 import { type ClusterClient, hasCode } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
@@ -30,7 +32,12 @@ export class OtherCluster extends InputError {
   }
 }
 
-/** Returns the uid of the client's cluster, which is empty where nobody may read it. Throws `OtherCluster`, `InputError` or `StoreError`. */
+/**
+ * Checks that `client` points to the cluster that is known as `name`, and returns its uid. For a sender that does not
+ * probe and may not read the uid, it checks nothing and returns `''`.
+ *
+ * Rejects with `OtherCluster` if the uids differ, and with `InputError` or `StoreError`.
+ */
 export async function requireOwnCluster(
   fleet: Fleet,
   name: string,
@@ -39,7 +46,8 @@ export async function requireOwnCluster(
 ): Promise<string> {
   const { record, sender: probes } = connectionOf(name, cluster);
   const uid = await uidOf(client).catch((error: unknown) => {
-    // Before store format 6, only a sender that probes got this right. For that one, a restore may just not have reached its role yet.
+    // Before store format 6, only a sender that probes got the right to read the uid, so others may lack it. If one
+    // that probes lacks it, a restore may just not have reached its role yet, so the check is not skipped.
     if (hasCode(error, 'forbidden') && !probes) return '';
     throw error;
   });
@@ -49,8 +57,9 @@ export async function requireOwnCluster(
 }
 
 /**
- * Until a sync has recorded the uid, the first cluster that reports has the name. A newer key ends that claim: a cluster that was rebuilt
- * with new credentials is no copy.
+ * Returns the uid in the sender's stored report: until a sync has recorded a uid, the first cluster that reports owns
+ * the name. A sender with the newest key ignores a claim made with another key, because a cluster that was rebuilt with
+ * new credentials is no copy.
  */
 async function firstClaim({ store, signer }: Fleet, name: string, cluster: Cluster): Promise<string | undefined> {
   const report = await readReport(store, name, cluster);
@@ -59,7 +68,9 @@ async function firstClaim({ store, signer }: Fleet, name: string, cluster: Clust
   return newest !== undefined && signer?.publicKey === newest && key !== newest ? undefined : uid;
 }
 
-/** Tells `postern status` of a copy. Throws `InputError`, and rejects with `StoreError`. */
+/**
+ * Stores a notice that a copy of the cluster exists, for `postern status`. Rejects with `InputError` or `StoreError`.
+ */
 export async function storeCopyNotice(
   { store, now }: Fleet,
   name: string,

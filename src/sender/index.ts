@@ -1,4 +1,7 @@
-/** The sender: the program that runs in each cluster, as `postern facts watch`. CI and people's commands import nothing from here. */
+/**
+ * The sender: the program that runs in each cluster, as `postern facts watch`. CI and people's commands import nothing
+ * from here.
+ */
 export { watchAudits, watchFacts, watchProbes } from './loops.ts';
 export { createProber } from './prober.ts';
 export { runSender } from './run.ts';

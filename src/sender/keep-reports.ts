@@ -1,4 +1,4 @@
-/** Keeps the cluster's OpenReports objects as its last audit says, and removes them once `reports` is off. */
+/** Keeps the cluster's OpenReports objects in line with its last audit, and removes them once `reports` is off. */
 import { setImmediate } from 'node:timers/promises';
 import type { PolicyClasses } from '#authoring/check';
 import { type ClusterClient, hasCode, type ObjectReference, referenceOf } from '#cluster-client';
@@ -14,7 +14,10 @@ import {
 import { backoffMs } from '#runtime/retry';
 import { contentDigest, type NamespaceReports, namespaceReports } from './namespace-reports.ts';
 
-/** A sync often reaches the sender a moment before GitOps applies its rights. Somebody who installs the definitions should not wait long. */
+/**
+ * The backoff after a failure. It starts short, because a sync often reaches the sender a moment before GitOps applies
+ * its rights. It is capped so that somebody who installs the definitions does not wait long.
+ */
 const RETRY = { firstMs: 5_000, longestMs: 300_000 };
 
 const NO_DEFINITION = `the cluster lacks the CustomResourceDefinitions ${REPORT_RESOURCES.map((one) => `${one}.${REPORTS_GROUP}`).join(' and ')}: install them (docs/guides/audit.md#reports-in-each-namespace), or turn \`reports\` off`;
@@ -31,12 +34,15 @@ export interface ReportsOptions {
 export interface ReportKeeper {
   /** Takes a new audit, which the next `turn` writes. */
   note(audit: Audit, classes: PolicyClasses): void;
-  /** Calls the cluster only after a new audit, after `reports` was turned off, and to retry. It reports a failure, and does not reject for it. */
+  /**
+   * Writes or removes reports if that is due: after a new audit, after `reports` was turned off, and to retry.
+   * Otherwise it does not call the cluster. An `InputError` goes to `onReports`, and does not reject.
+   */
   turn(client: ClusterClient, access: ReportAccess | undefined): Promise<void>;
 }
 
 export function createReportKeeper({ now, signal, onReports }: ReportsOptions): ReportKeeper {
-  /** What the cluster should have, until it has that. */
+  /** The reports that the cluster should have; `undefined` once it has them. */
   let pending: NamespaceReports | undefined;
   let lastAccess: ReportAccess | undefined;
   let retry = { failures: 0, at: 0, pauseMs: 0 };
@@ -69,7 +75,12 @@ interface StoredReport {
   readonly digest: string;
 }
 
-/** Resolves to the first failure of a write. One namespace that refuses its report does not stop the others. Rejects with `InputError`. */
+/**
+ * Applies each wanted report that differs from the cluster's, and deletes those that are no longer wanted.
+ *
+ * Resolves to the message of the first failure, if any: one namespace that refuses its report does not stop the others.
+ * Rejects with `InputError` if the reports cannot be listed.
+ */
 async function reconcile(
   client: ClusterClient,
   wanted: NamespaceReports,
@@ -82,7 +93,7 @@ async function reconcile(
 
   let failure: string | undefined;
   for (const namespace of new Set([...wanted.namespaces, ...stored.keys()])) {
-    // The sender must go on sending snapshots meanwhile.
+    // Yield to the event loop: the sender must go on sending snapshots meanwhile.
     await setImmediate();
     if (signal?.aborted) break;
 
@@ -101,7 +112,10 @@ async function reconcile(
 /** k8s: the two refusals of the plugin NamespaceLifecycle. A namespace can go between the audit and the write. */
 const NAMESPACE_IS_GONE = /because it is being terminated|namespaces "[^"]+" not found/;
 
-/** By their namespaces. They are read from the cluster, so a restart writes nothing, and an edited report is repaired. */
+/**
+ * Lists postern's reports in the cluster, by namespace. Comparing with these, and not with a memory of earlier writes,
+ * means that a restart writes nothing, and that an edited report is repaired.
+ */
 async function storedReports(client: ClusterClient): Promise<ReadonlyMap<string, StoredReport>> {
   const stored = new Map<string, StoredReport>();
   for (const resource of REPORT_RESOURCES) {

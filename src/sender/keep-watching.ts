@@ -5,15 +5,18 @@ import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/for-sender.ts';
 import { backoffMs, retryAfterOf } from '#runtime/retry';
 
-/** The least time from the start of one watch to the start of the next. A watch that lasts this long counts as working. */
+/** The least time between the starts of two watches. A watch that lasts this long counts as working. */
 const REOPEN_MS = 2_000;
-/** The time between attempts while watches fail. Each attempt reports a change, so the sender then polls at this interval. */
+/** The pause between attempts while watches fail. Each attempt reports a change, so the sender polls at this rate. */
 const FAILING = { firstMs: 10_000, longestMs: 10_000 };
 const POLL_MS = 50;
 /** A single failure is normal: the API server restarts, or a version expires. */
 const FAILURES_IN_A_ROW = 2;
 
-/** Runs until the signal. The result tells why the watch keeps failing, if it does. */
+/**
+ * Watches `query` in the background until the signal, and calls `onChange` for its changes. Returns a function that
+ * tells why the watch keeps failing, or `undefined` if it does not.
+ */
 export function keepWatching(
   fleet: Fleet,
   client: ClusterClient,
@@ -24,6 +27,7 @@ export function keepWatching(
   let started = fleet.now();
   let isOpen = false;
   let failures: readonly string[] = [];
+
   const hasWorked = (): boolean => isOpen && timeSince(started, fleet.now()) >= REOPEN_MS;
   const failure = (): string | undefined =>
     failures.length < FAILURES_IN_A_ROW || hasWorked()

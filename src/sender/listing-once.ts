@@ -1,4 +1,4 @@
-/** The lists of facts that an inventory holds in memory. The facts that it stores must be those that the policies were run with. */
+/** Holds an inventory's lists of facts in memory, so that it stores the very facts that the policies were run with. */
 import type { Query } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringifyJson } from '#engine/values';
@@ -6,8 +6,10 @@ import type { AuditReader } from '#fleet/operations/for-sender.ts';
 import { canonicalJson } from '#runtime/bundle';
 
 /**
- * A reader that lists each query once. Users of one namespace can store any amount of params, so a list that takes all
- * of them beyond the reader's `maxFactsBytes` rejects with `InputError`, and leaves its room to the others.
+ * Wraps a reader so that it lists each query only once.
+ *
+ * Users of one namespace can store any amount of params. So a list that would take the total beyond the reader's
+ * `maxFactsBytes` rejects with `InputError`, and leaves its room to the others.
  */
 export function listingOnce(reader: AuditReader): AuditReader {
   const { maxFactsBytes = Number.POSITIVE_INFINITY } = reader;

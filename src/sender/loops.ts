@@ -1,4 +1,7 @@
-/** The sender's loops. Each watches some objects of its cluster, and sends after a change: the snapshot, the result of a probe, or an audit. */
+/**
+ * The sender's three loops, which send the snapshot, the result of a probe, and the audit. Each takes a turn at a
+ * regular interval. The first two also watch objects of the cluster, and take a turn soon after a change.
+ */
 
 import { setMaxListeners } from 'node:events';
 import type { Query } from '#cluster-client';
@@ -15,7 +18,7 @@ import { type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
 export interface WatchOptions<Result> {
   readonly context: string | undefined;
-  /** It also sends this often without a change, so that readers know that what it sent is still right. */
+  /** The interval of the turns without a change. They tell readers that what was sent is still right. */
   readonly everyMs: number;
   readonly signal: AbortSignal;
   readonly onResult: (result: Result | Error) => void;
@@ -38,7 +41,7 @@ interface AuditOptions extends WatchOptions<Audit | undefined>, Pick<ReportsOpti
 
 const POLL_MS = 50;
 
-/** Runs until the signal. Never rejects. */
+/** Sends a snapshot after each change of the facts, and every `everyMs`. Runs until the signal, and never rejects. */
 export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sent> & SnapshotOptions): Promise<void> {
   return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope, failures }) => ({
     context,
@@ -48,7 +51,10 @@ export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sen
   }));
 }
 
-/** Probes until the signal. The API server needs a moment to use new webhooks, so a probe is repeated until two results are equal. */
+/**
+ * Probes the cluster after each change of its webhooks, and every `everyMs`, until the signal. The API server needs a
+ * moment to use new webhooks, so a probe is repeated until two results in a row are equal.
+ */
 export function watchProbes(
   fleet: Fleet,
   name: string,
@@ -56,10 +62,11 @@ export function watchProbes(
 ): Promise<void> {
   const { send, hasNews } = createProber(fleet, name, options);
   let last = '';
+
   const watchedAfter = (sent: SentProbe | undefined): Watched => {
     if (!sent) return { context: '', queries: [] };
     const { probed, objects, preflight } = sent.proof;
-    // The text of a failure can differ each time.
+    // Leave the text of a failure out of the comparison: it can differ each time.
     const seen = JSON.stringify([
       probed.kind === 'answered' ? probed.report.routing : probed.kind,
       objects,
@@ -69,6 +76,7 @@ export function watchProbes(
     last = seen;
     return { context: sent.context, queries: WEBHOOK_RESOURCES.map((resource) => ({ resource })), isUnsettled };
   };
+
   return keepSending(fleet, options, send, watchedAfter, hasNews);
 }
 
@@ -83,10 +91,13 @@ export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): 
     options.onResult(result);
     options.onFailure?.(result instanceof Error ? { message: result.message } : failure);
   };
+
+  // A retry that becomes due ends the pause early, as a change does in the other loops.
   let retryAt = Number.POSITIVE_INFINITY;
   const onRetry = (dueAt: number): void => {
     retryAt = dueAt;
   };
+
   const audit = createAuditor(fleet, name, { ...options, onOutcome, onRetry });
   const isRetryDue = (): boolean => fleet.now() >= retryAt;
   const send = (): Promise<Audit | undefined> => {
@@ -96,6 +107,13 @@ export function watchAudits(fleet: Fleet, name: string, options: AuditOptions): 
   return keepSending(fleet, { ...options, onResult }, send, () => ({ context: '', queries: [] }), isRetryDue);
 }
 
+/**
+ * Runs one loop until the signal: sends, reports the result or the error to `onResult`, and pauses (see `pauses.ts`).
+ *
+ * - `send` is told why one of the watches keeps failing, if one does.
+ * - `watchedAfter` says what to watch after a send that succeeded. A change of that shortens the pause.
+ * - `hasNews` is polled during the pause, and shortens it in the same way.
+ */
 async function keepSending<Result>(
   fleet: Fleet,
   { everyMs, signal, onResult }: WatchOptions<Result>,
@@ -111,6 +129,7 @@ async function keepSending<Result>(
   };
   let failures = 0;
   const firstTurn = fleet.now();
+
   while (!signal.aborted) {
     isChanged = false;
     const started = fleet.now();
@@ -118,11 +137,13 @@ async function keepSending<Result>(
     // The signal cuts a send short, and that is no failure of the sender.
     if (signal.aborted && result instanceof Error) break;
     onResult(result);
+
+    // Start new watches only if the queries differ. After a failed send, the old ones go on.
     const watched = result instanceof Error ? undefined : watchedAfter(result);
     if (watched && JSON.stringify(watched.queries) !== watching.key) {
       watching.stop.abort();
       watching = { key: JSON.stringify(watched.queries), stop: new AbortController() };
-      // Each watch listens. Node would log more than ten listeners as a leak.
+      // Each watch adds a listener to the signal. Node would log more than ten as a leak.
       setMaxListeners(0, watching.stop.signal);
       failureOfEach = watched.queries.map((query) =>
         keepWatching(fleet, fleet.cluster(watched.context), query, onChange, watching.stop.signal),
@@ -135,7 +156,8 @@ async function keepSending<Result>(
       error: result instanceof Error ? result : undefined,
       failures,
       isUnsettled: watched?.isUnsettled ?? false,
-      // All loops keep to the times of their first turn, also after a turn in between. So they can share a read (cached-store.ts).
+      // Regular turns stay aligned to the first one, also after an extra turn. So all loops take theirs together, and
+      // can share a read (see `cached-store.ts`).
       untilRegularMs: everyMs - (Math.abs(started - firstTurn) % everyMs) - timeSince(started, ended),
     });
     while (!signal.aborted && timeSince(ended, fleet.now()) < (isChanged || hasNews() ? leastMs : mostMs))

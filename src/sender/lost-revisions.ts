@@ -1,21 +1,32 @@
 /**
- * A bucket that is restored from a backup has valid signatures, so a new instance of the function serves its older policies, and all else
- * in the store agrees with them. The sender lives longer than an instance, and remembers the newest revision that it has seen.
+ * Detects that the store has lost a revision, as after a restore from a backup.
+ *
+ * A restored bucket has valid signatures, so a new instance of the function serves its older policies, and all else in
+ * the store agrees with them. The sender lives longer than an instance, and remembers the newest revision it has seen.
  */
 import type { Fleet } from '#fleet/operations/for-sender.ts';
 import { type Channel, type Cluster, isOlder, readChannel } from '#runtime/bundle';
 
-/** Takes the revision that has answered a probe. Resolves to a newer one with other policies, which the store once had and has lost. */
+/**
+ * Takes the revision that has answered a probe. Resolves to a newer revision with other policies, which the store once
+ * had and has lost, or to `undefined` if there is none.
+ */
 export type FindLostRevision = (cluster: Cluster, served: number) => Promise<number | undefined>;
 
-/** It reads the channel only when the served revision has changed, or while one is lost. It rejects with `StoreError` or `BundleError`. */
+/**
+ * Creates a finder, which reads the channel only when the served revision has changed, or while one is lost. The finder
+ * rejects with `StoreError` or `BundleError`.
+ */
 export function lostRevisionFinder({ store }: Fleet): FindLostRevision {
   const newest = new Map<string, Channel>();
+  /** The served revision for which the last check found nothing lost. */
   let settled: number | undefined;
+
   return async ({ channel: name }, served) => {
     if (served === settled) return undefined;
     const [known, present] = [newest.get(name), (await readChannel(store, name))?.channel];
     if (!present) return undefined;
+
     const isLost = known && isOlder(present, known) && present.digest !== known.digest;
     settled = isLost ? undefined : served;
     if (!known || !isOlder(present, known)) newest.set(name, present);

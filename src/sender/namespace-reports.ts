@@ -1,4 +1,7 @@
-/** An audit as objects of OpenReports: one Report for each namespace with findings, and a ClusterReport for objects without a namespace. */
+/**
+ * Turns an audit into OpenReports objects: one Report for each namespace with findings, and a ClusterReport for objects
+ * without a namespace.
+ */
 import { createHash } from 'node:crypto';
 import { type PolicyClasses, reportEntry } from '#authoring/check';
 import { goJson, groupBy, type JsonObject, objectsAt, order, stringAt, utf8Length } from '#engine/values';
@@ -12,16 +15,22 @@ import {
 } from '#fleet/operations/for-sender.ts';
 import { canonicalJson } from '#runtime/bundle';
 
-/** Of the results of one report. `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
+/**
+ * The limit for the results of one report. `kubectl apply` copies an object into an annotation, and annotations may
+ * have 256 KiB together.
+ */
 export const MAX_RESULT_BYTES: number = 200 * 1024;
 
 /** A report that is too large keeps the results that come first here. */
 const RESULT_ORDER: readonly string[] = ['fail', 'error', 'warn', 'skip'];
 
 export interface NamespaceReports {
-  /** Those with findings. The empty name stands for the objects without a namespace. */
+  /** The namespaces with findings. The empty name stands for the objects without a namespace. */
   readonly namespaces: readonly string[];
-  /** `undefined` if the namespace should have no report. Each call makes the object anew, so that only one is in memory at a time. */
+  /**
+   * Builds the report of a namespace; `undefined` if it should have none. Each call makes the object anew, so that only
+   * one is in memory at a time.
+   */
   reportOf(namespace: string): JsonObject | undefined;
 }
 
@@ -36,7 +45,8 @@ export function namespaceReports(
     ...stamp,
   });
 
-  // Findings that an audit has missed must not look fixed. The reason can name another team's objects, so it is left out.
+  // Say what was not audited, so that missed findings do not look fixed. The reason for a gap can name another team's
+  // objects, so it is left out.
   const unaudited = gaps.filter((gap) => !isComplete([gap])).map(({ what }) => what);
   const gapNotes =
     unaudited.length > 0 ? [`this list can be incomplete: not audited: ${unaudited.sort().join(', ')}`] : [];
@@ -56,13 +66,17 @@ export function namespaceReports(
   };
 }
 
+/** Builds a note for the reader of a report, in the form of a skipped result. */
 function skipOf(message: string, namespace: string): JsonObject {
   // Without an id of its own, Policy Reporter keeps one of the equal notes of all namespaces.
   const resultID = createHash('sha256').update(`${namespace}\n${message}`).digest('hex').slice(0, 16);
   return { policy: 'skipped', result: 'skip', message, properties: { resultID } };
 }
 
-/** The order does not depend on that of the audit, so the same findings give the same report. */
+/**
+ * Sorts results by `RESULT_ORDER`, and then by kind, name, policy and id. The order does not depend on that of the
+ * audit, so the same findings give the same report.
+ */
 function byImportance(a: JsonObject, b: JsonObject): number {
   const rank = (entry: JsonObject): number => RESULT_ORDER.indexOf(stringAt(entry, 'result'));
   const keyOf = (entry: JsonObject): string => {
@@ -73,6 +87,7 @@ function byImportance(a: JsonObject, b: JsonObject): number {
   return rank(a) - rank(b) || order(keyOf(a), keyOf(b));
 }
 
+/** Returns the first entries, as many as fit into `MAX_RESULT_BYTES`. */
 function withinLimit(entries: readonly JsonObject[]): readonly JsonObject[] {
   let bytes = 0;
   return entries.filter((entry) => {
@@ -81,7 +96,10 @@ function withinLimit(entries: readonly JsonObject[]): readonly JsonObject[] {
   });
 }
 
-/** The summary counts `all` results, also those that are left out. An audit does not count what passes. */
+/**
+ * Builds a Report, or a ClusterReport for the namespace `''`. The summary counts `all` results, also those that did not
+ * fit. `pass` is 0, because an audit does not count what passes.
+ */
 function report(namespace: string, results: readonly JsonObject[], all: readonly JsonObject[]): JsonObject {
   const counts = RESULT_ORDER.map((result) => [result, all.filter((one) => one['result'] === result).length]);
   return {
@@ -98,7 +116,7 @@ function report(namespace: string, results: readonly JsonObject[], all: readonly
   };
 }
 
-/** Equal for two reports that say the same, whenever they were written. */
+/** Hashes a report's summary and results without their timestamps, so two that say the same have the same digest. */
 export function contentDigest({ summary = null, ...rest }: JsonObject): string {
   const results = objectsAt(rest, 'results').map(({ timestamp: _, ...result }) => result);
   return createHash('sha256').update(canonicalJson({ summary, results })).digest('hex');

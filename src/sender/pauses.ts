@@ -4,12 +4,12 @@ import { type Backoff, backoffMs, retryAfterOf } from '#runtime/retry';
 import { OtherCluster } from './identity.ts';
 
 /**
- * R2 takes one write a second for a key. The pause counts from the end of a turn: from its start, the write after a
- * slow one would come too early.
+ * The shortest pause between two turns, because R2 takes one write a second for a key. It counts from the end of a
+ * turn. Counted from the start, the write after a slow one would come too early.
  */
 export const LEAST_PAUSE_MS = 1_000;
 
-/** It stays short, because after an outage reviews decide by the old snapshot until the next turn. */
+/** The backoff stays short, because after an outage reviews decide by the old snapshot until the next turn. */
 const AFTER_FAILURES: Backoff = { firstMs: 2_000, longestMs: 8_000 };
 
 interface Turn {
@@ -18,14 +18,15 @@ interface Turn {
   readonly failures: number;
   /** The result should be confirmed soon. */
   readonly isUnsettled: boolean;
+  /** The time from the end of this turn to the next regular one. */
   readonly untilRegularMs: number;
 }
 
-/** Milliseconds from the end of a turn: `leastMs` if something changes, and `mostMs` if nothing does. */
+/** Returns the pause after a turn, counted from its end: `leastMs` if something changes, `mostMs` if nothing does. */
 export function pausesAfter(turn: Turn): { readonly leastMs: number; readonly mostMs: number } {
   const { error, failures, isUnsettled, untilRegularMs } = turn;
 
-  // A copy of a cluster stays one until somebody merges a change, so it is in no hurry.
+  // `OtherCluster` gets no quick retry: a copy of a cluster stays one until somebody merges a change.
   if (!error || error instanceof OtherCluster) {
     const mostMs = isUnsettled ? AFTER_FAILURES.firstMs : Math.max(untilRegularMs, LEAST_PAUSE_MS);
     return { leastMs: LEAST_PAUSE_MS, mostMs };

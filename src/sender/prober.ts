@@ -1,4 +1,4 @@
-/** One turn of the sender's probes. Each also reports the sender's own status, even when the probe cannot be made. */
+/** Runs the turns of the probe loop. Each also reports the sender's own status, even when no probe can be made. */
 
 import { timeSince } from '#engine/values';
 import type { Fleet } from '#fleet/operations/for-sender.ts';
@@ -16,7 +16,7 @@ export interface ProberOptions {
 }
 
 export interface Prober {
-  /** Resolves and rejects like `sendProbe`. `watchFailure` is why the watch of the webhooks keeps failing. */
+  /** Runs one turn, and settles like `sendProbe`. `watchFailure` is why the watch of the webhooks keeps failing. */
   send(watchFailure?: string): Promise<SentProbe | undefined>;
   /** Whether another job has begun or stopped failing since the last report. */
   hasNews(): boolean;
@@ -28,13 +28,19 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
     const { probe: _, ...others } = failures();
     return others;
   };
+
   // Only the names of the jobs are compared: the text of a failure can differ each time.
   const jobsIn = (some: SenderStatus['failures']): string => Object.keys(some).sort().join();
   const findLost = lostRevisionFinder(fleet);
+  /** The other jobs that were failing when the last turn began. */
   let reportedJobs = '';
+  /** The failing jobs in the last status that was sent, and when that was. */
   let status = { jobs: '', at: Number.NEGATIVE_INFINITY };
 
-  /** Without a probe to report. A probe that fails is tried again soon, and that must not cost a write each time. */
+  /**
+   * Stores the status when there is no probe to report. It skips the write if the same jobs failed less than half an
+   * interval ago: a probe that fails is tried again soon, and that must not cost a write each time.
+   */
   const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
     if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;
     status = { jobs: jobsIn(all), at: fleet.now() };
@@ -42,6 +48,7 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
       fleet.notify(`postern: cannot report the sender's status: ${message}`),
     );
   };
+
   const send = async (watchFailure: string | undefined): Promise<SentProbe | undefined> => {
     const others = otherFailures();
     reportedJobs = jobsIn(others);
@@ -56,10 +63,14 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
     else await reportStatus(others);
     return sent;
   };
+
   return { send, hasNews: () => jobsIn(otherFailures()) !== reportedJobs };
 }
 
-/** The first attempt relies on the cached report, which another Pod may have replaced in a rolling update. The second reads the store. */
+/**
+ * Runs `send`, and once more after a `ReportConflict`. The first attempt relies on the cached report, which another Pod
+ * may have replaced in a rolling update. The second reads the store.
+ */
 function retryingConflict<T>(send: () => Promise<T>): Promise<T> {
   return send().catch((error: unknown) => (error instanceof ReportConflict ? send() : Promise.reject(error)));
 }

@@ -1,6 +1,9 @@
 /**
- * Finds the free text that the published policies read, by running them. Their source cannot tell: Pod Security goes through all
- * annotations, and reads the value of hardly any.
+ * Finds the free text that the published policies read, by running them. Their source cannot tell: Pod Security goes
+ * through all annotations, and reads the value of hardly any.
+ *
+ * Each text is replaced by a tracer, and the engine records the tracers that a policy reads. Only those texts, and the
+ * fields in `inventoryFields`, go into the inventory.
  */
 import { judgeFor, LEFT_OUT, leftOutEngine, type ObjectToJudge, refuseRead, withoutFreeText } from '#authoring/check';
 import type { Query } from '#cluster-client';
@@ -13,16 +16,16 @@ import type { Engine } from '#runtime/review';
 export interface ReadTexts {
   /** Judges an object, and notes what that reads of it, of its namespace and of params. */
   learn(subject: ObjectToJudge, resource: string): Promise<void>;
-  /** The object with only the free text that is listed, or was read so far. */
+  /** Returns the object with only the free text that `inventoryFields` lists, or that a policy has read so far. */
   redacted(object: JsonObject, resource: string): JsonObject;
 }
 
-/** A placeholder that has its text inside. It exists only in memory. */
+/** Builds a tracer: a placeholder that carries its path and, after a line break, its text. It is never stored. */
 function tracerOf(text: string, path: readonly string[]): string {
   return `${LEFT_OUT}:${JSON.stringify(path)}\n${text}`;
 }
 
-/** `fields` is the setting `inventoryFields`. */
+/** Reads the facts that the policies need, and prepares to judge objects. `fields` is the setting `inventoryFields`. */
 export async function readTexts(
   reader: AuditReader,
   sets: readonly CompiledPolicies[],
@@ -34,11 +37,13 @@ export async function readTexts(
     withoutFreeText(object, { resource, fields, replace: tracerOf });
   const list = async (query: Query): Promise<readonly JsonObject[]> =>
     (await reader.list(query)).map((one) => (query.lookup ? one : traced(one, query.resource)));
+
   const { facts, objects } = await readSurroundings({ ...reader, list, pages: undefined }, sets, provider, '');
   const setup = { facts, objects, user: undefined, isDraft: false, withoutDetails: true };
   const judges = sets.map((compiled) =>
     judgeFor({ ...setup, compiled }, () => undefined, { engine: recordingEngine(compiled, read) }),
   );
+
   const ifRead = (text: string, path: readonly string[]): string => (read.has(tracerOf(text, path)) ? text : LEFT_OUT);
   return {
     async learn(subject, resource) {
@@ -48,7 +53,12 @@ export async function readTexts(
   };
 }
 
-/** Updates do not count. A policy that compares the old object with the new one would read every string of both. */
+/**
+ * Creates an engine that adds each tracer which a policy reads to `read`, and gives the policy the real text.
+ *
+ * Only CREATE requests are recorded. In an update, a policy that compares the old object with the new one would read
+ * every string of both.
+ */
 function recordingEngine(compiled: CompiledPolicies, read: Set<string>): Engine {
   let isCreation = false;
   const engine = leftOutEngine(compiled, (placeholder, field) => {

@@ -1,4 +1,7 @@
-/** Which snapshots the function and the local copies read. A sender writes a newer form only when all of them do. */
+/**
+ * Finds out which snapshot formats the function and the local copies read. A sender writes a newer format only when all
+ * of them do.
+ */
 import { timeSince } from '#engine/values';
 import { connectionOf, type Fleet, formatsOf, SOURCES_FORMAT } from '#fleet/operations/for-sender.ts';
 import type { Cluster } from '#runtime/bundle';
@@ -6,17 +9,20 @@ import type { Readers } from '#snapshots';
 
 /** How long an answer of the function is used. It is a billed call. */
 const ANSWER_MS = 5 * 60_000;
-/** A probe reaches one of several Pods. After an answer of an older one, their rolling update gets this time to end. */
+/** How long to wait for a rolling update to end, after a probe met an older Pod. Each probe reaches only one Pod. */
 const ROLLOUT_MS = 5 * 60_000;
-/** The sender and the local copy get their new image together, so a sender that has just started may have met only a new Pod. */
+/**
+ * How long to wait if no probe has met an older Pod. The sender and the local copy get their new image together, so a
+ * sender that has just started may have met only a new Pod while old ones still run.
+ */
 const START_MS = 2 * 60_000;
 
 export interface ReaderWatch {
-  /** `undefined` while that is not known. */
+  /** What the readers of the cluster's snapshots understand; `undefined` while that is not known. */
   readers(cluster: Cluster): Promise<Readers | undefined>;
-  /** `format` is what a probe through the API server was told. Older functions tell none. */
+  /** Notes the store format that a probe through the API server was told. Older functions tell none. */
   onProbe(format: number | undefined): void;
-  /** The store has refused a snapshot, as it does after the function was rolled back. */
+  /** Drops the function's cached answer. Call it when the store refuses a snapshot, as it does after a rollback. */
   forget(): void;
 }
 
@@ -28,7 +34,7 @@ export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
 
   const ofFunction = async (): Promise<Readers | undefined> => {
     if (answer?.readers && timeSince(answer.at, fleet.now()) < ANSWER_MS) return answer.readers;
-    // A call that fails says nothing new.
+    // If the call fails, keep the last answer.
     answer = { readers: (await formatsOf(fleet)) ?? answer?.readers, at: fleet.now() };
     return answer.readers;
   };
@@ -38,7 +44,8 @@ export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
       if (connectionOf(name, cluster).service === undefined) return ofFunction();
       if (newFrom === undefined || fleet.now() < newFrom) return undefined;
 
-      // The function decides nothing here, so its limit does not count. But its store routes check a joined cluster's snapshot.
+      // The local copy decides this cluster's reviews, so the function's size limit does not count. But the function's
+      // store routes check a joined cluster's snapshot, so there it must know the format too.
       return { knowFormat8: !cluster.keys || (await ofFunction())?.knowFormat8 === true };
     },
 

@@ -8,17 +8,21 @@ import { MAX_CAUSE } from '#snapshots';
 type Failures = SenderStatus['failures'];
 
 export interface Readiness {
-  /** `failure` is why the job did not work this time. With `staysReady` it is only reported. */
+  /** Records a job's turn. `failure` is why it did not work. With `staysReady` it is reported, and blocks nothing. */
   note(job: keyof Failures, failure: string | undefined, staysReady?: boolean): void;
   failures(): Failures;
 }
 
-/** The file `POSTERN_READY_FILE` exists while no job fails. A first audit can take half an hour, so readiness does not wait for it. */
+/**
+ * Tracks the jobs, and keeps the file named by `POSTERN_READY_FILE` in place while none of them fails. The snapshot and
+ * the probe must have worked once. A first audit can take half an hour, so readiness does not wait for it.
+ */
 export function createReadiness(io: Io, onTurn: (job: keyof Failures) => void): Readiness {
   const file = io.env['POSTERN_READY_FILE'];
   /** The jobs that have failed, or not been tried yet. */
   const blocking = new Set<keyof Failures>(['snapshot', 'probe']);
   const failures = new Map<keyof Failures, string>();
+
   const update = (): void => {
     try {
       if (file && blocking.size === 0) writeFileSync(file, '');
@@ -27,7 +31,7 @@ export function createReadiness(io: Io, onTurn: (job: keyof Failures) => void): 
       io.err(`postern: cannot write POSTERN_READY_FILE: ${error instanceof Error ? error.message : String(error)}\n`);
     }
   };
-  // The volume outlives a container that has crashed.
+  // Remove any old file: the volume outlives a container that has crashed.
   update();
   return {
     note(job, failure, staysReady = false) {

@@ -28,10 +28,14 @@ interface Session {
   readonly fleet: Fleet;
 }
 
-/** Runs until the signal. Throws `InputError` when the first settings cannot be used. Later such settings are logged, and the last stay. */
+/**
+ * Runs the sender's loops until the signal, and restarts them when the settings change. Rejects with `InputError` if
+ * the first settings cannot be used. If later ones cannot, that is logged, and the last good ones stay in use.
+ */
 export async function runSender(run: SenderRun, io: Io): Promise<void> {
   const readiness = createReadiness(io, startHeartbeat(io, run));
   const settings = await readSenderSettings(run, io);
+
   let session: Session | undefined = { settings, fleet: await settings.open() };
   while (session) {
     const stop = new AbortController();
@@ -42,7 +46,7 @@ export async function runSender(run: SenderRun, io: Io): Promise<void> {
   }
 }
 
-/** Waits for other settings; `undefined` after the signal. */
+/** Polls the settings until they change, and opens the new ones. Resolves to `undefined` after the signal. */
 async function nextSession(
   current: SenderSettings,
   run: SenderRun,
@@ -51,7 +55,7 @@ async function nextSession(
 ): Promise<Session | undefined> {
   while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
     try {
-      // Reports go to the cluster, so their failure says nothing about the key.
+      // `isWorking` judges the signing key. Reports go to the cluster, so their failure says nothing about it.
       const isWorking = Object.keys(readiness.failures()).every((job) => job === 'reports');
       const settings = await readSenderSettings(run, io, { key: current.key, isWorking });
       if (settings.id === current.id) continue;
@@ -65,6 +69,7 @@ async function nextSession(
   return undefined;
 }
 
+/** Runs the snapshot, probe and audit loops side by side until the signal, and passes their results to `readiness`. */
 async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, readiness: Readiness): Promise<void> {
   const { name, context, everyMs, signal } = run;
   const options = { context, everyMs, signal };

@@ -1,4 +1,4 @@
-/** The sender's side: audits its own cluster when that is due, and stores the findings, and its inventory if it has one. */
+/** Audits the sender's own cluster when that is due, and stores the findings, and the inventory if it has one. */
 
 import { policyClasses, storedRules } from '#authoring/check';
 import { timeSince } from '#engine/values';
@@ -37,18 +37,19 @@ import { createReportKeeper, type ReportKeeper, type ReportsOptions } from './ke
 import { sendInventory } from './send-inventory.ts';
 
 /**
- * From the end of an audit with a gap that may pass, and doubled with each further one. A new revision often reaches the sender a moment
- * before GitOps applies its rights, and `doctor` fails until the retry.
+ * The pause before retrying an audit that failed, or has a gap that may pass. It counts from the audit's end, and
+ * doubles with each further one. It is short because a new revision often reaches the sender a moment before GitOps
+ * applies its rights, and `doctor` fails until the retry.
  */
 const FIRST_RETRY_MS = 10_000;
-/** Half of the interval, so that the API server has pauses. */
+/** A scan is cut off after half of the interval, so that the API server has pauses. */
 const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
 /** Keeps the memory of the sender bounded: see docs/maintainers/benchmarks.md. */
 const MOST_FINDINGS = 50_000;
 
 export interface AuditFailure {
   readonly message: string;
-  /** It has audited all that it may list. */
+  /** Set if the audit ran, and covered all that the sender may list. */
   readonly lacksOnlyRights?: true;
 }
 
@@ -57,16 +58,22 @@ interface AuditorOptions extends Pick<ReportsOptions, 'onReports'> {
   readonly signal?: AbortSignal;
   /** The most bytes of JSON that the facts of an audit may have. */
   readonly maxFactsBytes?: number | undefined;
-  /** Called after each audit with why it failed or lacked a right, if it did, and without that for a cluster that is not audited. */
+  /**
+   * Called after each audit, with why it failed or which rights it lacked, or else with `undefined`. Also called with
+   * `undefined` for a cluster that is not audited.
+   */
   readonly onOutcome?: (failure: AuditFailure | undefined) => void;
-  /** Called after an audit that needs a retry, with the time from which that is due. */
+  /** Called after an audit that needs a retry, with when that is due, in milliseconds since the epoch. */
   readonly onRetry?: (dueAt: number) => void;
 }
 
 /**
- * Each call of the result audits the cluster if that is due: at first, after a new revision, when an exception ends, and each hour. It
- * resolves to `undefined` otherwise, for a cluster that is not audited, and after the signal. It rejects with `InputError` when the cluster cannot be read at
- * all, and with `StoreError` or `BundleError`. The stored audit then stays, and grows old. Each call also keeps the cluster's reports.
+ * Returns a function that audits the cluster if that is due: at first, after a new revision or a change of its
+ * settings, when an exception ends, for a retry, and each hour. Each call also keeps the cluster's reports up to date.
+ *
+ * The function resolves to `undefined` if no audit is due, for a cluster that is not audited, and after the signal. It
+ * rejects with `InputError` when the cluster cannot be read at all, and with `StoreError` or `BundleError`. The stored
+ * audit then stays, and grows old.
  */
 export function createAuditor(
   fleet: Fleet,
@@ -74,20 +81,25 @@ export function createAuditor(
   { context, signal, maxFactsBytes, onOutcome, onRetry, onReports }: AuditorOptions = {},
 ): () => Promise<Audit | undefined> {
   let last = { inputs: '', at: 0, failures: 0 };
+  /** When the first exception that the last audit relied on ends, in milliseconds since the epoch. */
   let exceptedUntil = Number.POSITIVE_INFINITY;
   let pauseMs = AUDIT_INTERVAL_MS;
+
   const planRetry = (): void => {
     last = { ...last, at: fleet.now(), failures: last.failures + 1 };
     const backoff = { firstMs: FIRST_RETRY_MS, longestMs: AUDIT_INTERVAL_MS };
     pauseMs = Math.min(backoffMs(backoff, last.failures), AUDIT_INTERVAL_MS);
     onRetry?.(last.at + pauseMs);
   };
+
   const reports = createReportKeeper({ now: fleet.now, signal, onReports });
   const contextIn = (cluster: Cluster): string => context ?? contextOf(fleet.project, name, cluster);
 
   const auditIfDue = async (cluster: Cluster): Promise<Audit | undefined> => {
     const connection = connectionOf(name, cluster);
     if (!isAudited(connection)) return void onOutcome?.(undefined);
+
+    // Decide whether an audit is due. A change of any of these inputs makes it due at once.
     const { channel } = await existingChannel(fleet.store, cluster.channel);
     const { ownerLabel } = connection.record;
     const inputs = canonicalJson([
@@ -105,8 +117,10 @@ export function createAuditor(
     if (!isDue) return undefined;
     pauseMs = AUDIT_INTERVAL_MS;
     exceptedUntil = Number.POSITIVE_INFINITY;
+
     last = { inputs, at: fleet.now(), failures: inputs === last.inputs ? last.failures : 0 };
-    // An archive of its own, or the sender would keep every bundle that it has ever read.
+
+    // Each audit gets a new archive, or the sender would keep every bundle that it has ever read.
     const own = { ...fleet, archive: createArchive(fleet.store) };
     const audit = await sendAudit(own, name, cluster, channel, contextIn(cluster), {
       reports,
@@ -117,6 +131,8 @@ export function createAuditor(
       planRetry();
       throw error;
     });
+
+    // Report the missing rights, except those that only a shadow needs, and plan the next audit.
     const forbidden = audit?.gaps
       .filter(({ code, isOfShadow }) => code === 'forbidden' && !isOfShadow)
       .map(({ reason }) => reason);
@@ -139,6 +155,10 @@ export function createAuditor(
   };
 }
 
+/**
+ * Runs one audit and stores it. Then it hands the audit to `reports` and stores the inventory, each if it is turned on.
+ * If the signal cuts the scan short, it stores nothing and resolves to `undefined`.
+ */
 async function sendAudit(
   fleet: Fleet,
   name: string,
@@ -158,6 +178,7 @@ async function sendAudit(
   const { store, now } = fleet;
   await requireOwnCluster(fleet, name, cluster, fleet.cluster(context));
   const started = now();
+
   // Read before the scan: an audit that began earlier must lose against one that was stored meanwhile.
   const { etag, history, owners: formerOwners } = await lastAudit(fleet, name, cluster);
   const {
@@ -168,6 +189,8 @@ async function sendAudit(
     auditExcludes: excludes,
     reports: hasReports,
   } = connectionOf(name, cluster);
+
+  // Load the enforced policies, and those of a shadow if there is one.
   const views = auditViews(name, cluster, channel);
   const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
   const policiesOf = (view: EnforcedView) =>
@@ -175,11 +198,14 @@ async function sendAudit(
   const present = await policiesOf(views.present);
   const next = views.shadow && (await policiesOf(views.shadow));
   const sets = next ? [present, next] : [present];
+
+  // Read the facts that they need. If there are gaps, a second read without the shadow shows which are its alone.
   const reader = auditReader(fleet, context, maxFactsBytes);
   const read = (some: typeof sets) =>
     readSurroundings(reader, some, provider, record.ownerLabel ?? DEFAULT_OWNER_LABEL);
   const all = await read(sets);
   const around = next && all.gaps.length > 0 ? withShadowGaps(all, await read([present])) : all;
+
   const { changes, ...found } = await scanCluster(reader, around, {
     present,
     next,
@@ -195,7 +221,8 @@ async function sendAudit(
   });
   if (signal?.aborted) return undefined;
 
-  // A rule for all resources also matches those of any operator. No role can grant them without the Secrets.
+  // A forbidden resource is a gap only if the audit's role should allow it. A rule for all resources also matches those
+  // of any operator, and no role can grant them all without granting the Secrets.
   const isPromised = ({ code, what }: Gap): boolean =>
     code !== 'forbidden' || what === 'facts' || isInAuditRole(sets, what);
   const scan = { ...found, gaps: found.gaps.filter(isPromised) };
@@ -224,7 +251,10 @@ async function sendAudit(
   return audit;
 }
 
-/** An audit is replaced whoever signed it, but only a trusted one gives its history. */
+/**
+ * Reads the etag, history and owners of the stored audit. It is replaced whoever signed it, so the etag is always
+ * returned, but the history and owners only from a trusted audit.
+ */
 async function lastAudit(
   { store }: Fleet,
   name: string,

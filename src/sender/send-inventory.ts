@@ -1,4 +1,4 @@
-/** The sender's side of the inventory: lists the workloads and what the policies read, and stores them without their private values. */
+/** Stores a cluster's inventory: its workloads and what the policies read, without their private values. */
 import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { objectsInCluster, PLUGIN_RESOURCES, refuseLeftOut, storedRules } from '#authoring/check';
@@ -16,10 +16,16 @@ import { cutterFor, queriesOf } from '#snapshots';
 import { listingOnce } from './listing-once.ts';
 import { type ReadTexts, readTexts } from './read-texts.ts';
 
-/** Characters of JSON, which the sender holds in memory. Gzipped, they stay below what the function takes in one request. */
+/**
+ * The limit for an inventory's objects, in characters of JSON. The sender holds them in memory. Gzipped, they stay
+ * below what the function takes in one request.
+ */
 const MAX_LENGTH = 24_000_000;
 
-/** Any pull request can add a policy for these: Pod Security also matches PodTemplates. They come first, so that the limit costs others. */
+/**
+ * The resources that every inventory has, because any pull request can add a policy for them. Pod Security also matches
+ * PodTemplates. They are listed first, so that the size limit hits other resources.
+ */
 const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(groupResourceText), ...WORKLOAD_RESOURCES, 'podtemplates'];
 
 export interface InventoryRequest {
@@ -33,12 +39,16 @@ export interface InventoryRequest {
   readonly signal: AbortSignal | undefined;
 }
 
-/** A list that fails is stored as that failure. Rejects with `InputError` or `StoreError`. */
+/**
+ * Lists the inventory and stores it. A list that fails is stored as that failure. If the signal stops the listing,
+ * nothing is stored. Rejects with `InputError` or `StoreError`.
+ */
 export async function sendInventory({ store, now }: Fleet, name: string, request: InventoryRequest): Promise<void> {
   const { sets, kubernetes, provider, fields, signal } = request;
   const reader = listingOnce(request.reader);
   const [time, key] = [iso(now()), inventoryKey(name)];
   const before = await store.get(key, { isUnverified: true });
+
   const rules = sets.flatMap(storedRules);
   const { served, unavailable } = await reader.resources();
   const entry = entryWriter();
@@ -49,15 +59,22 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
       written.push(await write({ query: canonicalJson(query) }, factsOf(reader, query, texts)));
     return written;
   };
-  // This reserves their room. What the policies read of them is known only after the objects.
+
+  // This first pass only reserves room for the facts. Which of their texts the policies read is known only after the
+  // objects have been judged, so the facts are rendered again below.
   await writeFacts(entry);
+
+  // A resource that is not in `ALWAYS`, and that no rule could match, is named without its objects.
   const resources: string[] = [];
-  const isAlways = (one: ServedResource): boolean => ALWAYS.includes(groupResourceText(one));
-  for (const one of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
+  const isAlways = (resource: ServedResource): boolean => ALWAYS.includes(groupResourceText(resource));
+  for (const candidate of [...served.filter(isAlways), ...served.filter((other) => !isAlways(other))]) {
     if (signal?.aborted) return;
-    const isKept = isAlways(one) || couldMatch(rules, one.group, one.resource);
-    resources.push(isKept ? await entry(one, objectsOf(reader, one, rules, texts)) : JSON.stringify(one));
+    const isKept = isAlways(candidate) || couldMatch(rules, candidate.group, candidate.resource);
+    resources.push(
+      isKept ? await entry(candidate, objectsOf(reader, candidate, rules, texts)) : JSON.stringify(candidate),
+    );
   }
+
   const facts = await writeFacts(entryWriter());
   const head = JSON.stringify({ inventory: 5, time, kubernetes, unavailable });
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
@@ -68,7 +85,12 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
     throw new InputError(`somebody else stored an inventory of \`${name}\` at the same time`);
 }
 
-/** Gives the JSON of `fields` with their `objects`, or with a `failure`. Objects become text at once, which takes far less memory. */
+/**
+ * Returns a function that renders one entry of the inventory: the JSON of `fields` with their `objects`, or with a
+ * `failure` if those cannot be listed or do not fit. All entries of one writer share `MAX_LENGTH`.
+ *
+ * Each object becomes text at once, which takes far less memory.
+ */
 function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => Promise<string> {
   let total = 0;
   return async (fields, objects) => {
@@ -91,7 +113,7 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
   };
 }
 
-/** A look-up is cut to the fields that it reads, so its free text stays. */
+/** Yields the facts of one query, redacted. A look-up is cut to the fields that it reads, so its free text stays. */
 async function* factsOf(reader: AuditReader, query: Query, texts: ReadTexts): AsyncGenerator<JsonObject> {
   const cut = cutterFor(query);
   for (const object of await reader.list(query)) {
@@ -101,7 +123,10 @@ async function* factsOf(reader: AuditReader, query: Query, texts: ReadTexts): As
   }
 }
 
-/** One Pod of each template, in the version that the rules name. */
+/**
+ * Yields the objects of one resource, redacted, in the version that the rules name. Of the Pods of one template it
+ * yields only one. Each object is judged first, to learn which of its texts the policies read.
+ */
 async function* objectsOf(
   reader: AuditReader,
   served: ServedResource,
@@ -113,7 +138,7 @@ async function* objectsOf(
   for await (const listed of objectsInCluster(alone, [...rules, any], { byTemplate: true })) {
     if ('error' in listed) throw listed.error;
     if (!listed.toJudge) continue;
-    // The sender must go on sending snapshots meanwhile.
+    // Yield to the event loop: the sender must go on sending snapshots meanwhile.
     await setImmediate();
     await texts.learn(listed.toJudge, groupResourceText(served));
     yield texts.redacted(listed.toJudge.object, groupResourceText(served));

@@ -1,4 +1,4 @@
-/** The sender's side: probes its own cluster, and stores what it saw. */
+/** Probes the sender's own cluster, and stores what it saw. */
 
 import type { ClusterClient } from '#cluster-client';
 import { type JsonObject, objectAt, stringAt, timeSince } from '#engine/values';
@@ -33,8 +33,11 @@ export interface SentProbe extends SenderReport {
 }
 
 /**
- * `undefined` for a cluster without `sender: true`. A probe that fails is stored too, and so are the `failures` of the sender's other jobs.
- * Throws `InputError` when the cluster cannot be read, and rejects with `StoreError`.
+ * Probes the cluster's webhooks, and stores the result with what is installed there and with the sender's status. A
+ * probe that fails is stored too, and so are the `failures` of the sender's other jobs.
+ *
+ * Resolves to `undefined` for a cluster without `sender: true`. Rejects with `InputError` when the cluster cannot be
+ * read, and with `StoreError`.
  */
 export async function sendProbe(
   fleet: Fleet,
@@ -45,14 +48,17 @@ export async function sendProbe(
 ): Promise<SentProbe | undefined> {
   const cluster = await existingCluster(fleet.store, name);
   if (!connectionOf(name, cluster).sender) return undefined;
+
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
   const client = fleet.cluster(context);
   await requireOwnCluster(fleet, name, cluster, client);
+
   const time = iso(fleet.now());
   const { uid, version, kubernetes, provider, installed, neighbours } = await observe(client, name);
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
+
   const probed = await probeCluster(client, 'installed', PROBE_FORMAT);
   const proof = withoutTokens(
     {
@@ -70,6 +76,7 @@ export async function sendProbe(
     },
     installed,
   );
+
   const lostRevision = probed.kind === 'answered' ? await findLost?.(cluster, probed.report.revision) : undefined;
   const sender = { ...statusOf(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
   const report = { proof, sender: withoutTokens(sender, installed) };
@@ -78,8 +85,8 @@ export async function sendProbe(
 }
 
 /**
- * Stores the sender's status without a new probe. The last probe stays with its own time, so that it still grows old. In a copy of the
- * cluster, it stores only that there is one. Throws `InputError`, and rejects with `StoreError`.
+ * Stores the sender's status without a new probe. The last probe stays with its own time, so that it still grows old.
+ * In a copy of the cluster, it stores only a notice that there is a copy. Rejects with `InputError` or `StoreError`.
  */
 export async function sendStatus(
   fleet: Fleet,
@@ -91,18 +98,25 @@ export async function sendStatus(
   const client = fleet.cluster(givenContext ?? contextOf(fleet.project, name, cluster));
   const uid = await requireOwnCluster(fleet, name, cluster, client).catch((error: Error) => error);
   if (uid instanceof OtherCluster) return storeCopyNotice(fleet, name, cluster, { uid: uid.uid });
+
   const last = await lastReport(fleet, name, cluster);
   if (typeof uid === 'string') {
+    // Drop the last probe if it was made in another cluster.
     const proof = uid === '' || last.proof?.uid === uid ? last.proof : undefined;
     return storeReport(fleet, name, cluster, last, { proof, sender: statusOf(fleet, uid, failures) });
   }
-  // It cannot tell where it runs. That is worth reporting, unless a sender that can is still at work.
+
+  // `uid` is an error, so the sender cannot tell which cluster it runs in. That is worth reporting, unless a recent
+  // probe shows that another sender is still at work.
   if (last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS) throw uid;
   const sender = statusOf(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
   await storeReport(fleet, name, cluster, {}, { ...last, sender });
 }
 
-/** A copy that answers from its reserve does not pass: it cannot reach the function. */
+/**
+ * Probes the preflight address, if the cluster has one. A local copy that answers from its reserve counts as a failure,
+ * because it cannot reach the function.
+ */
 async function preflightOf(
   client: ClusterClient,
   { preflightAddress: address }: Installed,
@@ -113,7 +127,7 @@ async function preflightOf(
   return { preflight: { address, ...(failure !== undefined && { failure }) } };
 }
 
-/** They only explain a denial, so a list that fails does not cost the probe. */
+/** Lists the admission policies that are not postern's. They only explain a denial, so a failed list is left out. */
 async function foreignOf(client: ClusterClient): Promise<NonNullable<Proof['foreign']>> {
   const validating = await foreignPolicies(client, 'validating').catch(() => undefined);
   const mutating = await foreignPolicies(client, 'mutating').catch(() => undefined);
@@ -128,7 +142,10 @@ async function lastReport({ store }: Fleet, name: string, cluster: Cluster): Pro
   return found instanceof Error ? {} : found;
 }
 
-/** The `last` report may be the only trace of a copy whose sender is too old to say that it is one. */
+/**
+ * Replaces the report `last` with `report`. If `last` came from a copy of the cluster, this also stores a notice of
+ * that copy: the report may be its only trace, if its sender is too old to say that it is one.
+ */
 async function storeReport(
   fleet: Fleet,
   name: string,
@@ -146,7 +163,10 @@ function statusOf({ now, signer }: Fleet, uid: string, failures: SenderStatus['f
   return { time: iso(now()), format: DOCUMENT_FORMAT, ...(key && { key }), ...(uid && { uid }), failures };
 }
 
-/** Without the status, the field managers, and kubectl's copy of the whole object. */
+/**
+ * Reduces an object for the report. It drops the status, all metadata but name, labels and annotations, and the
+ * annotation in which kubectl keeps a copy of the whole object.
+ */
 function essential({ status: _, ...object }: JsonObject): JsonObject {
   const labels = objectAt(object, 'metadata', 'labels') ?? {};
   const { 'kubectl.kubernetes.io/last-applied-configuration': __, ...annotations } =
@@ -154,7 +174,7 @@ function essential({ status: _, ...object }: JsonObject): JsonObject {
   return { ...object, metadata: { name: stringAt(object, 'metadata', 'name'), labels, annotations } };
 }
 
-/** Whoever may read the store must not learn a token. */
+/** Replaces each token in a URL path with its digest, because whoever may read the store must not learn a token. */
 function withoutTokens<Part>(part: Part, { tokens }: Installed): Part {
   const hide = (text: string, token: string): string => text.replaceAll(`/${token}/`, `/${tokenDigest(token)}/`);
   // INVARIANT: only the insides of strings change

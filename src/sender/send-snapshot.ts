@@ -10,13 +10,16 @@ import { type ReaderWatch, watchReaders } from './readers.ts';
 
 export interface SnapshotOptions {
   readonly context?: string | undefined;
-  /** Present in a Pod. */
+  /** The in-memory copies of the cluster's lists, present in a Pod. Without them each send lists everything anew. */
   readonly mirrors?: Mirrors | undefined;
-  /** By default one that hears of no probe. */
+  /** Tells which formats the readers know. The default is one that is never told the result of a probe. */
   readonly readerWatch?: ReaderWatch | undefined;
 }
 
-/** Each call of the result sends a snapshot. It rejects like `sendFacts`, and with `OtherCluster`. */
+/**
+ * Returns a function that sends one snapshot each time it is called. That function rejects like `sendFacts`, and with
+ * `OtherCluster`.
+ */
 export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOptions = {}): () => Promise<Sent> {
   const { context, mirrors, readerWatch = watchReaders(fleet, name) } = options;
   const send = createSendSnapshot();
@@ -32,13 +35,15 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
         check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
         mirrors,
         isPastGrace: mirrors !== undefined || isPastGrace,
-        // A change waits for the pause, and then for a send. Only mirrors show that no change was missed.
+        // The longest that a change takes to reach the store: the send under way, the pause, and its own send. It is
+        // promised only while the mirrors watch, because only they show that no change was missed.
         delayMs: mirrors?.isWatching() && lastSendMs !== undefined ? LEAST_PAUSE_MS + 2 * lastSendMs : undefined,
         readers: readerWatch.readers,
         send,
       });
 
-      // If the clock was set back meanwhile, the time is unknown. JSON has no `Infinity`, so readers would refuse the note.
+      // If the clock was set back meanwhile, the time is unknown. JSON has no `Infinity`, so readers would refuse the
+      // note.
       const tookMs = timeSince(started, fleet.now());
       lastSendMs = Number.isFinite(tookMs) ? tookMs : undefined;
       failingSince = sent.failures.length > 0 ? (failingSince ?? started) : undefined;
@@ -51,7 +56,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
   };
 }
 
-/** One snapshot, for `facts push`. It rejects like the sends of `snapshotSender`. */
+/** Sends one snapshot, for `facts push`. It rejects like the sends of `snapshotSender`. */
 export function pushSnapshot(fleet: Fleet, name: string, context?: string): Promise<Sent> {
   return sendFactsOnce(fleet, name, context, {
     check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),

@@ -1,4 +1,7 @@
-/** What a sender works with: its project, its key and its way to the store and the cluster. All of them can change while it runs. */
+/**
+ * Reads what a sender works with: its project, its key, and its way to the store and the cluster. All of them can
+ * change while it runs.
+ */
 
 import type { Io } from '#authoring/output';
 import { type ClusterClient, KUBE_SYSTEM, type PodApi, podApi, podClient } from '#cluster-client';
@@ -39,8 +42,8 @@ interface KeyInUse {
 }
 
 /**
- * The settings as the files have them now. With `POSTERN_CLUSTER_KEY` the function is the store. `keyInUse` stays while the function cannot
- * say which key it accepts. Throws `InputError`.
+ * Reads the settings as the files have them now. With `POSTERN_CLUSTER_KEY`, the sender reaches the store through the
+ * function. `keyInUse` is kept while the function cannot say which key it accepts. Rejects with `InputError`.
  */
 export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?: KeyInUse): Promise<SenderSettings> {
   const project = await target.readProject();
@@ -60,7 +63,11 @@ export async function readSenderSettings(target: SenderTarget, io: Io, keyInUse?
   };
 }
 
-/** A Pod never moves to another cluster. So a sender still knows where it is, and may report, after it has lost its API server or its rights. */
+/**
+ * Wraps a client so that it reads the namespace kube-system, whose uid identifies the cluster, only once. A Pod never
+ * moves to another cluster. So a sender still knows where it is, and may report, after it has lost its API server or
+ * its rights.
+ */
 function rememberingUid(client: ClusterClient): ClusterClient {
   let known: readonly JsonObject[] | undefined;
   const list: ClusterClient['list'] = async (query) => {
@@ -77,6 +84,10 @@ interface Joined {
   readonly certificate: string | undefined;
 }
 
+/**
+ * Opens the store behind the function's store routes, and chooses the key to sign with. That is the newest key, unless
+ * the function denies it and there is a previous one. If the function cannot say, the key in use stays.
+ */
 async function throughFunction(
   project: Project,
   cluster: string,
@@ -86,6 +97,7 @@ async function throughFunction(
 ): Promise<Joined> {
   if (project.publicKeys.length === 0)
     throw new InputError(`${PROJECT_FILE} has no \`publicKeys\`, so nothing that the function sends can be trusted`);
+
   const url = urlOf(project);
   const { certificate } = await trustOf(project);
   const storeOf = (signer: Signer): BundleStore =>
@@ -96,11 +108,13 @@ async function throughFunction(
       signers: async () => [signer],
       fetch: (address, call) => fetchTrusting(certificate, address, call),
     });
+
   const [newest, previous] = await readClusterKeys(keyPath).catch(({ message }: Error) => {
     throw new InputError(message);
   });
   const inUse = previous?.publicKey === keyInUse?.key ? previous : undefined;
-  // The Secret keeps the previous key after a rotation. To ask each time would take 17,000 calls a day.
+  // Stop asking the function once the newest key works. The Secret keeps the previous key after a rotation, and to ask
+  // at each read of the settings would take 17,000 calls a day.
   const isSettled = !previous || (keyInUse?.key === newest.publicKey && keyInUse.isWorking);
   const fallback = isSettled
     ? undefined
@@ -110,6 +124,7 @@ async function throughFunction(
           () => undefined,
           (error: unknown) => (error instanceof StoreError && error.code === 'denied' ? previous : inUse),
         );
+
   const signer = fallback ?? newest;
   const store = cachedStore(storeOf(signer), cluster, now);
   return { store: signedStore(store, { trusted: project.publicKeys, signer }), signer, certificate };

@@ -13,7 +13,9 @@ export interface DeliveryOptions {
   /** Asks the API server for the list's present version. */
   readonly askVersion: (kind: VersionKind) => Promise<string>;
   readonly now: () => number;
-  /** Every change before `time`, in milliseconds since the epoch, has been delivered. `agoMs` is by a monotonic clock. */
+  /**
+   * Every change before `time`, in milliseconds since the epoch, has been delivered. `agoMs` is by a monotonic clock.
+   */
   readonly onConfirmed: (time: number, agoMs: number) => void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Access rules: what an authorizer would answer, as an ordered list. The first rule that fits decides; a member that a rule
- * leaves out fits anything. Where no rule fits, `default` answers.
+ * Access rules: what an authorizer would answer, as an ordered list. The first rule that fits decides. A member that a
+ * rule leaves out fits anything. Where no rule fits, `default` answers.
  */
 
 import type { AccessAnswer, AccessNeed } from '#engine/policy';

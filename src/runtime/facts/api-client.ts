@@ -21,7 +21,9 @@ interface ApiReply {
   readonly retryAfter?: string | undefined;
 }
 
-/** Sends a request to the API server of a cluster. Rejects when there is no response in time, and with `ReplyTooLong`. */
+/**
+ * Sends a request to the API server of a cluster. Rejects when there is no response in time, and with `ReplyTooLong`.
+ */
 export type CallApi = (call: ApiCall) => Promise<ApiReply>;
 
 /** A response exceeds what the function reads at once. */
@@ -38,7 +40,10 @@ const API_RETRIES: RetryOptions<ApiReply> = {
   afterError: (error) => (isBrokenConnection(error) ? { schedule } : undefined),
 };
 
-/** `timeLeft` gives the milliseconds until the deadline of the review. */
+/**
+ * Adds retries to `callApi`, and turns its errors into `FactError`: `too-large` for a reply that is too long,
+ * `untrusted` for a TLS failure, or else `unavailable`. `timeLeft` gives the milliseconds until the review's deadline.
+ */
 export function askWithin(callApi: CallApi, timeLeft: () => number): Ask {
   return (call) =>
     withRetries(() => callApi({ ...call, timeoutMs: timeLeft() }), { ...API_RETRIES, timeLeft }).catch(
@@ -73,7 +78,7 @@ export function collectionPath({
   return `${versionPath(apiVersion)}${place}/${resource}`;
 }
 
-/** A 404 that is not about one object. Either the cluster does not serve the resource, or a proxy has lost its backend. */
+/** A 404 that is not about one object: the cluster does not serve the resource, or a proxy has lost its backend. */
 export class NoSuchPath extends FactError {}
 
 /** The object with a name; `undefined` when the API server says that there is none. Rejects with `FactError`. */
@@ -92,7 +97,10 @@ export async function getList(ask: Ask, path: string, field = 'items'): Promise<
   return bodyOf(await ask({ path }), path, (found) => isList(own(found, field)));
 }
 
-/** A proxy before the API server can also answer 200, so the body must be what was asked for. */
+/**
+ * Returns the JSON body of a 200 reply, or throws `FactError`. A proxy in front of the API server can also answer 200,
+ * so the body must pass `isExpected`.
+ */
 function bodyOf({ status, text }: ApiReply, path: string, isExpected: (found: JsonObject) => boolean): JsonObject {
   const place = withoutQuery(path);
   if (status === 404) throw new NoSuchPath('unavailable', `the API of the cluster does not serve ${place} (404)`);
@@ -116,7 +124,7 @@ export function refused(status: number, what: string): FactError {
   return new FactError('unavailable', `the API of the cluster answered ${status} to: ${what}`);
 }
 
-/** `undefined` for anything but a JSON object. */
+/** Parses a response body. Returns `undefined` for anything but a JSON object. */
 export function decode(text: string): JsonObject | undefined {
   try {
     const value = parseDeepJson(text);

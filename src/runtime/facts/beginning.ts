@@ -1,4 +1,7 @@
-/** What the first characters of a stored snapshot say. Writers and the store routes read no more of one that they replace. */
+/**
+ * Reads a stored snapshot's time, version and slot from its first characters. Writers and the store routes read no more
+ * than that of a snapshot which they replace.
+ */
 
 export interface SnapshotBeginning {
   /** Milliseconds since the epoch; `NaN` without a snapshot that says one. */

@@ -1,9 +1,15 @@
-/** The cache for what clusters and registries have answered: values that expire, bounded in bytes. The oldest entries go first. */
+/**
+ * A cache for the answers of clusters and registries. Values expire, the total is bounded in bytes, and the oldest
+ * entries go first.
+ */
 import { timeSince } from '#engine/values';
 
 export interface Cache<T> {
   get(key: string): T | undefined;
-  /** With `valueBytes` the value is kept as it is. Without, it must be plain JSON, and is measured and copied. */
+  /**
+   * Stores a value, unless it takes more than a quarter of the cache. With `valueBytes`, its size, the value is kept as
+   * it is. Without, it must be plain JSON, and is measured and copied.
+   */
   set(key: string, value: T, lifetimeMs: number, valueBytes?: number): void;
 }
 
@@ -22,6 +28,7 @@ export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
   const entries = new Map<string, Entry<T>>();
   const isFresh = ({ since, lifetimeMs }: Entry<T>): boolean => timeSince(since, now()) < lifetimeMs;
   let used = 0;
+
   const remove = (key: string): void => {
     used -= entries.get(key)?.bytes ?? 0;
     entries.delete(key);
@@ -36,10 +43,13 @@ export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
       const text = JSON.stringify(valueBytes === undefined ? [key, value] : [key]);
       const bytes = ENTRY_BYTES + 2 * text.length + (valueBytes ?? 0);
       if (bytes > maxBytes / 4) return;
+
       // Copies, because a slice of a string keeps the whole request body in memory.
       const [ownKey, ownValue = value] = JSON.parse(text) as [string, T?];
       entries.set(ownKey, { value: ownValue, since: now(), lifetimeMs, bytes });
       used += bytes;
+
+      // Evict from the oldest on, until the cache fits and its oldest entry is fresh.
       for (const [oldest, entry] of entries) {
         if (used <= maxBytes && isFresh(entry)) break;
         remove(oldest);

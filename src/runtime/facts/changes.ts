@@ -1,10 +1,13 @@
 /**
  * Store format 8: the snapshot of a large cluster is a base, and one document with all changes since that base.
  *
- * `{"time": …, "facts": 8, "base": {"slot": 0, "digest": "sha256-…"}, "sender": {…}, "changes": {"namespaces": {"put": […], "deleted": ["old"]}}}`
+ * ```
+ * {"time": …, "facts": 8, "base": {"slot": 0, "digest": "sha256-…"}, "sender": {…},
+ *  "changes": {"namespaces": {"put": […], "deleted": ["old"]}}}
+ * ```
  *
- * This document has the key of the snapshot. The base is an ordinary snapshot in one of two slots. The sender fills the
- * other slot before it names that, so a sender that dies in between leaves a pair that fits.
+ * This document is stored under the snapshot's key. The base is an ordinary snapshot in one of two slots. The sender
+ * fills the other slot before it names that one, so a sender that dies in between leaves a pair that fits.
  */
 import * as v from 'valibot';
 import { type Read, readBy } from '#engine/schema';
@@ -40,7 +43,7 @@ export function isChangesDocument(document: Json): boolean {
   return isObject(document) && 'base' in document;
 }
 
-/** Throws `FactError`. */
+/** Checks a parsed document of changes, and indexes it by section and key. Throws `FactError` if it is malformed. */
 export function readChanges(document: Json): SnapshotChanges {
   const read = readBy(CHANGES, document);
   if ('faults' in read) throw new FactError('unavailable', `invalid facts: ${read.faults[0]?.message}`);

@@ -1,15 +1,20 @@
 /**
+ * Fails calls at once for a resource that has stopped answering.
+ *
  * A resource whose conversion webhook or aggregated API hangs answers no call. Reviews that wait for it would take all
  * connections and turns of their cluster, so that those which need other facts fail too.
  */
 import type { CallApi } from './api-client.ts';
 
-/** While a resource is silent, so many calls try it at a time. The others fail at once, as they would at their deadline. */
+/** How many calls may try a silent resource at a time. The others fail at once, as they would at their deadline. */
 const TRIAL_CALLS = 2;
-/** A call that had less time says nothing about its resource. */
+/** A call that fails sooner than this says nothing about its resource. */
 const LEAST_TIMEOUT_MS = 1_000;
 
-/** A resource is silent after a call has got no byte in its whole time, until any call of it is answered. `now` gives milliseconds. */
+/**
+ * Wraps `callApi` in a circuit breaker for each resource. A resource counts as silent once a call has got no byte in
+ * its whole timeout, and until any call for it is answered. `now` gives milliseconds.
+ */
 export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi {
   /** The number of trial calls under way, for each silent resource. */
   const silent = new Map<string, number>();

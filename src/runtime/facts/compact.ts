@@ -21,8 +21,9 @@ export interface PackedTables {
   readonly shards: PackedShards;
   /** The characters of JSON of each list that is in the shards, by its section. */
   readonly lengths: ReadonlyMap<string, number>;
-  /** The other lists, and an empty one for each of those. */
+  /** The lists that stay decoded, and an empty list in place of each one that is in the shards. */
   readonly kept: Pick<Snapshot, 'params' | 'objects'>;
+  /** Characters of JSON of the lists in `kept`. */
   readonly keptLength: number;
   readonly hasNamespaces: boolean;
   readonly hasCreated: boolean;
@@ -37,8 +38,8 @@ export interface CompactTables {
   /** The heap of the indexes for look-ups across namespaces. */
   indexBytes(): number;
   /**
-   * The compact form of a snapshot with the same `tableTexts`. All of them share the shards. It is only for reviews: it
-   * lacks `rbac.lists`, which writers read.
+   * Returns the compact form of `whole`, which must have the same `tableTexts` as the snapshot that was packed. All
+   * results share the shards. They are only for reviews: they lack `rbac.lists`, which writers read.
    */
   snapshotOf(whole: Snapshot): Snapshot;
 }
@@ -46,7 +47,10 @@ export interface CompactTables {
 /** So many items make one text of `tableTexts`. */
 const ITEMS_PER_TEXT = 500;
 
-/** The tables as JSON, in pieces. They are equal for two snapshots that differ only in their time and their sender's note. */
+/**
+ * Yields the large parts of a snapshot as JSON, in pieces, so that they can be compared with another's. The texts are
+ * equal for two snapshots that differ only in their time and their sender's note.
+ */
 export function* tableTexts({ namespaces, created, rbac, params, objects, scope }: Snapshot): Generator<string> {
   const flags = [namespaces, created, rbac, objects, scope, rbac?.otherAuthorizers].map(Boolean);
   const lists: readonly (readonly [string, readonly unknown[]])[] = [
@@ -65,14 +69,16 @@ export function* tableTexts({ namespaces, created, rbac, params, objects, scope 
   }
 }
 
-/** The note changes with each heartbeat. Reviews read it as `sender`. */
+/** Drops the sender's note from `params`. It changes with each heartbeat, and reviews read it as `sender`. */
 function withoutNote(params: Snapshot['params']): readonly (readonly [string, Objects])[] {
   return [...params].filter(([type]) => type !== SENDER_NOTE_KEY);
 }
 
 /**
- * `length` is that of the snapshot's JSON. What stays decoded is not copied, so `whole` should come from
- * `createPieceParser`: a string from `parseJson` can keep the text of its whole document in memory.
+ * Compresses the large parts of a snapshot into shards. `length` is the characters of the snapshot's JSON.
+ *
+ * What stays decoded is not copied, so `whole` should come from `createPieceParser`: a string from `parseJson` can keep
+ * the text of its whole document in memory.
  */
 export function packTables(whole: Snapshot, length: number): PackedTables {
   const { namespaces, created, rbac, params, objects } = whole;
@@ -84,7 +90,10 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
     for (const [group, value] of values) entries.push([section, group, value]);
   };
 
-  /** What stays of a list. Objects without a namespace stay, and so do those of a file, which has no scope. */
+  /**
+   * Moves a list into the shards, and returns the empty list that takes its place. The whole list stays decoded if any
+   * of its objects has no namespace, or if the snapshot is a file without a scope.
+   */
   const shardList = (section: string, list: Objects): Objects => {
     const groups = groupBy(list, namespaceOf);
     if (!whole.scope || groups.has('')) {
@@ -126,7 +135,10 @@ function withoutRoles({ lists, roles, bindings, ...rest }: NonNullable<Snapshot[
   return rest;
 }
 
-/** `onGrowth` is called when more is kept decoded, with the characters of JSON that are about to be unpacked. */
+/**
+ * Opens packed tables for reading. `onGrowth` is called whenever they begin to take more memory, with the characters of
+ * JSON that are about to be unpacked, or with 0 after an index was built.
+ */
 export function openTables(packed: PackedTables, onGrowth: (length: number) => void = () => undefined): CompactTables {
   const { kept, keptLength, hasNamespaces, hasCreated, rbac } = packed;
   const shards = readShards(packed.shards);
@@ -149,7 +161,7 @@ export function openTables(packed: PackedTables, onGrowth: (length: number) => v
   };
 }
 
-/** A copy, because a string can keep the text of its whole document alive. */
+/** Copies the small members of a snapshot. Without the copy, a string could keep the whole document's text alive. */
 function withoutTables({
   namespaces,
   created,

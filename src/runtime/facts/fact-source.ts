@@ -67,7 +67,7 @@ export function describeNeeds(needs: Needs): string {
   return words.length > 3 ? `${shown} and ${words.length - 3} more` : shown;
 }
 
-/** The same needs one by one: a source answers all or none. */
+/** Splits needs into sets of one need each, since a source answers all needs of a call or none. */
 export function separateNeeds({ kind, namespaces, params, access, objects = [] }: Needs): readonly Needs[] {
   const none: Needs = { kind, namespaces: [], params: [], access: [] };
   return [

@@ -1,4 +1,4 @@
-/** Answers look-ups from the API of a cluster. They are never cached: a review must find what was created just before it. */
+/** Answers look-ups from a cluster's API. They are never cached: a review must find what was created just before it. */
 import type { Fact, ObjectNeed } from '#engine/policy';
 import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type Ask, collectionPath, getList, getObject, NoSuchPath, ReplyTooLong, versionPath } from './api-client.ts';
@@ -8,21 +8,30 @@ import { objectsWhere } from './value-index.ts';
 
 type Found = Fact<readonly JsonObject[]>;
 
-/** Objects in one response. The first is kubectl's. With the second, a page fits even if each object has the 1.5 MiB that etcd allows. */
+/**
+ * Objects in one page. `usual` is kubectl's page size. `ofLargeObjects` is used once a page was too long: it fits even
+ * if each object has the 1.5 MiB that etcd allows.
+ */
 const PAGE_SIZES = { usual: 500, ofLargeObjects: 10 };
 
 /**
- * A listing that has delivered so many bytes when time runs out counts as too large, not as an outage. Otherwise a user could create
- * objects until every listing is too slow, and a webhook that fails open would admit everything.
+ * A listing that has delivered this many bytes when time runs out counts as too large, not as an outage. Otherwise a
+ * user could create objects until every listing is too slow, and a webhook that fails open would admit everything.
  */
 export const LONG_LISTING_BYTES = 2 ** 20;
 
-/** Equal for the look-ups that one request to the API answers together. The API cannot select by value, so these differ only in `where`. */
+/**
+ * Returns a key that is equal for the look-ups which one listing answers together. The API cannot select by value, so
+ * such look-ups differ only in `where`.
+ */
 export function listingKey({ key: _, where: __, ...listing }: ObjectNeed): string {
   return JSON.stringify(listing);
 }
 
-/** The fact for each need, by its key. A failure gives an unknown fact. `isLate` says whether the deadline has come. */
+/**
+ * Answers the look-ups in parallel, and returns each fact by its need's key. A `FactError` becomes an unknown fact.
+ * `isLate` says whether the deadline has come.
+ */
 export async function lookUpAll(
   ask: Ask,
   needs: readonly ObjectNeed[],
@@ -30,6 +39,7 @@ export async function lookUpAll(
 ): Promise<ReadonlyMap<string, Found>> {
   const groups = new Map<string, readonly [ObjectNeed, ...ObjectNeed[]]>();
   for (const need of needs) groups.set(listingKey(need), [need, ...(groups.get(listingKey(need)) ?? [])]);
+
   const answers = [...groups.values()].map(async (group) => {
     const [first] = group;
     const reading = first.verb === 'get' ? getOne(ask, first) : listFor(ask, first, group, isLate);
@@ -50,7 +60,9 @@ async function getOne(ask: Ask, need: ObjectNeed): Promise<Answers> {
   return [[need.key, object ? { kind: 'found', value: [projection(need)(object)] } : { kind: 'absent' }]];
 }
 
-/** Lists once for all `needs`. Each keeps only its own objects, so one that exceeds a limit does not affect the others. */
+/**
+ * Lists once for all `needs`. Each keeps only its own objects, so one that exceeds a limit does not fail the others.
+ */
 async function listFor(
   ask: Ask,
   listing: ObjectNeed,
@@ -73,12 +85,14 @@ async function listFor(
   return [...failed, ...[...open].map(([{ key }, { value }]) => [key, { kind: 'found', value }] as const)];
 }
 
+/** Yields the objects of a listing page by page. After a page that is too long, it goes on with small pages. */
 async function* pagesOf(ask: Ask, need: ObjectNeed, isLate: () => boolean): AsyncGenerator<readonly JsonObject[]> {
   const { labelSelector } = need;
   let received = 0;
   const onData = (bytes: number): void => {
     received += bytes;
   };
+
   let limit = PAGE_SIZES.usual;
   const pageAfter = async (token: string): Promise<JsonObject> => {
     const query = new URLSearchParams({
@@ -96,6 +110,7 @@ async function* pagesOf(ask: Ask, need: ObjectNeed, isLate: () => boolean): Asyn
       return pageAfter(token);
     }
   };
+
   let token = '';
   do {
     const page = await pageAfter(token);
@@ -110,8 +125,9 @@ export function tooSlow(need: ObjectNeed): FactError {
 }
 
 /**
- * The fact after a 404 for a whole resource. If discovery confirms that the cluster serves it in no version, no such object can exist.
- * In every other case objects may exist that the function cannot see, and this rejects with `FactError`.
+ * Decides what a 404 for a whole resource means. If discovery confirms that the cluster serves it in no version, no
+ * such object can exist, and the fact is absent. In every other case objects may exist that the function cannot see,
+ * and this rejects with `FactError`.
  */
 async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound: NoSuchPath): Promise<Found> {
   const served = await versionsServing(ask, apiVersion, resource).catch((error: unknown) => {
@@ -125,11 +141,11 @@ async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound
 /** The API versions of a group that have a resource. k8s: every authenticated user may read discovery. */
 async function versionsServing(ask: Ask, apiVersion: string, resource: string): Promise<readonly string[]> {
   if (!apiVersion.includes('/')) return [apiVersion];
-  const group = objectsAt(await getList(ask, '/apis', 'groups'), 'groups').find((one) =>
-    apiVersion.startsWith(`${stringAt(one, 'name')}/`),
+  const group = objectsAt(await getList(ask, '/apis', 'groups'), 'groups').find((apiGroup) =>
+    apiVersion.startsWith(`${stringAt(apiGroup, 'name')}/`),
   );
-  const versions = objectsAt(group, 'versions').map(async (one) => {
-    const version = stringAt(one, 'groupVersion');
+  const versions = objectsAt(group, 'versions').map(async (entry) => {
+    const version = stringAt(entry, 'groupVersion');
     const resources = objectsAt(await getList(ask, versionPath(version), 'resources'), 'resources');
     return resources.some((row) => stringAt(row, 'name') === resource) ? [version] : [];
   });

@@ -41,13 +41,18 @@ export function createLiveCache(now: () => number): LiveCache {
   return createCache(CACHE_BYTES, now);
 }
 
-/** The source for one request. It asks for everything that a round needs at the same time, until the `deadline` of the request. */
+/**
+ * Creates the fact source for one request. It asks for all that a round needs in parallel, until `deadline`, which is a
+ * time of the clock `now`. Namespaces, params and access answers go through `cache`, and look-ups do not.
+ */
 export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number, deadline: number): FactSource {
   const ask = askWithin(callApi, () => deadline - now());
+  /** Returns a cached fact, or reads and caches it. Its lifetime counts from when it was asked for. */
   const cached = async <T>(key: string, read: (ask: Ask) => Promise<Fact<T>>): Promise<Fact<T>> => {
     const held = cache.get(key);
     // INVARIANT: a key begins with the kind of the fact, so the type is the same.
     if (held) return held as Fact<T>;
+
     const asked = now();
     let bytes = 0;
     const fact = await read(async (call) => {
@@ -58,6 +63,7 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
     cache.set(key, fact, CACHE_MS - timeSince(asked, now()), bytes);
     return fact;
   };
+  /** Answers needs of one `kind` through the cache, by their keys. A `FactError` becomes an unknown fact. */
   const each = async <Need, T>(
     needs: readonly Need[],
     keyOf: (need: Need) => string,
@@ -84,7 +90,9 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
         each(needs.access, ({ key }) => key, reviewAccess, 'access'),
         lookUpAll(ask, needs.objects ?? [], () => now() + TIMER_SLACK_MS >= deadline),
       ]);
-      // One call that fails must not take the facts of other bindings with it.
+
+      // Reject only if all facts are unknown: one call that fails must not take the facts of other bindings with it. A
+      // fact that is too large or untrusted is no outage, so it does not count here.
       const all = [...namespaces.values(), ...params.values(), ...access.values(), ...objects.values()];
       const failed = all.flatMap((fact) =>
         fact.kind === 'unknown' && !fact.isExcessive && !fact.isUntrusted ? [fact] : [],
@@ -100,6 +108,7 @@ async function getNamespace(ask: Ask, name: string): Promise<Fact<JsonObject>> {
   return object ? { kind: 'found', value: object } : { kind: 'absent' };
 }
 
+/** Reads the params of a need. If the cluster does not serve their kind, the fact is an error of configuration. */
 async function getParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly JsonObject[]>> {
   try {
     return await getServedParams(ask, need);
@@ -129,6 +138,7 @@ async function getServedParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly
     : { kind: 'found', value: found.map((item) => ({ apiVersion, kind, ...item })) };
 }
 
+/** Asks the cluster's authorizers by creating a SubjectAccessReview. Rejects with `FactError`. */
 async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed): Promise<Fact<AccessAnswer>> {
   const { username, ...rest } = user;
   const body = {
@@ -145,6 +155,7 @@ async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed
     body: stringifyJson(body),
   });
   if (status !== 201) throw refused(status, 'create subjectaccessreviews');
+
   const result = valueAt(decode(text), 'status');
   if (typeof valueAt(result, 'allowed') !== 'boolean')
     throw new FactError('unavailable', 'the answer of the cluster to an access review has no decision');

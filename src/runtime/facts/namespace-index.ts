@@ -1,6 +1,6 @@
 /**
- * Tells a look-up across namespaces in which of them to search, so that a compact snapshot unpacks only those. It keeps a
- * hash of each value, in eight bytes. Two values can share a hash, so the caller must still filter the objects.
+ * Tells a look-up across namespaces in which of them to search, so that a compact snapshot unpacks only those. It keeps
+ * a hash of each value, in eight bytes. Two values can share a hash, so the caller must still filter the objects.
  */
 import type { ValueFilter } from '#engine/policy';
 import { fnv1a, type JsonObject } from '#engine/values';
@@ -15,7 +15,7 @@ export interface NamespaceIndex {
 /** The heap of a namespace's name and its place in an array. */
 const BYTES_PER_NAMESPACE = 40;
 
-/** Whether an index finds everything for this filter. It knows no patterns, and no domain that is too long for one. */
+/** Whether an index finds all matches of this filter. It cannot for patterns, or for a host that is too long. */
 export function canUseIndex({ match, values }: ValueFilter): boolean {
   return match === 'equal' || (match === 'host' && values.every(({ length }) => length <= MAX_HOST_LENGTH));
 }
@@ -42,6 +42,9 @@ export function indexNamespaces(
   return indexOf(names, Uint32Array.from(hashes), Uint32Array.from(places), match === 'host');
 }
 
+/**
+ * Builds the index from two parallel arrays: `hashes[i]` is the hash of a value in the namespace `names[places[i]]`.
+ */
 function indexOf(
   names: readonly string[],
   hashes: Uint32Array,
@@ -63,7 +66,10 @@ function indexOf(
   };
 }
 
-/** The host itself, the wildcards above it, and for a wildcard the domain of all names below it. */
+/**
+ * Returns the keys to search for a host: itself, the wildcards above it, and for a wildcard the domain under which all
+ * names below it are indexed. `a.example.com` gives itself, `*.example.com` and `*.com`.
+ */
 function keysOfHost(host: string): readonly string[] {
   const above = domainsOf(host).map((domain) => `*${domain}`);
   return [host, ...above, ...(host.startsWith('*.') ? [host.slice(1)] : [])];

@@ -6,7 +6,7 @@
  * |---|---|
  * | `namespaces`, `params` | the annotations with these keys |
  * | `namespaceFields`, `paramFields` (format 8) | of the `VOLATILE_FIELDS`, only these |
- * | a looked-up resource, such as `v1/pods` | the objects that match one of these selectors, such as `exec=false,tier=db` |
+ * | a looked-up resource, like `v1/pods` | the objects that match one of these selectors, like `exec=false,tier=db` |
  *
  * Older releases refuse a scope with an unknown field. So snapshots and the documents of clusters store it apart, where
  * those ignore it. An older sender then sends everything, which is never wrong.
@@ -47,7 +47,9 @@ function partsOf({ namespaces, params, lookups = [] }: Scope): readonly string[]
   ];
 }
 
-/** Keeps what any of the scopes keeps, in a fixed order. `undefined` if that is everything. */
+/**
+ * Joins the scopes' narrowings into one that keeps what any of them keeps, sorted. `undefined` if that is everything.
+ */
 export function joinNarrowings(scopes: readonly Scope[]): Narrowing | undefined {
   const joined: Record<string, readonly string[]> = {};
 
@@ -67,10 +69,13 @@ export function keepsAllOf(outer: Scope, inner: Scope): boolean {
   });
 }
 
-/** An empty map would count as absent, and a policy can ask `has(namespaceObject.metadata.annotations)`. */
+/**
+ * Stands in for annotations that were all dropped. An empty map would count as absent, and a policy can ask
+ * `has(namespaceObject.metadata.annotations)`.
+ */
 const ALL_LEFT_OUT = { 'postern.dev/left-out': '' };
 
-/** Without `keys` it keeps all. */
+/** Returns the object with only the annotations that `keys` names. Without `keys` it keeps all. */
 export function withOnlyAnnotations(object: JsonObject, keys: readonly string[] | undefined): JsonObject {
   const metadata = objectAt(object, 'metadata');
   const annotations = objectAt(metadata, 'annotations');
@@ -84,8 +89,8 @@ export function withOnlyAnnotations(object: JsonObject, keys: readonly string[] 
 }
 
 /**
- * Fields of namespaces and params that policies hardly ever read. The first three change with each write, and controllers
- * keep writing the last. Without them, a write that changes nothing else does not change the snapshot.
+ * Fields of namespaces and params that policies hardly ever read. The first three change with each write, and
+ * controllers keep writing the last. Without them, a write that changes nothing else does not change the snapshot.
  */
 export const VOLATILE_FIELDS = ['metadata.managedFields', 'metadata.resourceVersion', 'metadata.generation', 'status'];
 

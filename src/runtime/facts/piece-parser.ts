@@ -2,20 +2,21 @@
  * Parses a large JSON document as its text arrives, and never holds all of that text. V8 takes two bytes for each
  * character of a string that has a single `€`, so the text of a snapshot can need more memory than its objects.
  *
- * The items of each outermost list are parsed in pieces. What remains is a small outline, in which a list is its number:
- * `{"a": [{"x": 1}, {"x": 2}], "b": [[{"y": 3}]]}` has the outline `{"a": [0], "b": [[1]]}`.
+ * The items of each outermost list are parsed in pieces. What remains is a small outline, in which a list is its
+ * number: `{"a": [{"x": 1}, {"x": 2}], "b": [[{"y": 3}]]}` has the outline `{"a": [0], "b": [[1]]}`.
  *
  * A string of the result keeps at most its own piece in memory.
  */
 import { isList, type Json, JsonError, parseJson, replaceValues } from '#engine/values';
 
 export interface PieceParser {
-  /** Both throw `JsonError`. */
+  /** Takes the next chunk of the text, which may end anywhere. Throws `JsonError`. */
   write(text: string): void;
+  /** Returns the parsed document, after the last chunk. Throws `JsonError`. */
   end(): Json;
 }
 
-/** Characters. A piece ends with the first item that reaches this. */
+/** The size of a piece in characters. A piece ends with the first item that reaches this. */
 const PIECE_LENGTH = 32_000;
 
 const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
@@ -28,11 +29,12 @@ export function createPieceParser(): PieceParser {
   let pending = '';
   /** The items of the list that is being read. */
   let items: Json[] = [];
-  /** 0 outside a list, and 1 between its items. */
+  /** 0 outside a list, 1 between its items, and more inside an item. */
   let depth = 0;
   let isInString = false;
   let isEscaped = false;
 
+  /** Parses a run of items, such as `{"x": 1}, {"x": 2}`, and adds them to the list that is being read. */
   const parsePiece = (piece: string, mayBeEmpty: boolean): void => {
     const parsed = parseJson(`[${piece}]`) as readonly Json[];
     if (parsed.length === 0 && !mayBeEmpty) throw new JsonError('a list lacks an item beside a comma', 0);
@@ -41,7 +43,7 @@ export function createPieceParser(): PieceParser {
 
   const write = (text: string): void => {
     let start = 0;
-    /** The text before the character at `end`, which is itself dropped. */
+    /** Consumes and returns the text up to the index `end`, with what is pending. The character at `end` is dropped. */
     const take = (end: number): string => {
       const taken = pending + text.slice(start, end);
       [pending, start] = ['', end + 1];

@@ -32,7 +32,10 @@ export function tooLarge({ resource }: Pick<CompiledLookup, 'resource'>, why: st
   return new FactError('too-large', `the look-up of ${resource} is too large: ${why}`);
 }
 
-/** Takes the objects of one look-up one by one. Throws `FactError` as soon as they exceed a limit. */
+/**
+ * Returns a function that cuts each object of one look-up down to the fields it reads. That function adds up what it
+ * has kept, and throws `FactError` as soon as the total exceeds a limit, or an object nests too deeply.
+ */
 export function projection(lookup: CompiledLookup, limits = LIVE_LIMITS): (object: JsonObject) => JsonObject {
   const project = fieldsOfLookup(lookup);
   let [count, length] = [0, 0];
@@ -58,10 +61,17 @@ export function fieldsOfLookup({ apiVersion, kind, fields }: CompiledLookup): (o
   return (object) => project({ apiVersion, kind, ...object }) as JsonObject;
 }
 
-/** At the end of a path a scalar stays, a list keeps its length, and a map is emptied. */
+/**
+ * Builds a function that keeps only these paths of a value. The step `*` stands for every item or key, and `**` keeps
+ * all that is below. At the end of a path a scalar stays, a list keeps its length, and a map is emptied.
+ *
+ * With the path `['spec', 'ports']`, `{"spec": {"type": "NodePort", "ports": [{"port": 80}]}}` becomes `{"spec":
+ * {"ports": [{}]}}`.
+ */
 function projector(paths: Paths): (value: Json) => Json {
   const steps = new Set(paths.map(([step]) => step));
   if (steps.has('**')) return (value) => value;
+
   const children = new Map<string, (value: Json) => Json>();
   const child = (key: string): ((value: Json) => Json) => {
     const made =
@@ -69,6 +79,7 @@ function projector(paths: Paths): (value: Json) => Json {
     children.set(key, made);
     return made;
   };
+
   return (value) => {
     if (isList(value)) return value.map(child('*'));
     if (!isObject(value)) return value;

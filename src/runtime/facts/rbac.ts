@@ -58,12 +58,16 @@ export function rbacWithChanges(rbac: Rbac, sections: ReadonlyMap<string, Sectio
 }
 
 /**
- * The answer to one question; `undefined` when another authorizer could allow it. k8s: the group system:masters may do everything
- * before any authorizer is asked (authorizerfactory.NewPrivilegedGroups), then plugin/pkg/auth/authorizer/rbac.
+ * Answers one access question. Returns `undefined` if RBAC does not allow it, but another authorizer could.
+ *
+ * k8s: the group system:masters may do everything before any authorizer is asked
+ * (authorizerfactory.NewPrivilegedGroups). The rest follows plugin/pkg/auth/authorizer/rbac.
  */
 export function decideByRbac(rbac: Rbac, need: AccessNeed): AccessAnswer | undefined {
   const groups = need.user.groups ?? [];
   if (groups.includes('system:masters')) return { decision: 'Allow', reason: '' };
+
+  // Try the ClusterRoleBindings, and then the RoleBindings of the request's namespace.
   const missing: string[] = [];
   for (const namespace of new Set(['', need.resource?.namespace ?? ''])) {
     for (const binding of rbac.bindings.get(namespace) ?? []) {
@@ -75,8 +79,11 @@ export function decideByRbac(rbac: Rbac, need: AccessNeed): AccessAnswer | undef
         return { decision: 'Allow', reason: `RBAC: allowed by ${describe(binding, subject, namespace)}` };
     }
   }
+
   // Nodes have an authorizer of their own.
   if (rbac.otherAuthorizers || groups.includes('system:nodes')) return undefined;
+
+  // The reason names the roles that the user is bound to, but that do not exist.
   const [first = '', ...others] = [...new Set(missing)];
   if (first === '') return { decision: 'NoOpinion', reason: '' };
   return {
@@ -102,6 +109,7 @@ function isSubject(subject: JsonObject, { user }: AccessNeed, namespace: string)
   return kind === 'ServiceAccount' && of !== '' && user.username === `system:serviceaccount:${of}:${name}`;
 }
 
+/** Words the binding that allowed a request: `RoleBinding "edit/shop" of ClusterRole "edit" to User "ann"`. */
 function describe(binding: JsonObject, subject: JsonObject, namespace: string): string {
   const name = stringAt(binding, 'metadata', 'name');
   const what =

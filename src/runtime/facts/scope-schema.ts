@@ -8,7 +8,7 @@ const PARAM_SCOPE = v.strictObject({
   kind: v.string(),
   resource: v.string(),
   namespaced: v.boolean(),
-  /** Absent for a namespaced kind: that of each request, so all. */
+  /** If absent for a namespaced kind, params come from each request's namespace, so all namespaces are in scope. */
   namespace: v.exactOptional(v.string()),
   /** Either a name, or a selector as kubectl takes it. The empty selector is for all objects. */
   name: v.exactOptional(v.string()),

@@ -1,4 +1,7 @@
-/** The scope of facts: exactly what bindings and look-ups name. Snapshots hold no more, and service accounts may read no more. */
+/**
+ * A scope is the set of facts that bindings and look-ups name. Snapshots hold no more than that, and service accounts
+ * may read no more.
+ */
 
 import { type ParamRef, parseSelector, parseSelectorText, selectorText } from '#engine/kubernetes';
 import {
@@ -82,6 +85,7 @@ export function holdsScope(outer: FactsScope, inner: FactsScope): boolean {
   );
 }
 
+/** Whether `outer` can answer `inner`: the same resource and verb, no fewer objects, and all its fields. */
 export function holdsLookup(outer: CompiledLookup, inner: CompiledLookup): boolean {
   const fields = new Set(outer.fields.map((path) => JSON.stringify(path)));
   return (

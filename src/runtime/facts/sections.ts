@@ -1,6 +1,6 @@
 /**
- * The lists of a snapshot by name, and how changes are laid over one. The list itself is never copied, so a change costs its
- * own size, and the indexes of the list stay valid.
+ * Names the lists (sections) of a snapshot, and lays changes over them. The list itself is never copied, so a change
+ * costs only its own size, and the indexes of the list stay valid.
  */
 import type { ValueFilter } from '#engine/policy';
 import { type JsonObject, order, stringAt } from '#engine/values';
@@ -28,12 +28,12 @@ export function objectKey(object: JsonObject): string {
 type Objects = readonly JsonObject[];
 
 /**
- * The objects of a section in a namespace, or in all. It may leave out those that do not pass `filter`. `undefined` if the
- * section is not in shards (compact.ts).
+ * Returns the objects of a section in one namespace, or in all. It may leave out those that do not pass `filter`, so
+ * the caller must still filter. `undefined` if the section is not in shards (see `compact.ts`).
  */
 export type ShardedList = (section: string, namespace: string | undefined, filter?: ValueFilter) => Objects | undefined;
 
-/** What `select` finds in the list with its changes. */
+/** Runs `select` as if `changes` had been applied to `list`: on each of the two, and then merges the results. */
 export function selectWithChanges(
   list: Objects,
   changes: SectionChanges | undefined,
@@ -42,7 +42,7 @@ export function selectWithChanges(
   return changes ? withChanges(select(list), changes, select(changes.objects)) : select(list);
 }
 
-/** `found` without what has changed, and with `changed` in its order. */
+/** Removes the changed and deleted objects from `found`, and adds those of `changed`, sorted in by key. */
 export function withChanges(found: Objects, { byKey }: SectionChanges, changed: Objects): Objects {
   const unchanged = found.filter((object) => !byKey.has(objectKey(object)));
   if (changed.length === 0) return unchanged;

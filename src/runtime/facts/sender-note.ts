@@ -1,6 +1,7 @@
 /**
- * Store format 6: what a sender says about its own snapshot. It stands among the `params`, as `OVERSIZED` does, because older functions
- * refuse a whole snapshot that has an unknown section. They ignore it there, so a sender and its function can be upgraded in any order.
+ * Store format 6: what a sender says about its own snapshot. The note is stored among the `params`, as `OVERSIZED` is,
+ * because older functions refuse a whole snapshot that has an unknown section. They ignore it there, so a sender and
+ * its function can be upgraded in any order.
  */
 import * as v from 'valibot';
 import type { Read } from '#engine/schema';
@@ -9,7 +10,9 @@ import { NARROWING } from './narrowing.ts';
 
 export const SENDER_NOTE_KEY = 'postern.dev/v1/Sender';
 
-/** Store format 8: a source that is not current, or not whole. An object is named `<namespace>/<name>`, or by its name alone. */
+/**
+ * Store format 8: a source that is old or incomplete. An object is named `<namespace>/<name>`, or by its name alone.
+ */
 const SOURCE_STATE = v.object({
   name: v.string(),
   /** RFC 3339. The snapshot has the state of this time, which is before its own. */
@@ -35,7 +38,10 @@ const USAGE = v.object({
 export type SnapshotUsage = Read<typeof USAGE>;
 
 export const SENDER_NOTE = v.object({
-  /** It watches the cluster, and a change reaches the store within this time. So when no newer snapshot comes, nothing has changed. */
+  /**
+   * Set if the sender watches the cluster: a change then reaches the store within this time. So when no newer snapshot
+   * comes, nothing has changed.
+   */
   delayMs: v.exactOptional(v.pipe(v.number(), v.minValue(0))),
   /** All sources count as old, for this reason. Only a sender that cannot write `sources` says that. */
   failure: v.exactOptional(v.string()),

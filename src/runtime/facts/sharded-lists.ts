@@ -1,4 +1,4 @@
-/** Reads the lists of a compact snapshot from its shards: the objects of one namespace, or a look-up across all of them. */
+/** Reads a compact snapshot's lists from its shards: the objects of one namespace, or a look-up across all of them. */
 import type { ValueFilter } from '#engine/policy';
 import { type JsonObject, order } from '#engine/values';
 import { canUseIndex, indexNamespaces, type NamespaceIndex } from './namespace-index.ts';
@@ -15,7 +15,10 @@ export interface ShardedLists {
   indexBytes(): number;
 }
 
-/** Each namespace costs a review one shard. Beyond this, the whole list is cheaper, since that is unpacked only once. */
+/**
+ * The most namespaces that a look-up unpacks one by one. Each costs every review one shard. Beyond this the whole list
+ * is cheaper, since it is unpacked only once.
+ */
 const MAX_UNPACKED_NAMESPACES = 32;
 
 /**
@@ -33,7 +36,7 @@ export function shardedLists(
   const groupsOf = (section: string) => shards.entries(section) as Iterable<readonly [string, Objects]>;
   const objectsIn = (section: string, namespace: string): Objects => (shards.get(section, namespace) ?? []) as Objects;
 
-  /** The indexes of value-index.ts know a list by its identity, so each call gets the same array. */
+  /** Unpacks a whole list, and keeps it. The indexes of value-index.ts need the same array in each call. */
   const wholeList = (section: string): Objects => {
     const known = wholeLists.get(section);
     if (known) return known;
@@ -55,6 +58,7 @@ export function shardedLists(
     return index;
   };
 
+  /** Answers a look-up across all namespaces: from those that an index points to, or else with the whole list. */
   const acrossNamespaces = (section: string, filter: ValueFilter | undefined): Objects => {
     if (!filter || !canUseIndex(filter) || wholeLists.has(section)) return wholeList(section);
 

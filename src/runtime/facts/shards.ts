@@ -1,6 +1,9 @@
 /**
- * Many small JSON values in little memory. Values of the same group, such as a namespace, are compressed together with those
- * of a few other groups, so that reading one unpacks only that shard.
+ * Keeps many small JSON values in little memory. Values of the same group, such as a namespace, are compressed in one
+ * shard with those of a few other groups, so that reading one unpacks only that shard.
+ *
+ * A hash of the group selects the shard. Unpacked, a shard has one line for each value, with tabs between its section,
+ * its group and its JSON: `"params/v1/ConfigMap"<tab>"shop"<tab>[…]`.
  */
 import { deflateSync, inflateSync } from 'fflate';
 import { fnv1a, isList, type Json, parseJson, stringifyJson } from '#engine/values';
@@ -11,15 +14,16 @@ export interface PackedShards {
   readonly shards: readonly Shard[];
   /** The values that are too large for a shard. They stay decoded. */
   readonly large: readonly ShardEntry[];
-  /** Characters of JSON of those, and of the other values of each section. */
+  /** Characters of JSON of the `large` values. */
   readonly largeLength: number;
+  /** Characters of JSON of the values in the shards, by section. */
   readonly lengths: ReadonlyMap<string, number>;
 }
 
 export interface Shards {
   readonly packedBytes: number;
   get(section: string, group: string): Json | undefined;
-  /** In no order. It unpacks all shards. */
+  /** Yields all values of a section, in no particular order. It unpacks every shard. */
   entries(section: string): Iterable<readonly [group: string, value: Json]>;
 }
 
@@ -29,15 +33,18 @@ interface Shard {
   readonly size: number;
 }
 
-/** Characters of JSON. Smaller shards compress worse, and larger ones make each review slower. */
+/** The target size of a shard, in characters of JSON. Smaller ones compress worse, and larger ones slow each review. */
 const SHARD_LENGTH = 16_000;
 const MAX_VALUE_LENGTH = 4 * SHARD_LENGTH;
 
-/** A review goes back and forth between its namespace, the ClusterRoleBindings and some roles. */
+/**
+ * The shards that were unpacked last, shared by all snapshots. A review goes back and forth between its namespace, the
+ * ClusterRoleBindings and some roles.
+ */
 const unpacked = new Map<Shard, string>();
 const MAX_UNPACKED_SHARDS = 8;
 
-/** `length` is about that of the JSON of all values. */
+/** Compresses the entries into shards. `length`, about the characters of all their JSON, sets the number of shards. */
 export function packShards(entries: Iterable<ShardEntry>, length: number): PackedShards {
   const sorted = Array.from({ length: Math.ceil(length / SHARD_LENGTH) }, (): ShardEntry[] => []);
   for (const entry of entries) sorted[fnv1a(entry[1]) % sorted.length]?.push(entry);
@@ -66,7 +73,10 @@ export function packShards(entries: Iterable<ShardEntry>, length: number): Packe
   return { shards, large, largeLength, lengths };
 }
 
-/** The JSON of a value that fits into a shard. A list can be most of its snapshot, so it is written item by item. */
+/**
+ * Returns the JSON of a value, or `undefined` if it is too long for a shard. A list can be most of its snapshot, so it
+ * is written item by item, and given up as soon as it is too long.
+ */
 function shortText(value: Json): string | undefined {
   const texts: string[] = [];
   let length = 0;
@@ -79,7 +89,7 @@ function shortText(value: Json): string | undefined {
   return isList(value) ? `[${texts.join(',')}]` : texts[0];
 }
 
-/** About the characters of a value's JSON, without the text of a whole list in memory. */
+/** Estimates the characters of a value's JSON, without holding the text of a whole list in memory. */
 export function jsonLength(value: Json): number {
   if (!isList(value)) return stringifyJson(value).length;
   return value.reduce((sum: number, item) => sum + stringifyJson(item).length + 1, 1);
@@ -111,11 +121,12 @@ export function readShards({ shards, large }: PackedShards): Shards {
   };
 }
 
-/** JSON escapes tabs and line breaks, so no name or value can look like the start of a line. */
+/** Builds the start of a value's line. JSON escapes tabs and line breaks, so no name or value can look like it. */
 function prefixOf(section: string, group: string): string {
   return `\n${JSON.stringify(section)}\t${JSON.stringify(group)}\t`;
 }
 
+/** Unpacks a shard, or takes it from the cache. When the cache is full, the shard that entered it first is dropped. */
 function textOf(shard: Shard): string {
   const text =
     unpacked.get(shard) ?? new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));

@@ -29,7 +29,7 @@ interface Sections {
 }
 
 /**
- * The key in `params` under which a sender names the resources that it left out for their size. It is there, and not in a section of
+ * The key in `params` under which a sender names the resources that it left out for their size. It is not a section of
  * its own, because older functions refuse a whole snapshot that has an unknown section.
  */
 export const OVERSIZED = 'postern.dev/v1/OversizedLookup';
@@ -39,7 +39,7 @@ export function oversizedEntry({ apiVersion, resource }: CompiledLookup): JsonOb
   return { metadata: { name: `${apiVersion}/${resource}` } };
 }
 
-/** Throws `FactError` when the snapshot has not looked for them, or when they exceed a limit. */
+/** Answers one look-up. Throws `FactError` if the snapshot has not looked for its objects, or they exceed a limit. */
 export function objectsIn(snapshot: Sections, need: ObjectNeed): Fact<readonly JsonObject[]> {
   const fits = (object: JsonObject, field: 'name' | 'namespace'): boolean =>
     need[field] === undefined || stringAt(object, 'metadata', field) === need[field];
@@ -64,6 +64,7 @@ function candidates(list: readonly JsonObject[], need: ObjectNeed): readonly Jso
     : objectsWhere(list, { path: ['metadata', field], values: [value], match: 'equal' });
 }
 
+/** Builds the error for a look-up without a list: `too-large` if the sender left it out, or else `not-covered`. */
 function notHeld({ params }: Sections, need: ObjectNeed): FactError {
   const name = stringAt(oversizedEntry(need), 'metadata', 'name');
   if (params.get(OVERSIZED)?.some((entry) => stringAt(entry, 'metadata', 'name') === name))
@@ -73,6 +74,7 @@ function notHeld({ params }: Sections, need: ObjectNeed): FactError {
 
 type Lists = readonly (readonly JsonObject[])[];
 
+/** Finds the candidates in a snapshot with a scope, from the list of the first look-up that covers the need. */
 function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
   const index = snapshot.scope?.lookups?.findIndex((one) => holdsLookup(one, need)) ?? -1;
   const list = snapshot.shardedList?.(objectsSection(index), need.namespace, need.where) ?? snapshot.objects?.[index];
@@ -82,6 +84,7 @@ function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonO
   return selectWithChanges(list, snapshot.changes?.get(objectsSection(index)), (objects) => candidates(objects, need));
 }
 
+/** Finds the candidates in a snapshot without a scope, such as one that is written by hand. */
 function writtenCandidates(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
   const lists = writtenLists(snapshot, need);
   if (lists.length === 0) throw notHeld(snapshot, need);
@@ -91,7 +94,10 @@ function writtenCandidates(snapshot: Sections, need: ObjectNeed): readonly JsonO
 /** Each look-up of namespaces gets the same array, because the indexes of a list are cached by its identity. */
 const namespaceLists = new WeakMap<object, readonly JsonObject[]>();
 
-/** In files and tests, the objects stand among the params. Those in another version of their API count as they are written. */
+/**
+ * Returns the lists that hold the need's kind. In files and tests, looked-up objects are among the params. Those in
+ * another version of the same API group count too, and are not converted.
+ */
 function writtenLists({ params, namespaces }: Sections, { apiVersion, kind }: ObjectNeed): Lists {
   if (apiVersion === 'v1' && kind === 'Namespace' && namespaces) {
     const list = namespaceLists.get(namespaces) ?? [...namespaces.values()];

@@ -1,13 +1,21 @@
 /**
- * A snapshot: the facts of a cluster as one document, pushed into the store or given to the command as a file.
+ * Reads snapshots, and answers a review's needs from them. A snapshot is the facts of a cluster as one document, pushed
+ * into the store or given to the command as a file:
  *
- * `{"facts": 1, "time": …, "namespaces": […], "params": {"v1/ConfigMap": […]}, "access": {…}}`, or `"rbac": {…}` for `access`. With a `time`, the document
- * knows what there was then: an object that it lacks may be younger, so nothing is known of it. Without one, the document
- * describes the whole cluster as it is: what it lacks does not exist. A section that is missing was never looked at.
+ * `{"facts": 1, "time": …, "namespaces": […], "params": {"v1/ConfigMap": […]}, "access": {…}}`
  *
- * Version 2 adds the `scope` that was read, `created` with the time of each namespace, and `secrets`, which are sealed. A param that
- * is in its scope and that it lacks is absent, unless its namespace is younger than the snapshot. Version 3 adds `objects`.
- * Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers would overlook.
+ * It may have `rbac` in place of `access`. What a missing object means depends on `time`:
+ *
+ * - With a `time`, the document knows what there was then. An object that it lacks may be younger, so it is unknown.
+ * - Without one, the document describes the whole cluster as it is. An object that it lacks does not exist.
+ *
+ * A section that is missing was never looked at. `facts` is the version:
+ *
+ * - Version 2 adds the `scope` that was read, `created` with the time of each namespace, and the sealed `secrets`. A
+ *   param in the scope that the snapshot lacks is absent, unless its namespace is younger than the snapshot.
+ * - Version 3 adds `objects`, for look-ups.
+ * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers
+ *   would overlook.
  */
 
 import { labelsOf, parseSelector, selectorMatches } from '#engine/kubernetes';
@@ -43,11 +51,11 @@ export interface Snapshot {
   readonly params: ReadonlyMap<string, readonly JsonObject[]>;
   /** A list for each look-up of the scope, in its order. */
   readonly objects?: readonly (readonly JsonObject[])[];
-  /** Has the objects of those lists in `params` and `objects` that a compact snapshot leaves empty. */
+  /** Set in a compact snapshot. It reads the lists that are left empty in `params` and `objects` from the shards. */
   readonly shardedList?: ShardedList;
   readonly access?: AccessRules;
   readonly rbac?: Rbac;
-  /** Absent: each kind in `params` was read whole. */
+  /** What was looked for. If absent, each kind in `params` was read whole. */
   readonly scope?: FactsScope;
   /** When each namespace was created, in milliseconds since the epoch. */
   readonly created?: NameMap<number>;
@@ -61,7 +69,9 @@ export interface Snapshot {
 /** No snapshot is read that has more bytes than this in the store. */
 export const MAX_PACKED_FACTS_BYTES = 16 * 1024 * 1024;
 
-/** Store format 5: with a `time`, it takes the place of a snapshot that the store routes cannot carry. */
+/**
+ * Store format 5: a marker that is stored, with a `time`, in place of a snapshot which the store routes cannot carry.
+ */
 export const TOO_LARGE_SNAPSHOT = { facts: 5, isTooLarge: true } as const;
 export const TOO_LARGE_MESSAGE =
   'the snapshot is too large: bind fewer params, or look up fewer fields, and run `postern sync --forget-previous`';
@@ -69,12 +79,13 @@ export const TOO_LARGE_MESSAGE =
 /** How a probe's report begins if the instance keeps an earlier snapshot. `status` knows the case by these words. */
 export const REFUSED_SNAPSHOT = "an instance of the function refuses the store's snapshot";
 
-/** Reads a snapshot. Throws `FactError`. */
+/** Checks a parsed document, and indexes it as a `Snapshot`. Throws `FactError` if it is malformed. */
 export function readSnapshot(document: Json): Snapshot {
   if (!isObject(document)) throw malformed('it is not an object');
   const version = own(document, 'facts');
   if (version !== 1 && version !== 2 && version !== 3 && version !== 8)
     throw malformed(`\`facts\` must be 1, 2, 3 or 8, its version, not \`${String(version)}\``);
+
   const known = [
     'facts',
     'time',
@@ -86,6 +97,7 @@ export function readSnapshot(document: Json): Snapshot {
     ...(version >= 3 ? ['objects'] : []),
   ];
   for (const key of Object.keys(document)) if (!known.includes(key)) throw malformed(`unknown member \`${key}\``);
+
   const time = readTime(own(document, 'time'));
   const namespaces = own(document, 'namespaces');
   const access = own(document, 'access');
@@ -104,7 +116,10 @@ export function readSnapshot(document: Json): Snapshot {
   };
 }
 
-/** The snapshot cannot judge this `right`. Without one: it is older than the namespace of a fact. */
+/**
+ * The snapshot cannot know a fact. With `right`, it cannot decide that access question. Without, it is older than the
+ * namespace of the fact.
+ */
 export class NotInSnapshot extends FactError {
   readonly right: AccessNeed | undefined;
 
@@ -114,9 +129,10 @@ export class NotInSnapshot extends FactError {
   }
 }
 
-/** The answers to everything that is asked for. Throws `FactError` when the snapshot cannot know one. */
+/** Answers all of a review's needs from the snapshot. Throws `FactError` when the snapshot cannot know one. */
 export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   const { namespaces, time, sender } = snapshot;
+  /** Wraps a value as a fact. A missing one is absent in a snapshot without a time, and throws in one with a time. */
   const found = <T>(value: T | undefined, what: string, right?: AccessNeed): Fact<T> => {
     if (value !== undefined) return { kind: 'found', value };
     if (time === undefined) return { kind: 'absent' };
@@ -149,10 +165,11 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   };
 }
 
+/** Answers an access question by RBAC, or else by the access rules. `undefined` if they cannot tell. */
 function accessIn({ rbac, access, sender }: Snapshot, need: AccessNeed): AccessAnswer | undefined {
   if (!rbac) return decideAccess(covered(access, 'access rules'), need);
 
-  // Roles only add rights, so what is missing cannot undo a "yes".
+  // Roles only add rights, so roles that were left out for their size cannot undo an "Allow".
   const answer = decideByRbac(rbac, need);
   if (answer?.decision !== 'Allow') refuseLeftOut(sender, RBAC_SOURCE, ['', need.resource?.namespace ?? '']);
   return answer;
@@ -164,7 +181,7 @@ export interface MissingParam {
   readonly isUnserved: boolean;
 }
 
-/** The params that were looked for, and found nowhere. Secrets that are still sealed are not among them. */
+/** Returns the params that were looked for, and found nowhere. Secrets that are still sealed are not among them. */
 export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
   const isWhole = (scope: ParamScope): boolean => !stateOfSource(snapshot.sender, paramSource(scope))?.leftOut;
   const readable = snapshot.scope?.params.filter(
@@ -177,7 +194,10 @@ export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
   });
 }
 
-/** Whether the snapshot was taken when the place of a param was there to be read. */
+/**
+ * Whether a param that the snapshot lacks is really absent. That is so if it has no namespace, if its namespace existed
+ * when the snapshot was taken, or if the scope names that namespace.
+ */
 function hasLookedFor({ scope, created, namespaces }: Snapshot, need: ParamNeed): boolean {
   const { namespace } = need;
   if (namespace === undefined || created?.has(namespace) || namespaces?.has(namespace)) return true;
@@ -196,7 +216,10 @@ export function atHandIn(snapshot: Snapshot, namespace: string | undefined): Fac
   return { ...NO_FACTS, namespaces: new Map([[namespace, { kind: 'found', value: object }]]) };
 }
 
-/** The objects that fit the need; `undefined` when there are none. */
+/**
+ * Finds the params that fit a need; `objects` is `undefined` if there are none. A kind that is not served, or an
+ * invalid selector, gives an `error` fact. Throws `FactError` if the snapshot did not look for them.
+ */
 function paramsOf(
   snapshot: Snapshot,
   need: ParamNeed,
@@ -213,10 +236,12 @@ function paramsOf(
     snapshot.changes?.get(paramsSection(type)),
     (objects) => inNamespace(objects, namespace),
   );
+
   if (name !== undefined) {
     const named = here.find((object) => stringAt(object, 'metadata', 'name') === name);
     return { objects: named && [named] };
   }
+
   const parsed = parseSelector(selector ?? {});
   if ('error' in parsed) return { error: { kind: 'error', message: parsed.error } };
   const selected = here.filter((object) => selectorMatches(parsed, labelsOf(object)));
@@ -264,7 +289,7 @@ function readObjects(value: Json | undefined): readonly (readonly JsonObject[])[
   return value.map((list: Json, index) => objectsOf(list, `objects[${index}]`));
 }
 
-/** A list of a document, whose items have metadata. Throws `FactError`. */
+/** Checks that `value` is a list of objects with metadata. Throws `FactError`, with `place` in its message. */
 export function objectsOf(value: Json | undefined, place: string): readonly JsonObject[] {
   if (!Array.isArray(value)) throw malformed(`\`${place}\` is not a list`);
   return value.map((item: Json, index) => {

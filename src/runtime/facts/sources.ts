@@ -1,6 +1,6 @@
 /**
- * A source is one list of facts: the namespaces, one kind of param, one looked-up resource, or RBAC. Each fails alone, and
- * a request is affected only by the sources that it reads.
+ * A source is one list of facts: the namespaces, one kind of param, one looked-up resource, or RBAC. Each fails alone,
+ * and a request is affected only by the sources that it reads.
  */
 import type { Needs } from '#engine/policy';
 import { FactError } from './fact-source.ts';
@@ -10,12 +10,12 @@ import type { SenderNote, SourceState } from './sender-note.ts';
 export const NAMESPACES_SOURCE = 'namespaces';
 export const RBAC_SOURCE = 'RBAC';
 
-/** The names are stored, and users read them in messages: `ConfigMap params (v1)`. */
+/** Names the source of a kind of params: `ConfigMap params (v1)`. Such names are stored, and appear in messages. */
 export function paramSource({ apiVersion, kind }: { readonly apiVersion: string; readonly kind: string }): string {
   return `${kind} params (${apiVersion})`;
 }
 
-/** `look-up of pods (v1)`. */
+/** Names the source of a look-up: `look-up of pods (v1)`. */
 export function lookupSource(lookup: { readonly apiVersion: string; readonly resource: string }): string {
   return `look-up of ${lookup.resource} (${lookup.apiVersion})`;
 }
@@ -40,12 +40,12 @@ export function sourcesInScope({ namespaces, params, access, lookups = [] }: Fac
   return [...new Set(all)];
 }
 
-/** `undefined` for a source that is current and whole. */
+/** Returns what the sender's note says of a source; `undefined` for one that is current and whole. */
 export function stateOfSource(note: SenderNote | undefined, source: string): SourceState | undefined {
   return note?.sources?.find(({ name }) => name === source);
 }
 
-/** When each source was confirmed that is older than its snapshot, in milliseconds since the epoch. */
+/** Maps each source that is older than its snapshot to when it was confirmed, in milliseconds since the epoch. */
 export function sourcesBehind(note: SenderNote | undefined): ReadonlyMap<string, number> {
   return new Map(
     note?.sources?.flatMap(({ name, confirmedAt }) => (confirmedAt ? [[name, Date.parse(confirmedAt)]] : [])),
@@ -53,8 +53,8 @@ export function sourcesBehind(note: SenderNote | undefined): ReadonlyMap<string,
 }
 
 /**
- * Throws `FactError` if the sender has left out objects of the source that are in one of these namespaces. The empty name
- * stands for the objects without a namespace, and `undefined` for all namespaces.
+ * Throws `FactError` if the sender has left out objects of the source in one of these namespaces. The empty name stands
+ * for the objects without a namespace. Without `namespaces`, all of them count.
  */
 export function refuseLeftOut(note: SenderNote | undefined, source: string, namespaces?: readonly string[]): void {
   const { leftOut = [] } = stateOfSource(note, source) ?? {};

@@ -1,4 +1,7 @@
-/** Finds the objects of a list that have a value in a field. A list is indexed at its first look-up, so later ones do not scan it. */
+/**
+ * Finds the objects of a list that have a value in a field. A list is indexed at its first look-up, so later ones do
+ * not scan it.
+ */
 import { type ValueFilter, valueText } from '#engine/policy';
 import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#engine/values';
 
@@ -6,7 +9,10 @@ import { groupBy, isList, isObject, type Json, type JsonObject, own } from '#eng
 interface Index {
   /** For each value, the positions in the list of the objects that have it. */
   readonly positions: ReadonlyMap<string, readonly number[]>;
-  /** All values, each written backwards, sorted. So the names below one domain are neighbours. Made for the first wildcard. */
+  /**
+   * All values, each written backwards, sorted, so that the names below one domain are neighbours. Built when the first
+   * wildcard host is looked up.
+   */
   backwards?: readonly string[];
   /** All values, sorted. Made for the first wildcard. */
   sorted?: readonly string[];
@@ -14,7 +20,10 @@ interface Index {
   patterns?: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The values of the index that count as one of those asked for. The result may have repeats, and values that no object has. */
+/**
+ * For each kind of match, expands the values that are asked for into those to fetch from the index. The result may have
+ * repeats, and values that no object has.
+ */
 const MATCHES: Readonly<Record<ValueFilter['match'], (asked: readonly string[], index: Index) => readonly string[]>> = {
   equal: (asked) => asked,
   host: (asked, index) => asked.flatMap((host) => overlapping(host, index)),
@@ -52,7 +61,9 @@ function positionsOf(objects: readonly JsonObject[], path: readonly string[]): I
   return positions;
 }
 
-/** A list at the end of the path counts as its items. */
+/**
+ * Returns the values at a path as texts. The step `*` takes all children, and a list at the end counts as its items.
+ */
 export function textsAt(object: JsonObject, path: readonly string[]): readonly string[] {
   let values: readonly Json[] = [object];
   for (const step of path) values = values.flatMap((value) => childrenOf(value, step));
@@ -73,7 +84,10 @@ export function domainsOf(host: string): readonly string[] {
   return [...host.slice(-MAX_HOST_LENGTH).matchAll(/\./g)].map((dot) => dot.input.slice(dot.index));
 }
 
-/** The values that stand for some of the same hosts: the name itself, the wildcards above it, and for a wildcard all names below it. */
+/**
+ * Returns the values that stand for some of the same hosts: the name itself, the wildcards above it, and for a wildcard
+ * all names below it. `*.example.com` gives itself, `*.com`, and each indexed value that ends in `.example.com`.
+ */
 function overlapping(host: string, index: Index): readonly string[] {
   const above = domainsOf(host).map((domain) => `*${domain}`);
   return [host, ...above, ...(host.startsWith('*.') ? endingIn(host.slice(1), index) : [])];
@@ -84,7 +98,9 @@ function endingIn(suffix: string, index: Index): readonly string[] {
   return startingWith(reversed(suffix), index.backwards).map(reversed);
 }
 
-/** Only this many characters before a wildcard are compared. This limits the work; it can add matches, but never loses one. */
+/**
+ * Only this many characters before a wildcard are compared. That limits the work. It can add matches, but loses none.
+ */
 const MAX_BEGINNING = 256;
 
 /** The text before the first wildcard; `undefined` if there is none. */
@@ -93,14 +109,23 @@ function fixedBeginning(value: string): string | undefined {
   return end < 0 ? undefined : value.slice(0, Math.min(end, MAX_BEGINNING));
 }
 
-/** The values themselves, the patterns that begin as one of them does, and for a pattern all values that begin as it does. */
+/**
+ * Returns the values that could match when either side may have wildcards. Only the text before the first wildcard is
+ * compared, so the result can have too many. It consists of:
+ *
+ * - the values that are asked for;
+ * - for an asked pattern such as `web-*`, each indexed value that begins with `web-`;
+ * - each indexed pattern whose fixed beginning starts an asked value, such as `w*` for `web-1`.
+ */
 function withSameBeginning(asked: readonly string[], index: Index): readonly string[] {
   index.patterns ??= patternsIn(index);
+
   const beginnings = new Set(asked.flatMap((value) => fixedBeginning(value) ?? []));
   const covered = [...beginnings].flatMap((beginning) => {
     index.sorted ??= [...index.positions.keys()].sort();
     return startingWith(beginning, index.sorted);
   });
+
   const covering = new Set<readonly string[]>();
   for (const value of asked)
     for (let length = Math.min(value.length, MAX_BEGINNING); length >= 0; length--) {
