@@ -152,18 +152,24 @@ describe('encodeReview', () => {
     expect(encoded(outcome({ allowed: false, status })).response['status']).toMatchObject({ code: expected });
   });
 
-  it('warnings stay as they were raised, for the API server to filter; annotation keys lose their slash, which the API server would drop them for', () => {
+  it('warnings of policies stay as they were raised, for the API server to filter; annotation keys lose their slash, which the API server would drop them for', () => {
     const long = `${'p'.repeat(80)}/key`;
     const auditAnnotations = {
       'validation.policy.admission.k8s.io/validation_failure': '[]',
       'my-policy/owner': 'a',
       [long]: 'b',
     };
-    const { response } = encoded(outcome({ warnings: [], rawWarnings: ['two\nlines', 'a', 'a'], auditAnnotations }));
-    expect(response['warnings']).toEqual(['two\nlines', 'a', 'a']);
+    const rawWarnings = ["Validation failed for ValidatingAdmissionPolicy 'p' with binding 'b': two\nlines", 'a', 'a'];
+    const { response } = encoded(outcome({ warnings: [], rawWarnings, auditAnnotations }));
+    expect(response['warnings']).toEqual(rawWarnings);
     const keys = Object.keys(response['auditAnnotations'] as object);
     expect(keys.slice(0, 2)).toEqual(['validation_failure', 'my-policy.owner']);
     expect(keys[2]).toMatch(/^p{54}\.[0-9a-f]{8}$/);
     expect(keys[2]).toHaveLength(63);
+  });
+
+  it("a warning of postern's own loses its line breaks, for which the API server would drop it", () => {
+    const { response } = encoded(outcome({ warnings: [], rawWarnings: ['two\nlines'] }));
+    expect(response['warnings']).toEqual(['two lines']);
   });
 });
