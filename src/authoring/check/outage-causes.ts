@@ -38,13 +38,18 @@ export interface Evidence {
   readonly unfiltered: readonly string[];
 }
 
-/** The policies that fail closed, each reduced to a warning for every request that its bindings select. Exceptions do not count. */
+/**
+ * Reduces the validating policies so that each binding that fails closed warns about every request that it selects,
+ * whatever the exceptions. Judging an object by the result shows which of those bindings apply to it.
+ */
 export function warningOfAll(routing: Routing, compiled: CompiledPolicies): CompiledPolicies {
   const { refusesViolators, refusesAll } = outageOf(routing, compiled, []);
   const closing = new Set([...refusesViolators, ...refusesAll]);
+
   const result = compileExpression('false', 'validation', { params: false, variables: [] });
   if (!result.ok) throw new Error(result.error);
   const validations = [{ expression: { source: 'false', code: result.code, type: result.typeText } }];
+
   const validating = compiled.validating.map(({ name, matchConstraints = {}, failurePolicy, bindings }) => ({
     ...{ name, matchConstraints, failurePolicy, validations, matchConditions: [], variables: [], auditAnnotations: [] },
     bindings: bindings
@@ -56,7 +61,10 @@ export function warningOfAll(routing: Routing, compiled: CompiledPolicies): Comp
 
 const TOO_LARGE = 'it is too large for the prefilter to judge';
 
-/** `refusal` is that of a webhook, as a policy that is named after its phase. */
+/**
+ * Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. `refusal` is the
+ * finding of the policy that stands for a webhook, whose name begins with the webhook's phase.
+ */
 export function causeOf(
   refusal: Finding,
   { violation, ofWriter, applying, unfiltered }: Evidence,

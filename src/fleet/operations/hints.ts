@@ -1,6 +1,7 @@
 /**
- * The command that a message names as its fix. A plain `postern sync` is not always right: it fails in a project whose clusters get their
- * manifests through Git, and it would promote or drop a canary or shadow that is being tried.
+ * Builds the commands that messages name as their fix. A plain `postern sync` is not always right: it fails in a
+ * project whose clusters get their manifests through Git, and it would promote or drop a canary or shadow that is being
+ * tried.
  */
 import { shellCommand } from '#authoring/output';
 import { deliveryTo, type Project, type SyncDelivery } from '#fleet/project';
@@ -23,7 +24,9 @@ export const SENDER_LOGS = '`kubectl -n postern logs deployment/postern-facts` i
 /** Ends a message about old facts. */
 export const OLD_FACTS_RUNBOOK = '(docs/operate/troubleshooting.md#facts-are-old)';
 
-/** For a sender that has stopped. The key of a joined cluster is only in its namespace, so no apply brings it back. */
+/**
+ * The fix for a sender that has stopped. A joined cluster's key exists only in its namespace, so no apply restores it.
+ */
 export function silentSenderFix(name: string, { keys }: Cluster): string {
   return keys ? `${SENDER_LOGS}. If that namespace was deleted, run \`postern join ${name}\`, and sync` : SENDER_LOGS;
 }
@@ -79,7 +82,10 @@ export async function syncFix(
   return `run ${command}${AFTER_SYNC[delivery.kind]}`;
 }
 
-/** The command that updates one cluster's webhooks. After a rollback it has `--no-publish`, because Git may still have the bad change. */
+/**
+ * Returns the fix that updates one cluster's webhooks. After a rollback its command has `--no-publish`, because Git may
+ * still have the bad change.
+ */
 export async function fixFor(fleet: Fleet, name: string, cluster: Cluster, options?: FixOptions): Promise<string> {
   if (declaredIn(fleet.project, name)) return syncFix(fleet, [[name, cluster]], options);
 

@@ -1,4 +1,7 @@
-/** The results of `check` for a terminal. Each is printed when it is known, and only counts are kept. */
+/**
+ * Prints the results of `check` for a terminal. A verdict is printed as soon as it is known. Only counts and skips are
+ * kept for the end.
+ */
 import { type Io, oneLine, paint, plural, someOf, table, wrap } from '#authoring/output';
 import { groupBy } from '#engine/values';
 import {
@@ -39,14 +42,14 @@ export function textReporter(io: Io): Reporter {
   return {
     add(more) {
       skips.push(...structuredClone(more.filter(isSkipped)));
-      const judged = more.filter((one) => one.result !== 'skipped');
+      const judged = more.filter((result) => result.result !== 'skipped');
       count += judged.length;
-      for (const one of judged) {
-        results.set(one.result, (results.get(one.result) ?? 0) + 1);
-        countFindings(one, policies);
-        for (const change of changeLabels(one)) changes.set(change, (changes.get(change) ?? 0) + 1);
+      for (const result of judged) {
+        results.set(result.result, (results.get(result.result) ?? 0) + 1);
+        countFindings(result, policies);
+        for (const change of changeLabels(result)) changes.set(change, (changes.get(change) ?? 0) + 1);
       }
-      const text = judged.map((one) => findingsText(one, io)).join('');
+      const text = judged.map((result) => findingsText(result, io)).join('');
       if (text !== '') io.out(text);
     },
     end() {
@@ -73,7 +76,7 @@ function changeLabels({ patch = [], dependentPatches = [] }: Judged): ReadonlySe
   return new Set(patch.length > 0 ? ['changed', ...ofDependents] : ofDependents);
 }
 
-/** Empty for an object without findings. */
+/** Formats an object's title and its findings. Empty for an object without findings. */
 export function findingsText(one: Judged, io: Io): string {
   const lines = one.findings.flatMap((finding) =>
     wrap(oneLine(`${textOf(finding)}${finding.check ? ` [${finding.check}]` : ''}${markOf(finding, one)}`), 88),
@@ -95,6 +98,7 @@ type Counts = [denies: number, warns: number, audits: number];
 
 const WITHOUT_VERDICT: readonly Finding['action'][] = ['Undecided', 'DependsOnWriter', 'NotChecked'];
 
+/** Adds an object to the counts of `policies`. It counts at most once for each policy and column. */
 function countFindings({ findings }: Judged, policies: Map<string, Counts>): void {
   const seen = [new Set<string>(), new Set<string>(), new Set<string>()] as const;
   for (const finding of findings) {
@@ -108,7 +112,7 @@ function countFindings({ findings }: Judged, policies: Map<string, Counts>): voi
   }
 }
 
-/** `denied     Deployment shop/web  web.yaml:1` */
+/** Formats the first line of a result: `denied     Deployment shop/web  web.yaml:1`. */
 export function titleOf(one: Result, io: Pick<Io, 'colours'>): string {
   return `${paint(io, COLOURS[one.result], one.result.padEnd(9))}  ${nameWithPlace(one)}`;
 }
@@ -124,7 +128,10 @@ export function renderedBy(place: FileLine | undefined): string {
   return place?.kustomization ? ` (rendered by ${place.kustomization})` : '';
 }
 
-/** Harmless skips by their reason, then each warning, then each skip that fails. Reasons are not wrapped: they hold commands to paste. */
+/**
+ * Formats skips: first the harmless ones, grouped by reason, then the warnings, then those that fail the check. Reasons
+ * are not wrapped, because they hold commands to paste.
+ */
 export function skippedText(skips: readonly Skipped[], io: Pick<Io, 'colours'>): string {
   const harmless = skips.filter(({ severity }) => severity === 'harmless');
   const groups = [...groupBy(harmless, ({ reason }) => reason)].map(([reason, group]) => {

@@ -9,20 +9,28 @@ import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 
 const TIMEOUT_MS = 120_000;
 
-/** In a cluster, `.Capabilities.APIVersions` has both `apps/v1` and `apps/v1/Deployment`. `helm template` has only some of the first form. */
+/**
+ * The values for `--api-versions`. In a cluster, `.Capabilities.APIVersions` has both `apps/v1` and
+ * `apps/v1/Deployment`, but `helm template` by itself has only some of the first form.
+ */
 const BUILTIN_APIS: ReadonlySet<string> = new Set(
   BUILTIN_RESOURCES.flatMap((resource) => [apiVersionOf(resource), `${apiVersionOf(resource)}/${resource.kind}`]),
 );
 
-/** The packages to render, which no other one includes, and the files that their output covers. */
+/**
+ * Chooses what to render. `roots` are the charts and the kustomizations that no other package includes, except
+ * libraries. `included` has the paths that their output covers, at any depth.
+ */
 export function renderPlan(packages: readonly Package[]): {
   readonly roots: readonly Package[];
   readonly included: ReadonlySet<string>;
 } {
   const used = new Set(packages.flatMap(({ resources }) => resources));
   const roots = packages.filter(({ kind, folder, isLibrary }) => !isLibrary && (kind === 'chart' || !used.has(folder)));
+
   const byFolder = new Map(packages.filter(({ kind }) => kind !== 'chart').map((one) => [one.folder, one]));
   const included = new Set(roots.flatMap(({ resources }) => resources));
+  // The loop also visits what it adds.
   for (const path of included) {
     const inner = byFolder.get(path);
     if (inner) for (const more of [inner.file, ...inner.resources]) included.add(more);
@@ -40,7 +48,10 @@ export interface ChartOptions {
   readonly kubernetes?: string | undefined;
 }
 
-/** The output of a package. Rejects with `InputError`. */
+/**
+ * Runs `helm template` or kustomize on a package, and returns its output in chunks. The options apply only to a chart.
+ * Rejects with `InputError` if the program is missing, fails, or takes longer than `TIMEOUT_MS`.
+ */
 export function render(
   one: Package,
   { namespace, release, values = [], kubernetes, isUpgrade }: ChartOptions & { readonly isUpgrade?: boolean },
@@ -58,6 +69,7 @@ export function render(
           ...(isUpgrade ? ['--is-upgrade'] : []),
         ]
       : [];
+
   const options = {
     env: toolEnvironment(io.env),
     encoding: 'buffer',
@@ -74,7 +86,7 @@ export function render(
   });
 }
 
-/** For `helmCharts`, kustomize asks for a flag that `check` does not have. */
+/** Tells the user what to run if kustomize asks for `--enable-helm`, a flag that `check` does not have. */
 function helmAdvice(one: Package, said: string): string {
   if (one.kind !== 'kustomization' || !said.includes('--enable-helm')) return '';
 
@@ -83,7 +95,10 @@ function helmAdvice(one: Package, said: string): string {
   return `. Pipe \`${command}\` into \`postern check -\``;
 }
 
-/** Helm reads the flag as a line of CSV, and would fetch a path that looks like a URL. */
+/**
+ * Builds the flag `--values`. The path is quoted because Helm reads the flag as a line of CSV, and absolute because
+ * Helm would fetch a path that looks like a URL.
+ */
 function valuesFlag(file: string): string {
   return `--values="${absolute(file).replaceAll('"', '""')}"`;
 }

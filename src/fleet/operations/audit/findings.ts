@@ -28,12 +28,12 @@ export interface Gap {
   readonly isOfShadow?: true;
 }
 
-/** A `messageExpression` can give 5 KiB, which 20,000 findings would turn into 100 MB. */
+/** The limit for a message. A `messageExpression` can give 5 KiB, which 20,000 findings would turn into 100 MB. */
 const MAX_MESSAGE_BYTES = 500;
 
-/** Errors that `failurePolicy: Ignore` lets pass are left out. */
+/** Converts a result's findings into objections. Errors that `failurePolicy: Ignore` lets pass are left out. */
 export function objectionsOf(verdict: Result): readonly Objection[] {
-  // That is the only reason to skip a stored object. Its whole text would quote the object.
+  // Variables are the only reason to skip a stored object. The skip's own text is not used: it would quote the object.
   if (isSkipped(verdict))
     return [{ policy: '', check: '', result: 'undecided', message: 'it has variables to substitute' }];
   return verdict.findings
@@ -66,7 +66,7 @@ const ACTION_OF = {
   excepted: 'Warn',
 } as const;
 
-/** The other way round, for the formats of `check`. */
+/** Converts an objection back into a finding, for the output formats of `check`. */
 export function asFinding({ policy, check, result, message, dependsOnWriter }: Objection): Finding {
   return {
     policy,
@@ -80,7 +80,10 @@ export function asFinding({ policy, check, result, message, dependsOnWriter }: O
 /** The end of the note of an exception (`exceptionNote`). */
 const UNTIL = / until ([\dTZ:.-]{20,24})\)/g;
 
-/** When the first exception ends that an audit's findings rely on, in milliseconds since the epoch; `Infinity` without one. */
+/**
+ * Returns the earliest time after the audit at which an exception ends that its findings rely on, in milliseconds since
+ * the epoch. `Infinity` if there is none.
+ */
 export function firstEndOfExceptions(time: string, findings: readonly Objection[]): number {
   const audited = Date.parse(time);
   return findings
@@ -89,7 +92,10 @@ export function firstEndOfExceptions(time: string, findings: readonly Objection[
     .reduce((first, end) => (end > audited ? Math.min(first, end) : first), Number.POSITIVE_INFINITY);
 }
 
-/** Adds objections to those of a workload, which keeps the strongest one for each check: its Pods fail as it does. */
+/**
+ * Merges more objections into those of a workload. Only the strongest for each check is kept, because the workload's
+ * Pods fail in the same way as it does.
+ */
 export function withObjections(known: readonly Objection[], more: readonly Objection[]): readonly Objection[] {
   const kept = [...known];
   for (const one of more) {
@@ -102,7 +108,10 @@ export function withObjections(known: readonly Objection[], more: readonly Objec
   return kept;
 }
 
-/** A verdict for a known writer, such as the controller of the Pods, says more than one that depends on the writer. */
+/**
+ * Ranks an objection; lower is stronger. A verdict for a known writer, such as the controller of the Pods, says more
+ * than one that depends on the writer.
+ */
 function rankOf({ result, dependsOnWriter }: Objection): number {
   return dependsOnWriter ? RESULTS.length : RESULTS.indexOf(result);
 }

@@ -1,4 +1,4 @@
-/** The channels of a project and their bundles, as the verbs need them. */
+/** Reads the channels of a project, their revisions and their bundles. */
 
 import { shortDigest } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -17,8 +17,8 @@ import { fetchBundle } from '../bundles/bundles.ts';
 import type { Fleet } from '../fleet.ts';
 
 /**
- * What a channel has now. A bundle that is lost or damaged must not keep people from publishing a new one. Rejects with `StoreError` when
- * the store does not answer.
+ * Reads the policies that a channel has now. Returns `undefined` if its bundle is lost or damaged, since that must not
+ * keep people from publishing a new one. Rejects with `StoreError` if the store does not answer.
  */
 export async function policiesOf(
   store: BundleStore,
@@ -33,7 +33,7 @@ export async function policiesOf(
   }
 }
 
-/** `sha256-0123… for dev-1, dev-2`. */
+/** Formats a candidate for messages: `sha256-0123… for dev-1, dev-2`. */
 export function candidateText({ digest, clusters, percent, shadow }: Candidate): string {
   const share = percent === undefined ? [] : [`${percent} % of the clusters`];
   const names = clusters ? [clusters.join(', ') || 'none'] : [];
@@ -55,10 +55,13 @@ export async function channelNames(store: BundleStore): Promise<readonly string[
   return namesIn(store, FOLDERS.channels);
 }
 
-/** So much of a channel's name is in those of its holding channels. */
+/** How many characters of a channel's name are kept in those of its holding channels. */
 const KEPT_OF_NAME = 44;
 
-/** The channel that keeps a revision for clusters which cannot read the next one. A name has at most 63 characters. */
+/**
+ * Names the channel that keeps a revision for clusters which cannot read the next one: `stable.held-at-7`. The first
+ * part is cut, because a name may have at most 63 characters.
+ */
 export function holdingChannelName(name: string, revision: number): string {
   return `${name.slice(0, KEPT_OF_NAME)}.held-at-${revision}`;
 }
@@ -67,7 +70,10 @@ export function isHoldingChannel(name: string): boolean {
   return /\.held-at-\d+$/.test(name);
 }
 
-/** The channel that the clusters of a holding channel have left. Any other name stays, as does one that may have been cut. */
+/**
+ * Returns the channel that a holding channel was made from: `stable` for `stable.held-at-7`. Any other name is returned
+ * unchanged, and so is one whose first part may have been cut.
+ */
 export function channelBeforeHolding(name: string): string {
   const start = isHoldingChannel(name) ? name.slice(0, name.lastIndexOf('.')) : name;
   return start.length < KEPT_OF_NAME ? start : name;
@@ -89,7 +95,7 @@ export function iso(time: number): string {
   return new Date(time).toISOString();
 }
 
-/** The revision before the present one. After a rollback, it is the one before that the rollback went back to. */
+/** Reads the revision before this one. For a rollback, that is the one before the revision that it restored. */
 async function revisionBefore(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
   const number = (channel.restored ?? channel.revision) - 1;
   if (number < 1) throw new InputError(`the channel \`${name}\` has no earlier bundle`);
@@ -125,7 +131,10 @@ export async function revisionOf(store: BundleStore, name: string, number: numbe
   throw new InputError(`the channel \`${name}\` has no revision ${number}; ${others}`);
 }
 
-/** A revision of the history. Its copy can be damaged, or signed by a key that no longer counts. */
+/**
+ * Reads a revision of the history. `undefined` if its copy is missing, damaged, or signed by a key that no longer
+ * counts.
+ */
 export function revisionIfKept(store: BundleStore, name: string, revision: number): Promise<Channel | undefined> {
   return readRevision(store, name, revision).catch((error: unknown) => {
     if (error instanceof StoreError && error.code === 'unavailable') throw error;

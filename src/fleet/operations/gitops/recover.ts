@@ -1,6 +1,7 @@
 /**
- * An export cannot read a cluster's token from its webhooks. So Chart.yaml says how to derive it again after the store is lost. Salts and
- * digests are of no use without the signing key.
+ * Recovers the credentials of an exported cluster after the store is lost. An export cannot read the token from the
+ * cluster's webhooks, so Chart.yaml says how to derive it again. Its salts and digests are of no use without the
+ * signing key.
  */
 
 import * as v from 'valibot';
@@ -37,6 +38,7 @@ interface Declaration {
   readonly rotates?: boolean;
 }
 
+/** Returns the annotations for Chart.yaml that `recoverExport` reads. */
 export function chartAnnotations({ name, credentials }: Declaration, cluster: Cluster): JsonObject {
   const { salt = '', factsSalt, mayFailClosed = false } = connectionOf(name, cluster).record;
   // Git has the credentials of a joined cluster.
@@ -50,19 +52,24 @@ export function chartAnnotations({ name, credentials }: Declaration, cluster: Cl
   };
 }
 
-/** `undefined` unless the cluster has files, and the store has lost it. Throws `InputError` when its token would end. */
+/**
+ * Rebuilds the credentials in a cluster's document from its exported files. Returns `undefined` unless the cluster has
+ * files and the store has lost it. Throws `InputError` if its token cannot be recovered and `rotates` is not set.
+ */
 export async function recoverExport(
   fleet: Fleet,
   { name, settings, credentials, rotates }: Declaration,
   { chart, secrets, webhooks }: Exported,
 ): Promise<Pick<Cluster, 'tokens' | 'facts' | 'connection'> | undefined> {
   if (!chart || (await readCluster(fleet.store, name)) || (await wasRemoved(fleet.store, name))) return undefined;
+
   const isClosed = failsClosed(webhooks);
   if (credentials.kind === 'joined')
     return {
       tokens: [],
       connection: { record: { mayFailClosed: stringAt(chart, 'annotations', 'mayFailClosed') === 'true' } },
     };
+
   const read = readBy(CHART, chart);
   if ('value' in read) {
     const { tokenDigests, factsKey: key, mayFailClosed = String(isClosed), ...salts } = read.value.annotations;
@@ -72,7 +79,8 @@ export async function recoverExport(
       connection: { record: { ...salts, mayFailClosed: mayFailClosed === 'true' } },
     };
   }
-  // The files are of an older postern.
+
+  // The files are of an older postern, and lack the annotations. Look for the token in the cluster and the secrets.
   const installed = await installedIn(fleet.cluster(settings.context ?? name), name).catch(() => undefined);
   const tokens = [...(installed?.tokens ?? []), stringAt(secrets[0], 'stringData', 'POSTERN_TOKEN')].filter(Boolean);
   if (tokens.length === 0 && !rotates)

@@ -1,4 +1,7 @@
-/** Checks the whole path from clusters to their policies. A cluster whose webhooks have a probe passes only if that shows that it enforces its channel. */
+/**
+ * Implements `doctor`, which checks the whole path from clusters to their policies. A cluster whose webhooks have a
+ * probe passes only if the probe shows that it enforces its channel.
+ */
 
 import pMap from 'p-map';
 import { plural, warningText } from '#authoring/output';
@@ -38,11 +41,12 @@ export interface Diagnosis {
   readonly clusters: readonly { readonly name: string; readonly findings: readonly Finding[] }[];
 }
 
-/** One cluster, or without a name all that are connected or declared. Throws `InputError` when there is none. */
+/** Checks the named cluster, or all that are connected or declared. Throws `InputError` if there is none. */
 export async function diagnose(fleet: Fleet, name?: string, context?: string): Promise<Diagnosis> {
   const { store, project, progress } = fleet;
   if (name !== undefined && !declaredIn(project, name) && !project.broken?.has(name))
     await existingCluster(store, name);
+
   const stored = await readClusters(store);
   const all = new Set([
     ...stored.clusters.keys(),
@@ -52,18 +56,23 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   ]);
   const names = name === undefined ? [...all].sort() : [name];
   if (names.length === 0) throw new InputError('neither the store nor postern.yaml has a cluster');
+
   const usesUrl = (cluster: string): boolean =>
     connectionOf(cluster, stored.clusters.get(cluster)).service === undefined;
   const callsUrl = names.some(usesUrl);
   const outage = callsUrl ? await functionOutage(fleet) : undefined;
   const ofFunction = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
+
   const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
     const message = project.broken?.get(one);
     if (message !== undefined) return { name: one, findings: [{ check: 'cluster', result: 'failed', message }] };
 
     const cluster = stored.clusters.get(one);
     if (name === undefined && cluster && hasLeft(project, one, cluster))
-      return { name: one, findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }] };
+      return {
+        name: one,
+        findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }],
+      };
     const checks = await clusterChecks(fleet, one, context, ofFunction).catch((error: unknown): readonly Check[] => [
       ['store', () => Promise.reject(error)],
     ]);
@@ -86,7 +95,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   };
 }
 
-/** A channel that cannot be read has none. The checks of its clusters report that. */
+/** Warns of the exceptions that end soon. It skips a channel that cannot be read: its clusters' checks report that. */
 async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promise<readonly Check[]> {
   const ending = await pMap(channels, (name) =>
     existingChannel(fleet.store, name)
@@ -96,7 +105,9 @@ async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promis
   return ending.flat().map((exception) => warningCheck('exception', describeEnding(exception, fleet.now())));
 }
 
-/** A large fleet has a finding for each cluster, so those that passed become one. */
+/**
+ * Returns the failed findings, or one summary if none failed. A large fleet would otherwise have one for each cluster.
+ */
 function summarized(findings: readonly Finding[]): readonly Finding[] {
   const failed = findings.filter(({ result }) => result === 'failed');
   const message = `${plural(findings.length, 'document')} and what they name can be used`;
@@ -115,12 +126,14 @@ async function clusterChecks(
   const client = fleet.cluster(context);
   const state = await readState(fleet, { name, cluster, channel, client, ...ofFunction });
   const { reported, copy, version: reportedVersion } = state.observed;
+
   const version = async (): Promise<string> => {
     const { server, version } = reported
       ? { server: 'as its sender reports', version: reportedVersion }
       : await client.info().catch(({ message }: Error) => Promise.reject(new Error(`${message}. ${NO_ACCESS_FIX}`)));
     return `${server}, Kubernetes ${version}`;
   };
+
   const { revision, reason, failClosed, outage, lacksProbe, unmet = [], ...health } = await healthOf(fleet, state);
   const probe = async (): Promise<string> => {
     if (health.state === 'not verified' && lacksProbe) throw new Skipped(`${health.state}: ${reason}`);
@@ -129,9 +142,10 @@ async function clusterChecks(
     const facts = cluster.facts ? `, with ${cluster.facts.source} facts` : '';
     return `enforcing revision ${revision} of ${cluster.channel}${facts}, ${outage?.summary ?? `failing ${failClosed ? 'closed' : 'open'}`}${health.fix === undefined ? '' : `: ${health.fix}`}`;
   };
+
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
-  // The line `probe` has the worst condition. Each further one gets its own.
+  // The line `probe` shows the worst unmet condition. Each further one gets a line of its own.
   const conditions: readonly Check[] = [
     ['probe', probe],
     ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
@@ -144,6 +158,7 @@ async function clusterChecks(
       warningCheck('version', text),
     ),
   ];
+
   // The other checks need the cluster itself.
   if (reported)
     return [
@@ -166,7 +181,10 @@ async function clusterChecks(
   ];
 }
 
-/** Empty if no native policy has a copy in postern. A missing right skips the check; any other error fails it. */
+/**
+ * Returns the checks for originals; none if no native policy has a copy in postern. A missing right skips the check,
+ * and any other error fails it.
+ */
 async function originalChecks(
   { archive }: Fleet,
   source: OriginalSource,

@@ -1,4 +1,7 @@
-/** Whether the sender of a cluster does all its jobs. A sync sends a snapshot too, and that hides a broken sender for five minutes. */
+/**
+ * Checks whether a cluster's sender does all its jobs. Fresh facts do not prove that: a sync sends a snapshot too,
+ * which hides a broken sender for five minutes.
+ */
 
 import { age, oneLine } from '#authoring/output';
 import { type ClusterClient, hasCode } from '#cluster-client';
@@ -15,7 +18,7 @@ const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
-/** For a cluster that `client` reaches. None for a cluster without snapshots or `sender`. */
+/** Returns the sender's check for a cluster that `client` reaches. Empty if it has neither snapshots nor `sender`. */
 export function senderChecks(state: ClusterState, client: ClusterClient): readonly Check[] {
   const { name, cluster, fix } = state;
   const { store, image } = state.project;
@@ -47,7 +50,10 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
   return [['sender', check]];
 }
 
-/** For a cluster that only its sender reports on. For one that is silent, there is a check only if it says why. */
+/**
+ * Returns the sender's check for a cluster that is known only from its sender's reports. A silent sender gets a check
+ * only if its last status says why.
+ */
 export function reportedSenderChecks(state: ObservedCluster): readonly Check[] {
   const failures = reportedFailures(state);
   if (failures) return [['sender', () => Promise.reject(failures)]];
@@ -55,7 +61,10 @@ export function reportedSenderChecks(state: ObservedCluster): readonly Check[] {
   return isSilent || time === undefined ? [] : [['sender', async () => `it reported ${age(time, state.now)} ago`]];
 }
 
-/** The jobs that the sender has lately said it cannot do, with their causes. An older status can be that of a Pod which is gone. */
+/**
+ * Returns an error that names the jobs which the sender has lately said it cannot do, and why. An older status is
+ * ignored, because it can be that of a Pod which is gone.
+ */
 function reportedFailures({ observed: { sender: status }, now }: ObservedCluster): Error | undefined {
   if (!status || now - Date.parse(status.time) > MAX_REPORT_AGE_MS) return undefined;
   const causes = (['snapshot', 'probe', 'audit', 'reports'] as const).flatMap((job) => {
@@ -65,7 +74,7 @@ function reportedFailures({ observed: { sender: status }, now }: ObservedCluster
   return causes.length > 0 ? new Error(causes.join('; ')) : undefined;
 }
 
-/** As for `kubectl rollout status`: an old Pod that still runs does not count for a new one. */
+/** Whether a Deployment is ready as for `kubectl rollout status`: an old Pod that still runs does not count. */
 function isReady(deployment: JsonObject): boolean {
   const count = (...path: readonly string[]): number => Number(valueAt(deployment, ...path) ?? 0);
   return (

@@ -35,7 +35,10 @@ export interface FleetStatus {
   readonly fix: string;
   /** Why `/status` of the function could not be read. */
   readonly function?: string;
-  /** False when the store has no channel, a document cannot be used, a cluster is failing, pending or `unanswered`, or a sender is silent. */
+  /**
+   * False if the store has no channel, a document cannot be used, a cluster is failing, pending or `unanswered`, or a
+   * sender is silent.
+   */
   readonly healthy: boolean;
   /** No failure is known, but a cluster is `unanswered`. */
   readonly undecided?: true;
@@ -68,7 +71,10 @@ export interface ClusterStatus extends Health {
   readonly removed?: true;
 }
 
-/** With `probes`, each cluster whose context this machine has is probed. Rejects with `StoreError` when the store does not answer. */
+/**
+ * Reads the status of all channels and clusters. With `probes`, it probes each cluster whose context this machine has.
+ * Rejects with `StoreError` if the store does not answer.
+ */
 export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetStatus> {
   const { store, project } = fleet;
   const channels = new Map<string, FleetStatus['channels'][string]>();
@@ -76,12 +82,14 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     const found = await readChannel(store, name).catch(({ message }: Error) => ({ channel: { problem: message } }));
     if (found) channels.set(name, found.channel);
   }
+
   const [stored, instance, outage] = await Promise.all([
     readClusters(store),
     askFunction(fleet),
     functionOutage(fleet),
   ]);
   const functionFormat = once(async () => outage ?? formatOfFunction(fleet));
+
   const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
     fleet.progress(`probing ${name}`);
     const { isRotating, labels = {}, record, sender } = connectionOf(name, cluster);
@@ -97,8 +105,9 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
         reason: removedText(name),
         removed: true,
       };
+
     const context = contextOf(project, name, cluster);
-    // A sender's report takes the place of kubectl's error, so kubectl need not start for each cluster just to fail.
+    // A sender's report replaces kubectl's error, so do not start kubectl for each such cluster just to see it fail.
     const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
     const running = typeof instance === 'string' ? undefined : instance.get(name);
     const request = {
@@ -111,7 +120,8 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     };
     const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
     const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
-    const tokens = isRotating ? cluster.tokens.filter((one) => one !== record.callerDigest).length : 1;
+
+    const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
     const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
     const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
     const status = {
@@ -129,6 +139,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
       ...found,
       ...(probes && unanswered(fleet, name, cluster, found)),
     };
+
     // A sender reports through the function. So in an outage, only the files can show a suspension.
     const problem = 'problem' in state ? undefined : state.functionProblem;
     if (problem === undefined || !found.sender) return status;
@@ -138,6 +149,7 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
     return { ...rest, state: 'failing', failClosed: false, suspended: true, reason };
   };
+
   const unconnected = Object.entries(project.clusters).filter(
     ([name]) => !stored.clusters.has(name) && !stored.unreadable.has(name),
   );
@@ -150,15 +162,17 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     ...[...unusable].map(([name, why]) => ({ name, channel: '-', tokens: 0, ...failing(why) })),
     ...unconnected.map(([name, { channel = project.channel }]) => ({ name, channel, tokens: 0, ...notConnected })),
   ];
-  const clusters = all.map((one) => (one.state === 'failing' ? { ...one, problem: one.reason } : one));
+  const clusters = all.map((status) => (status.state === 'failing' ? { ...status, problem: status.reason } : status));
+
   const hasNoFailure =
     channels.size > 0 &&
-    [...channels.values()].every((one) => !('problem' in one)) &&
+    [...channels.values()].every((channel) => !('problem' in channel)) &&
     clusters.every(
       ({ state, sender, copy }) => state === 'enforcing' || (state === 'not verified' && !sender?.isSilent && !copy),
     );
-  const isUndecided = hasNoFailure && clusters.some((one) => one.unanswered);
+  const isUndecided = hasNoFailure && clusters.some((status) => status.unanswered);
   const readable = [...channels].flatMap(([name, channel]) => ('problem' in channel ? [] : [[name, channel] as const]));
+
   return {
     channels: Object.fromEntries(channels),
     clusters,
@@ -171,7 +185,10 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   };
 }
 
-/** No answer is expected from a cluster that gets files, from `sync --out` or from `connect`. */
+/**
+ * Marks a cluster as `unanswered` if `sync` reaches it directly but the probe could not be made. No answer is expected
+ * from a cluster that gets files, from `sync --out` or from `connect`.
+ */
 function unanswered(
   { project }: Fleet,
   name: string,
@@ -179,18 +196,20 @@ function unanswered(
   { state, reason, sender, lacksProbe, failClosed }: Health,
 ): Pick<ClusterStatus, 'unanswered' | 'reason'> {
   if (state !== 'not verified' || sender || lacksProbe) return {};
-  // Before store format 4, an export recorded no folder. It shows in a routing that was written to a file, and was never seen applied.
+  // Before store format 4, an export recorded no folder. It is recognised by a routing that was written to a file and
+  // never seen applied.
   const newest = cluster.routings?.at(-1);
   const wasExported = newest?.exportedAt !== undefined && connectionOf(name, cluster).record.applied !== newest.routing;
   const getsFiles =
     !declaredIn(project, name) || wasExported || deliveryFor(project, [[name, cluster]]).kind === 'export';
   if (getsFiles) return {};
-  // With a fail mode, its webhooks were read: the context works, and something refuses the probe.
+  // If its fail mode is known, its webhooks were read: the context works, and something refuses the probe.
   return failClosed === undefined
     ? { unanswered: true, reason: `${reason?.replace(/\.$/, '')}. ${NO_ACCESS_FIX}` }
     : { unanswered: true };
 }
 
+/** Whether a cluster whose webhooks were not read fails closed: by its last routing, or else by its connection. */
 async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster): Promise<boolean> {
   const id = lastRouting(name, cluster);
   const routing = id === undefined ? undefined : await unlessLost(archive.routing(id));
@@ -198,6 +217,7 @@ async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster):
   return routing?.entries.flatMap(webhooksOf).some(({ failurePolicy }) => failurePolicy === 'Fail') ?? failClosed;
 }
 
+/** Returns what a channel gives one cluster: its labels, whether it is in the canary, and how many bindings apply. */
 async function shareOf(
   { archive }: Fleet,
   name: string,

@@ -26,10 +26,13 @@ export interface SuspensionResult {
   readonly warnings: readonly string[];
 }
 
-/** A cluster's document keeps so many suspensions that have ended, for `history` and `why`. */
+/** How many ended suspensions a cluster's document keeps, for `history` and `why`. */
 const MOST_ENDED = 20;
 
-/** `given` names the policy, or one of its native copies. Replaces an earlier suspension of it. Throws `InputError` before any change. */
+/**
+ * Suspends a policy in the clusters, replacing an earlier suspension of it. `given` names the policy or one of its
+ * native copies. It throws `InputError` only before any change; a write that fails is reported for its cluster.
+ */
 export async function suspendPolicy(
   fleet: Fleet,
   clusters: Clusters,
@@ -85,14 +88,15 @@ export async function resumePolicy(fleet: Fleet, clusters: Clusters, given: stri
   return { policy, clusters: results, warnings: isDown ? ifDown : [] };
 }
 
-/** This machine's clock can be so far ahead of the function's. */
+/** How far this machine's clock may be ahead of the function's. */
 const CLOCK_SKEW_MS = 5 * 60_000;
 
+/** Whether a suspension is of this policy, and may still be in effect by the function's clock. */
 function mayHold(suspension: PolicySuspension, policy: string, now: number): boolean {
   return suspension.policy === policy && isInEffect(suspension, now - CLOCK_SKEW_MS);
 }
 
-/** The suspensions after that of `policy` has ended, without the oldest of those that have ended. */
+/** Marks the suspensions of `policy` as ended, and keeps only the newest `MOST_ENDED` of all that have ended. */
 function ended(stored: readonly PolicySuspension[], policy: string, now: number): readonly PolicySuspension[] {
   const all = stored.map((suspension) =>
     mayHold(suspension, policy, now)
@@ -104,7 +108,7 @@ function ended(stored: readonly PolicySuspension[], policy: string, now: number)
   return all.filter((suspension) => !forgotten.includes(suspension));
 }
 
-/** A cluster that fails does not stop the others. */
+/** Changes the suspensions of each cluster. One that fails does not stop the others. */
 function changeEach(
   { store }: Fleet,
   names: readonly string[],
@@ -122,7 +126,7 @@ function changeEach(
   return pMap(names, changeOne, IN_PARALLEL);
 }
 
-/** All that the clusters run or are about to: a pending cluster has an older bundle than its channel. */
+/** Reads all bundles that the clusters run or are about to run. A pending cluster has an older one than its channel. */
 async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise<Bundles> {
   const digests = new Set<string>();
 
@@ -139,7 +143,10 @@ async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise
   return pMap(digests, (digest) => unlessLost(archive.policies(digest)), IN_PARALLEL);
 }
 
-/** A function that this machine cannot reach gets only a warning: one that is too old ignores the suspension. */
+/**
+ * Throws `InputError` if the function is too old for suspensions, which it would ignore. If it has not told its format,
+ * this only returns a warning.
+ */
 function checkFunction(fleet: Fleet, format: number | string): readonly string[] {
   if (typeof format === 'string')
     return [`the function did not tell its version (${format}). Before 0.8.0 it ignores a suspension`];

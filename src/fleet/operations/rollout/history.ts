@@ -10,9 +10,12 @@ import { IN_PARALLEL } from '../fleet.ts';
 import { type FleetSuspension, suspensionsIn } from './suspensions.ts';
 
 export interface HistoryEntry extends Channel {
-  /** Like `+ a`, `~ b` and `- c`. A policy also changes with its bindings, params and exceptions. Absent if a bundle is lost. */
+  /**
+   * The policies that were added, changed or removed: `+ a`, `~ b`, `- c`. A policy also changes with its bindings,
+   * params and exceptions. Absent if a bundle is lost.
+   */
   readonly policies?: readonly string[];
-  /** Those that began during this revision. The oldest entry also has earlier ones that lasted into it. */
+  /** The suspensions that began during this revision. The oldest entry also has earlier ones that lasted into it. */
   readonly suspensions?: readonly FleetSuspension[];
 }
 
@@ -22,7 +25,7 @@ export interface UnreadableRevision {
   readonly problem: string;
 }
 
-/** The newest first. Throws `InputError` for an unknown channel. */
+/** Reads up to `limit` revisions of a channel, the newest first. Throws `InputError` for an unknown channel. */
 export async function readHistory(
   store: BundleStore,
   name: string,
@@ -31,7 +34,7 @@ export async function readHistory(
   const { channel } = await existingChannel(store, name);
   const archive = createArchive(store);
 
-  // One more than is shown, to compare the oldest with.
+  // Read one more revision than is shown, to compare the oldest with.
   const numbers = Array.from(
     { length: Math.min(limit, channel.revision - 1) },
     (_, back) => channel.revision - back - 1,
@@ -54,7 +57,10 @@ export async function readHistory(
   return pMap(shown, entryOf, IN_PARALLEL);
 }
 
-/** An account that may not list the clusters, such as the function's, still gets the revisions. */
+/**
+ * Reads the suspensions of a channel's clusters. Empty for an account that may not list clusters, such as the
+ * function's, so that it still gets the revisions.
+ */
 async function suspensionsOf(store: BundleStore, name: string): Promise<readonly FleetSuspension[]> {
   try {
     const { clusters } = await readClusters(store);
@@ -69,6 +75,10 @@ function isReadable(revision: Channel | UnreadableRevision | undefined): revisio
   return revision !== undefined && !('problem' in revision);
 }
 
+/**
+ * Returns the revision during which a suspension began. If that is not listed, it is the oldest one that it lasted
+ * into.
+ */
 function revisionDuring(
   { since, until, endedAt = until }: FleetSuspension,
   newestFirst: readonly Channel[],
@@ -99,7 +109,10 @@ async function changedPolicies(
     .map((policy) => `${signOf(policy)} ${policy}`);
 }
 
-/** By name: the JSON of a policy with its bindings, params and exceptions. A validation and a mutation can share a name. */
+/**
+ * Maps each policy's name to the JSON of the policy with its bindings, params and exceptions. If a validating and a
+ * mutating policy share a name, their texts are joined.
+ */
 function policyTexts({ validating, mutating, params, exceptions = [] }: CompiledPolicies): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
 

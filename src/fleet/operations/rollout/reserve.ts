@@ -1,4 +1,4 @@
-/** The fallback of a function: all that it would read from the store for the clusters of today. */
+/** Builds the reserve, a function's fallback: all that it would read from the store for the present clusters. */
 
 import * as v from 'valibot';
 import { someOf } from '#authoring/output';
@@ -13,7 +13,11 @@ import { clusterNames, existingCluster, readCluster, readClusters } from '../doc
 import { readNote } from '../documents/notes.ts';
 import { presentPins } from './pins.ts';
 
-/** `unsigned` is the store without the check of signatures, `time` RFC 3339. Throws `InputError` when a cluster has no bundle that can run. */
+/**
+ * Builds a reserve by starting the function's own code on the store, and recording what it reads. `unsigned` is the
+ * store without the check of signatures, and `time` is in RFC 3339. Throws `InputError` if a cluster has no bundle that
+ * can run.
+ */
 export async function readReserve(
   unsigned: BundleStore,
   publicKeys: readonly string[],
@@ -22,8 +26,10 @@ export async function readReserve(
   const objects = new Map<string, string>();
   const raw = recorded(unsigned, objects);
   const store = publicKeys.length === 0 ? raw : signedStore(raw, { trusted: publicKeys });
+
   const clusters: string[] = [];
   for (const name of await clusterNames(store)) if (await readCluster(store, name)) clusters.push(name);
+
   const failures: string[] = [];
   const app = createApp({
     store,
@@ -35,6 +41,7 @@ export async function readReserve(
   });
   await app.warm();
   if (failures.length > 0) throw new InputError(`a cluster has no bundle that can run: ${failures.join('; ')}`);
+
   // A cluster may still use older webhooks, and with them an older bundle.
   const archive = createArchive(store);
   for (const name of clusters) {
@@ -42,10 +49,11 @@ export async function readReserve(
     const { channel } = await existingChannel(store, cluster.channel);
     for (const { digest } of await presentPins(archive, channel, name, cluster)) await archive.policies(digest);
   }
+
   return { reserve: { time, objects: Object.fromEntries([...objects].sort()) }, clusters };
 }
 
-/** A store that keeps what was read, as it is stored. */
+/** Wraps a store so that it copies each object that is read into `objects`, as stored and in base64. */
 function recorded(store: BundleStore, objects: Map<string, string>): BundleStore {
   const get: BundleStore['get'] = async (key, options) => {
     const got = await store.get(key, options);
@@ -58,7 +66,9 @@ function recorded(store: BundleStore, objects: Map<string, string>): BundleStore
 /** The routings and the digests of tokens that the last reserve knows, each as `<cluster> <id>`. */
 const RESERVE_NOTE = v.object({ time: v.string(), known: v.array(v.string()) });
 
-/** Tells later commands what the reserve of this moment holds. Rejects with `StoreError`. */
+/**
+ * Writes a note that tells later commands which tokens and routings a reserve of now holds. Rejects with `StoreError`.
+ */
 export async function noteReserve(store: BundleStore, time: string): Promise<void> {
   const known = [...(await readClusters(store)).clusters].flatMap(([name, { tokens, routings = [] }]) =>
     [...tokens, ...routings.map(({ routing }) => routing)].map((id) => `${name} ${id}`),

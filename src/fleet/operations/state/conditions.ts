@@ -1,4 +1,7 @@
-/** The conditions of a cluster, from its state. It does no I/O. `status`, `doctor`, the console and the plan all print its result. */
+/**
+ * Computes the conditions of a cluster from its state, without I/O. `status`, `doctor`, the console and the plan all
+ * print the result.
+ */
 
 import type { ProbeReport } from '#runtime/review';
 import { isExpired } from '../documents/channels.ts';
@@ -24,7 +27,7 @@ export function unmetConditions(state: ClusterState): readonly Unmet[] {
   ]);
 }
 
-/** The same for a plan. It lacks the conditions that the sync itself brings about. */
+/** Like `unmetConditions`, for a plan. It leaves out the conditions that the sync itself will meet. */
 export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
   return ranked([
     ['identity', identityProblem(state)],
@@ -34,8 +37,10 @@ export function unmetBeforeSync(state: ObservedCluster): readonly Unmet[] {
 }
 
 /**
- * Among equals the order stays, so a cause comes before its effects. After the worst, only failures and doubts about the
- * identity follow: a cluster that fails is often also not verified, or pending, for the same reason.
+ * Sorts problems with the worst first. Equally bad ones keep their order, so a cause comes before its effects.
+ *
+ * After the first, it keeps only failures and doubts about the identity: a cluster that fails is often also pending, or
+ * not verified, for the same reason.
  */
 function ranked(problems: readonly (readonly [ConditionType, Problem | undefined])[]): readonly Unmet[] {
   return problems
@@ -70,7 +75,8 @@ function storeProblem(state: ClusterState): Problem | undefined {
 function probeProblem({ delivery, observed, fix, functionProblem }: ObservedCluster): Problem | undefined {
   const { installed, probed, reported } = observed;
   if (probed?.kind === 'failed') return failing(probed.reason);
-  // What a probe has just shown counts more than what this machine sees. A sender's probe can be minutes old, so it does not.
+  // A probe that has just passed outweighs a problem that this machine sees. A sender's probe can be minutes old, so it
+  // does not.
   const isProved = probed?.kind === 'answered' && !reported;
   if (!isProved && functionProblem !== undefined) return failing(functionProblem);
   if (installed && hasOldWebhooks(installed))
