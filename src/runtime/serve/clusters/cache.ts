@@ -4,7 +4,10 @@ import type { Decider } from '../decide/decider.ts';
 import type { LoadOnce } from './shared-load.ts';
 
 export interface Cache {
-  /** With `isChecked`, every part of the bundle must be able to run. Rejects with `StoreError` or `BundleError`. */
+  /**
+   * Reads a bundle into the decider, unless it is loaded. With `isChecked`, every part of it must be able to run.
+   * Rejects with `StoreError` or `BundleError`.
+   */
   loadBundle(digest: string, isChecked: boolean, signal: AbortSignal): Promise<void>;
   readonly loadFacts: Decider['loadFacts'];
   /** Keeps a bundle or snapshot for the reviews that are under way, although no cluster holds it. */
@@ -14,8 +17,8 @@ export interface Cache {
 }
 
 /**
- * A review that has begun needs the bundle that was current then. The API server waits no longer for it, nor does a
- * check.
+ * How long a bundle or snapshot stays after it was touched. A review that has begun needs the one that was current
+ * then. The API server waits no longer than this for a review, nor does a check.
  */
 const LONGEST_REVIEW_MS = 30_000;
 
@@ -41,7 +44,7 @@ export function createCache(store: BundleStore, decider: Decider, now: () => num
         loaded.add(digest);
       };
 
-      // Nothing else may hold it yet.
+      // Touch a bundle that is already loaded, so that it is not evicted before a cluster holds it.
       if (loaded.has(digest)) touch(digest);
       else await loadOnce(digest, signal, load);
       if (isChecked) await decider.checkBundle(digest);

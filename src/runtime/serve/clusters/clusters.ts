@@ -1,11 +1,15 @@
 /**
- * What each cluster runs: its document, its channel, the bundle and the facts that are in use.
+ * Keeps the state of each cluster: its document, its channel, and the bundle and facts in use. A "check" reads them
+ * from the store again.
  *
  * **Freshness.** A state that was checked more than `refreshSeconds` ago is checked again before a request is answered
- * from it, so an instance that was idle or frozen never answers from an old one. Half that time before, the check runs
- * after a response where the platform can do that, so busy instances do not wait. A check that fails changes nothing
- * but the record of the failure: the last good state stays in use, and the pauses between checks grow. While the head
- * of the store stays the same, one read of it stands for the documents of all clusters.
+ * from it, so an instance that was idle or frozen never answers from an old one. From half that age on, the check runs
+ * after a response where the platform can do that, so busy instances do not wait.
+ *
+ * **Failures.** A check that fails is recorded. The last good state stays in use, and the pauses between checks grow.
+ *
+ * **The head** of the store (`bundle/head.ts`) changes before any document does. While it stays the same, one read of
+ * it stands for the documents of all clusters.
  *
  * Only plain values are kept between requests: on Workers, a request must not wait for a promise of another one.
  */
@@ -44,7 +48,7 @@ export interface ClustersOptions {
   readonly refreshSeconds: number;
   /** Whether requests may wait for the check of another one. Never on Workers. */
   readonly shareReads: boolean;
-  /** Clusters of the server's own settings: looking them up is never put off. */
+  /** The clusters that the server's own settings name. They are exempt from the rate limit for unknown names. */
   readonly expected: readonly string[];
   readonly maxSnapshotReads?: number | undefined;
   readonly onCheck: (event: CheckEvent) => void;
@@ -62,13 +66,15 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
   /** What is held now, without a check. */
   peek(name: string): ClusterState | undefined;
   /**
-   * The state to answer from, no older than `refreshSeconds`, or with documents read within `ageSeconds`. Rejects when
-   * there is none in time.
+   * Returns the state to answer from, and first checks the store if it is older than `refreshSeconds`. With
+   * `ageSeconds`, its documents must have been read within that time instead.
+   *
+   * If the store fails or is slow, this returns the last good state. It rejects if there is none within `budgetMs`.
    */
   current(name: string, budgetMs: number, ageSeconds?: number): Promise<ClusterState>;
   /**
-   * The state for a caller whose token is right. It has the caller's routing, unless that is unknown or cannot be
-   * loaded.
+   * Returns the state with `routing` loaded, unless that is unknown or cannot be loaded. It can read the store, so call
+   * it only after the caller's token was verified.
    */
   through(name: string, routing: RoutingId, budgetMs: number): Promise<ClusterState>;
   /** Whether a check now would spare later requests the wait. */
@@ -90,18 +96,18 @@ interface RunningCheck {
 
 /** What ends a check early, besides its signal. */
 interface CheckLimits extends Partial<Pick<ReadContext, 'deadline' | 'documentsSignal' | 'snapshotSignal'>> {
-  /** Whether the head has confirmed the state meanwhile. Nobody waits for the check then, so its failure does not count. */
+  /** Whether the head has confirmed the state meanwhile. Nobody waits for the check then, so its failure is ignored. */
   readonly isSuperseded?: () => boolean;
 }
 
-/** If the head of the store has not come within this time, the documents are read beside it, and not after it. */
+/** If the head of the store has not come within this time, the documents are read in parallel with it. */
 const HEDGE_MS = 100;
 /** A check whose last read is cut off still has a result, such as a new bundle. It needs a moment to return that. */
 const WIND_UP_MS = 20;
 
-/** Names without a document are remembered too, but not more of them. */
+/** The most names without a document that are remembered. The oldest is forgotten first. */
 const MAX_UNKNOWN = 10_000;
-/** With more unknown routings of a cluster, a new one waits for the next check. */
+/** If more than this many recent routings of a cluster are not loaded, a new unlisted one waits for the next check. */
 const MAX_MISSES = 4;
 /** An unknown token or routing makes the function look at the store again, but not more often than this. */
 export const RECHECK_SECONDS = 1;
@@ -123,21 +129,30 @@ export function createClusters(options: ClustersOptions): Clusters {
 
   const peek = (name: string): ClusterState | undefined => states.get(name) ?? unknown.get(name);
 
+  /** Milliseconds since the last complete check began; infinite if there was none. */
   const ageOf = (state: ClusterState | undefined): number =>
     timeSince(state?.checkedAt ?? Number.NEGATIVE_INFINITY, now());
 
+  /** Milliseconds since the state was last known to be current. Unlike `ageOf`, a confirmation by the head counts. */
   const stalenessOf = (state: ClusterState): number => timeSince(freshAt(state) ?? Number.NEGATIVE_INFINITY, now());
 
-  /** After the n-th failure in a row there is a pause of 1, 2, 4, … seconds, `refreshSeconds` at most. */
+  /** Whether a failing state is in its backoff: 1, 2, 4, … seconds after each failure, `refreshSeconds` at most. */
   const isPausing = (state: ClusterState): boolean =>
     isFailing(state) &&
     timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
 
-  /** A failed check has no `checkedAt` of its own, but it can have read a document with other tokens. */
+  /**
+   * Whether `held` has another document than `state`, which was read later. `ageOf` cannot tell: a failed check has no
+   * `checkedAt` of its own, but it can have read a document with other tokens.
+   */
   const isBehind = (state: ClusterState, held: ClusterState): boolean =>
     state.document?.etag !== held.document?.etag &&
     timeSince(held.documentReadAt ?? 0, now()) < timeSince(state.documentReadAt ?? 0, now());
 
+  /**
+   * Takes a state that was read into use, unless the held one is newer, and returns the one now in use. The facts never
+   * go back (see `newerFacts`), except with `isEvicted`, when the held snapshot is no longer in memory.
+   */
   const keep = (name: string, read: ClusterState, isEvicted = false): ClusterState => {
     const held = peek(name);
     // INVARIANT: checks of one cluster may overlap; the one that began last has the newest state.
@@ -179,6 +194,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     maxReads: options.maxSnapshotReads,
   });
 
+  /** Runs one check, keeps its result, and reports it to `onCheck`. */
   const run = async (name: string, signal: AbortSignal, limits: CheckLimits): Promise<ClusterState> => {
     const { isSuperseded, deadline, ...signals } = limits;
     const before = peek(name);
@@ -202,12 +218,15 @@ export function createClusters(options: ClustersOptions): Clusters {
     const after = keep(name, read);
     await watching;
     if (after.document && !before?.document) lookups.refund();
-    // Only of these: anybody can make up names.
+    // Report only clusters that exist or are expected: anybody can make up names.
     if (after.document || before?.document || expected.includes(name)) onCheck(eventOf(name, before, after));
     return after;
   };
 
-  /** A check that takes longer will not end: on Workers it is gone with the request that began it. */
+  /**
+   * Whether a check is under way. One that is older than `CHECK_TIMEOUT_MS` does not count, because it will never end:
+   * on Workers it is gone with the request that began it.
+   */
   const isChecking = (name: string): boolean =>
     timeSince(checking.get(name)?.since ?? Number.NEGATIVE_INFINITY, now()) < CHECK_TIMEOUT_MS;
 
@@ -220,7 +239,10 @@ export function createClusters(options: ClustersOptions): Clusters {
     return running.since + LONGEST_WAIT_MS > now() + reserveWaitMs(deadline - now());
   };
 
-  /** `deadline` is that of a request which cannot be answered without this check. */
+  /**
+   * Starts a check, or joins the running one where reads are shared. `limits.deadline` is that of a request which
+   * cannot be answered without this check.
+   */
   const begin = (name: string, signal: AbortSignal, limits: CheckLimits = {}): Promise<ClusterState> => {
     const { deadline } = limits;
     const running = checking.get(name)?.done;
@@ -254,6 +276,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     };
     if (!mayConfirm) return check();
 
+    // Try the head first, which is cheaper. If it is slow or confirms nothing, race it against a full check.
     const confirming = confirm(name, refreshMs, budgetMs / 4, snapshotMs);
     await abortable(confirming, after(HEDGE_MS)).catch(() => undefined);
     if (timeSince(head.confirmedAt(held) ?? 0, now()) <= refreshMs) return (await confirming) ?? check();
@@ -300,8 +323,8 @@ export function createClusters(options: ClustersOptions): Clusters {
     const isNew = use.add(name, routing);
     if (state.serving?.has(routing) || (!isNew && isPausing(state))) return state;
 
-    // A routing that is not listed can be retired, or newer than the state. Or it is made up, and must not cost a read
-    // each time.
+    // A routing that is not listed can be retired, or newer than the state. But it can also be made up, so it must not
+    // cost a read each time.
     const isListed = routing === undefined || clusterOf(state)?.routings?.some((pin) => pin.routing === routing);
     const isRecent = !isChecking(name) && ageOf(state) <= RECHECK_SECONDS * 1000;
     const misses = use.recent(name).filter((called) => !state.serving?.has(called)).length;
@@ -309,7 +332,7 @@ export function createClusters(options: ClustersOptions): Clusters {
 
     const signal = after(budgetMs / 2);
     const deadline = now() + budgetMs / 2;
-    // A check that was under way does not know of this routing.
+    // `begin` may join a check that was under way, and does not know of this routing. Then a second one is needed.
     const checked = await withDeadline(begin(name, signal, { deadline }), signal);
     return checked.serving?.has(routing) || isFailing(checked)
       ? checked
@@ -332,6 +355,7 @@ export function createClusters(options: ClustersOptions): Clusters {
   };
 }
 
+/** Describes the outcome of a check, by comparing the states before and after it. */
 function eventOf(cluster: string, before: ClusterState | undefined, after: ClusterState): CheckEvent {
   if (after.failure && after.failure !== before?.failure) {
     return { cluster, result: 'failed', message: after.failure.message };

@@ -19,7 +19,10 @@ export interface HeadWatch {
 const FULL_CHECK_MS = 3_600_000;
 const MAX_HEAD_BYTES = 1_024;
 
-/** Whether only commands that know of the head can change the documents: a command of format 1 refuses format 2. */
+/**
+ * Whether the head can vouch for this cluster's documents. It can once they have format 2: commands of format 1 do not
+ * know of the head, but they refuse to change such documents.
+ */
 export function followsHead(state: ClusterState | undefined): boolean {
   return clusterOf(state)?.routings !== undefined && state?.channel?.value.pins !== undefined;
 }
@@ -50,6 +53,8 @@ export function createHeadWatch(store: Pick<BundleStore, 'get'>, now: () => numb
       const { checkedAt = 0 } = state;
       if (!head || !followsHead(state) || isFailing(state) || timeSince(checkedAt, now()) > FULL_CHECK_MS)
         return undefined;
+
+      // The head vouches only for documents that were read at least `HEAD_SETTLE_MS` after its etag was first seen.
       return checkedAt >= head.since + HEAD_SETTLE_MS ? head.until : undefined;
     },
   };

@@ -5,8 +5,8 @@ import { type BundleStore, clusterKey, FOLDERS } from '#runtime/bundle';
 import type { LoadOnce } from './shared-load.ts';
 
 /**
- * So many names without a document are looked up in a second. A name that has one does not count after it was found.
- * Beyond that, only clusters are looked up that are in a list of the store.
+ * How many names without a document are looked up in a second. A name that turns out to have one does not count. Beyond
+ * this rate, a name is looked up only if a listing of the store shows its document.
  */
 const MAX_LOOKUPS_PER_SECOND = 50;
 
@@ -18,7 +18,7 @@ export class TooManyLookups extends Error {
 export interface Lookups {
   /** Rejects with `TooManyLookups` when the name may not be looked up now. */
   take(name: string, signal: AbortSignal): Promise<void>;
-  /** Returns the lookup of a name that was found. */
+  /** Gives a lookup back to the limit, after its name turned out to have a document. */
   refund(): void;
 }
 
@@ -40,8 +40,8 @@ export function createLookups(store: BundleStore, now: () => number, refreshMs: 
 
   return {
     async take(name, signal) {
-      // They come back one by one, and not all at the beginning of a second: whoever asks without pause would get them
-      // all.
+      // A token bucket. It refills steadily, and not at the start of each second, when whoever asks without pause would
+      // get all lookups.
       const returned = (Math.max(0, now() - countedAt) * MAX_LOOKUPS_PER_SECOND) / 1000;
       left = Math.min(MAX_LOOKUPS_PER_SECOND, left + returned);
       countedAt = now();

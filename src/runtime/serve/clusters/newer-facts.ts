@@ -1,20 +1,31 @@
 /**
- * The facts of a running instance never go back. The store can: it is restored from a backup, or a sender of 0.7.0 that has
- * lost its API server overwrites its replacement. And of two reads that overlap, the older one can end last.
+ * Keeps the facts of a running instance from going back in time.
+ *
+ * The store can go back: it is restored from a backup, or a sender of 0.7.0 that has lost its API server overwrites its
+ * replacement's snapshot. And of two reads that overlap, the older one can end last.
  */
 import { timeSince } from '#engine/values';
 import type { KeptSource } from '../decide/fact-sources.ts';
 import type { FactsState } from './state.ts';
 
-/** Snapshots between two confirmations are dated a millisecond apart, so their time can be a little after the confirmation. */
+/**
+ * Times that differ by less than this count as equal. Snapshots between two confirmations are dated a millisecond
+ * apart, so their time can be a little after the confirmation.
+ */
 const TOLERANCE_MS = 1_000;
 
-/** What an instance uses that `held` some facts, and has `read` others. `now` is in milliseconds since the epoch. */
+/**
+ * Chooses between the facts that an instance `held` and those that it has just `read`.
+ *
+ * A snapshot that is dated before the held one is not used, and is noted as `refused`. A later one is used, but for
+ * each source in which it is further behind, the earlier snapshot is `kept`. `now` is in milliseconds since the epoch.
+ */
 export function newerFacts(held: FactsState | undefined, read: FactsState, now: number): FactsState {
   const { id, time, etag = '', maxAgeSeconds } = read;
   if (read === held || time === undefined) return read;
   if (held?.time === undefined || held.isFromReserve) return { ...read, readAt: now };
 
+  // Of two overlapping reads, the one that began later wins.
   const sinceRead = ({ seenInStoreAt = now }: FactsState): number => timeSince(seenInStoreAt, now);
   const isOvertaken = id !== held.id && sinceRead(read) > sinceRead(held);
   if (isOvertaken) return held;
@@ -42,6 +53,9 @@ export function newerFacts(held: FactsState | undefined, read: FactsState, now: 
   return { ...read, readAt: now, kept };
 }
 
+/**
+ * Returns which snapshot has the held state of a source, and when that was confirmed. `time` dates the held snapshot.
+ */
 function sourceIn({ id = '', baseId, kept, behind }: FactsState, name: string, time: number): KeptSource {
   const own = { name, id, ...(baseId && { baseId }), confirmedAt: Math.min(time, behind?.get(name) ?? time) };
   return kept?.find((source) => source.name === name) ?? own;

@@ -18,7 +18,10 @@ export interface Patience {
 /** A store that does not answer at all leaves this much time to decide by the older state. */
 const FALLBACK_MS = 500;
 
-/** `budgetMs` is the time that the review has left. `now` is in milliseconds since the epoch. */
+/**
+ * Returns how long a review waits for the documents and for the snapshot, before it falls back on `held`. `budgetMs` is
+ * the time that the review has left. `now` is in milliseconds since the epoch.
+ */
 export function patienceFor(held: ClusterState, budgetMs: number, refreshMs: number, now: number): Patience {
   const halfMs = budgetMs / 2;
   if (isFailing(held)) return { documentsMs: halfMs, snapshotMs: halfMs };

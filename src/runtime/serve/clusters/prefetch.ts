@@ -14,7 +14,7 @@ import { type ClusterState, clusterOf } from './state.ts';
 
 /** A cluster is active for so many refresh periods after a review. */
 const ACTIVE_PERIODS = 20;
-/** At S3 and R2, a listing has the price of 12.5 reads. */
+/** With more clusters than this, their etags are listed first. At S3 and R2, a listing costs as much as 12.5 reads. */
 const READS_PER_LISTING = 12;
 /** What one review may have to wait for: reads, and bytes of JSON by the last known sizes. */
 const MAX_READS = 32;
@@ -43,6 +43,9 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
   const { store, cache, head, now, refreshMs, states, keep, maxReads = MAX_READS } = parts;
   let startedAt = Number.NEGATIVE_INFINITY;
 
+  /**
+   * Whether a cluster is active, has a snapshot without a failure, and has documents that the head confirms.
+   */
   const isCandidate = (state: ClusterState): boolean =>
     state.facts?.id !== undefined &&
     state.facts.failure === undefined &&
@@ -53,7 +56,8 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     const cluster = clusterOf(held);
     const factsReadAt = now();
 
-    // A new base can have megabytes, and the review of another cluster must not wait for it.
+    // Give up if the snapshot needs a new base. That can have megabytes, and the review of another cluster must not
+    // wait for it.
     let needsBase = false;
     const get: BundleStore['get'] = async (key, options) => {
       needsBase = key !== factsKey(name);
@@ -74,7 +78,7 @@ export function createPrefetch(parts: PrefetchParts): Prefetch {
     const listing = names.length > READS_PER_LISTING ? store.listEtags?.(FOLDERS.facts) : undefined;
     const etags = listing && (await abortable(listing, after(budgetMs / 2)).catch(() => undefined));
 
-    // Read the others, up to the limits.
+    // Mark the unchanged snapshots as seen, and read the others, up to the limits.
     const reads: Promise<void>[] = [];
     let bytes = 0;
     for (const name of names) {

@@ -51,10 +51,11 @@ export interface ReadContext {
 }
 
 /**
- * The state after a look at the store. What cannot be read stays as it was, with the failure beside it.
+ * Checks the store, and returns the cluster's new state. It does not reject: what cannot be read stays as it was
+ * `before`, with the `failure` beside it.
  *
- * The first review of an instance waits for two reads, one after the other: the cluster and its channel, then what they
- * name.
+ * It takes two round trips, for which the first review of an instance waits: the cluster's document and its channel,
+ * and then the bundles and the snapshot that they name.
  */
 export async function readCluster(
   reading: ReadContext,
@@ -112,6 +113,7 @@ export async function readCluster(
     state = { ...state, document, documentReadAt: checkedAt };
     if ('removed' in document.value) return { document, checkedAt, documentReadAt: checkedAt };
 
+    // Start reading the snapshot, and meanwhile get the channel.
     const channelName = document.value.channel;
     const reads = readFacts({ store, cache, now }, name, document.value, state.facts, snapshotSignal);
     const isGuessed = guess === channelName;
@@ -139,7 +141,8 @@ export async function readCluster(
     // Keep what has loaded, and note what has failed.
     const facts = await reads;
     const fatal = errors.find((error) => !(error instanceof ShadowError));
-    // A revision that never ran may be undone by restoring the one before.
+    // If the new revision could not be loaded, keep the earlier channel. Restoring that revision in the store then does
+    // not count as going back.
     const hasNeverRun = fatal && ![...serving.values()].some(({ revision }) => revision === channel.value.revision);
     const current = hasNeverRun && state.channel ? state.channel : { ...channel, name: channelName };
     // New facts count too, even if a bundle cannot be loaded.
@@ -157,11 +160,12 @@ export async function readCluster(
   }
 }
 
-/** A shadow decides nothing, so a cluster goes on without it. */
+/** A shadow's bundle could not be loaded. A shadow decides nothing, so the cluster goes on without it. */
 class ShadowError extends Error {}
 
 /**
- * Loads what a routing should serve. If that fails, it goes on with what it `held`, and the cause is added to `errors`.
+ * Loads the bundles that a routing should serve: the main one, a shadow, and during a switch the one before. If the
+ * main one fails, it returns `held`. That failure, or a shadow's, is added to `errors`.
  */
 async function load(
   { cache, now, refreshMs, deadline }: ReadContext,
@@ -172,8 +176,8 @@ async function load(
 ): Promise<Serving | undefined> {
   const { revision, digest, labels, shadow, before } = served;
   const isNew = held?.digest !== digest;
-  // What runs is only replaced by a bundle that can run completely. A first one has nothing to replace, and a request
-  // waits for it.
+  // A running bundle is replaced only by one that was checked to run completely. The check is skipped for a first
+  // bundle that a request waits for, since it replaces nothing.
   const isChecked = held !== undefined || deadline === undefined;
   const isRelabelled = canonicalJson(held?.labels ?? {}) !== canonicalJson(labels ?? {});
   const isSwitching =
@@ -202,11 +206,13 @@ async function load(
   };
 }
 
+/** Throws `BundleError` if the document that was read has an older revision than the one that is held. */
 function refuseOlder(what: string, held: Revision | undefined, read: Revision): void {
   if (!held || !isOlder(read, held)) return;
   throw new BundleError('corrupt', `${what} went back to revision ${read.revision ?? 0}`);
 }
 
+/** Reads and decodes a document. Returns `held` if its etag is unchanged, and `undefined` if the store lacks it. */
 async function readDocument<T>(
   store: Pick<BundleStore, 'get'>,
   key: string,

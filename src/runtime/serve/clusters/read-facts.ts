@@ -15,7 +15,10 @@ import type { Cache } from './cache.ts';
 import type { FactsState } from './state.ts';
 
 /**
- * The facts that the cluster's document asks for. Never rejects: a cluster without them still decides what needs none.
+ * Loads the facts that the cluster's document asks for: its snapshot, or only the address for live facts.
+ *
+ * It never rejects, because a cluster without facts still decides what needs none. After a failure it returns the facts
+ * from `before` with a `failure`, except that it drops them if the new snapshot is too large.
  */
 export async function readFacts(
   {
@@ -36,7 +39,10 @@ export async function readFacts(
   const limit = facts.maxAgeSeconds === undefined ? {} : { maxAgeSeconds: facts.maxAgeSeconds };
   const options = { trusted: snapshotSigners(cluster), maxBytes: MAX_PACKED_FACTS_BYTES, signal };
 
-  /** Resolves to its id. A state without an etag was evicted, and its base may be too. */
+  /**
+   * Loads the base that a document of changes names, and resolves to its id. A base that is held is not read again,
+   * unless the state has no etag: the snapshot was then evicted, and its base may be too.
+   */
   const loadBase = async ({ slot, digest }: BaseReference): Promise<string> => {
     const id = `${name} ${digest}`;
     if (held.etag && held.baseId === id) return id;

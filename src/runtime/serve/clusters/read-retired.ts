@@ -14,7 +14,12 @@ import {
 } from '#runtime/bundle';
 import { holdsScope, joinScopes } from '#runtime/facts';
 
-/** `undefined` for a routing that the cluster never had. Rejects with `StoreError` or `BundleError`. */
+/**
+ * Returns what a retired routing serves. That is its pinned revision, unless there is none, it was withdrawn, or it
+ * needs facts that the present routings do not collect. Then it is what the newest routing serves.
+ *
+ * Resolves to `undefined` for a routing that the cluster never had. Rejects with `StoreError` or `BundleError`.
+ */
 export async function readRetired(
   store: Pick<BundleStore, 'get'>,
   channel: Channel,

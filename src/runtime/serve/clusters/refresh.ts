@@ -10,9 +10,12 @@ export interface SnapshotRead {
   /** A read that began less than this time ago will do. */
   readonly maxAgeMs: number;
   readonly budgetMs: number;
-  /** A longer time, which counts unless the store has let such a wait pass since its last answer. */
+  /**
+   * A longer wait to use in place of `budgetMs`. It is not used while checks fail, or if such a wait has timed out
+   * since the store last answered.
+   */
   readonly patientMs?: number;
-  /** The snapshot is read in any case, and also if it has not changed. */
+  /** The snapshot is no longer in memory, so it must be downloaded even if it is recent and unchanged. */
   readonly isEvicted: boolean;
 }
 
@@ -26,11 +29,12 @@ export interface RefreshParts extends PrefetchParts {
 /** None of these rejects. */
 export interface Refresh {
   /**
-   * The state, no older than `maxAgeMs`; `undefined` when its documents must be read. The head and the snapshots of
-   * other clusters get `budgetMs`, and its own snapshot `snapshotMs`.
+   * Renews a state by the head of the store, and reads its snapshot if that is due. Resolves to a state no older than
+   * `maxAgeMs`, or to `undefined` if its documents must be read. The head and the snapshots of other clusters may take
+   * `budgetMs`, and its own snapshot `snapshotMs`.
    */
   confirm(name: string, maxAgeMs: number, budgetMs: number, snapshotMs?: number): Promise<ClusterState | undefined>;
-  /** The facts of a cluster, after a recent read of its snapshot. */
+  /** Returns a cluster's facts, and first reads its snapshot unless that was done within `read.maxAgeMs`. */
   recentFacts(name: string, read: SnapshotRead): Promise<FactsState | undefined>;
 }
 
@@ -46,6 +50,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
     return isFailing(state) || timeSince(timedOutAt.get(name) ?? Number.NEGATIVE_INFINITY, now()) < sinceAnswerMs;
   };
 
+  /** Reads a cluster's snapshot alone, and keeps it unless a later read or another document has come meanwhile. */
   const loadSnapshot = async (name: string, isEvicted: boolean, signal: AbortSignal): Promise<void> => {
     const held = peek(name);
     const cluster = clusterOf(held);
@@ -66,7 +71,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
     if (isNewest && hasSameDocument) keep(name, { ...latest, facts, factsReadAt }, isEvicted);
   };
 
-  /** Callers at the same time share one read. After a failure the state stays as it is, and grows older. */
+  /** Runs `loadSnapshot`, shared by concurrent callers. After a failure the state stays as it is, and grows older. */
   const readSnapshot = (name: string, signal: AbortSignal, isEvicted = false): Promise<void> => {
     const key = `facts ${name} ${isEvicted}`;
     return loadOnce(key, signal, (own) => loadSnapshot(name, isEvicted, own)).catch(() => undefined);
@@ -82,7 +87,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
 
       // Whoever sends snapshots may write nothing else, so the head says nothing about them.
       const otherSnapshots = prefetch(name, maxAgeMs, budgetMs);
-      // With those of other clusters, this one and the head are read early. All are then due together the next time.
+      // If a prefetch runs, read this snapshot and the head early too. All are then due together the next time.
       const allowedAgeMs = otherSnapshots ? 0 : maxAgeMs;
       const isSnapshotDue = factsCheckedAt(held) < now() - allowedAgeMs;
       const ownSnapshot = isSnapshotDue ? readSnapshot(name, after(snapshotMs)) : undefined;
@@ -110,7 +115,7 @@ export function createRefresh(parts: RefreshParts): Refresh {
         loadInTurn(`facts ${name} ${isEvicted}`, budgetMs / 2, () => readSnapshot(name, signal, isEvicted));
 
       await read();
-      // It has shared a slow read, which began too long ago to have the newest snapshot.
+      // Read again if this call has joined a slow read, which began too long ago to have the newest snapshot.
       if (isPatient && !signal.aborted && checkedAt() < askedAt - maxAgeMs) await read();
 
       if (isPatient && signal.aborted) timedOutAt.set(name, now());

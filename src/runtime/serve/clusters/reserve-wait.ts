@@ -15,7 +15,7 @@ export function reserveWaitMs(leftMs: number): number {
 }
 
 /**
- * The reads of one check that may fall back on the reserve. `deadline` is that of the review which waits for it.
+ * Wraps the store for one check that may fall back on the reserve. `deadline` is that of the review which waits for it.
  *
  * The check waits out a failure only once. Suppose that the cluster's document has not come after two seconds: another
  * two for its snapshot would leave a new instance no time within the webhook's five.

@@ -1,17 +1,19 @@
-/** Which routings of a cluster call. A cluster may have many, and only the bundles of these are kept in memory. */
+/**
+ * Tracks which routings of a cluster have called lately. It may have many, and only these keep their bundles in memory.
+ */
 import type { RoutingId } from './state.ts';
 
 export interface RoutingUse {
   /** Records a call, and returns whether it is the first of this routing. */
   add(cluster: string, routing: RoutingId): boolean;
-  /** The one that called last comes first. */
+  /** Returns the routings that have called lately, the last one first. */
   recent(cluster: string): readonly RoutingId[];
 }
 
 /** A routing counts as replaced when another one has called so much later. A quiet cluster keeps its last one. */
 const REPLACED_MS = 10 * 60_000;
 
-/** Whoever has a cluster's token can make up routings. */
+/** The most routings that are tracked for a cluster. Whoever has its token can make up any number. */
 const MOST_ROUTINGS = 16;
 
 export function createRoutingUse(now: () => number): RoutingUse {

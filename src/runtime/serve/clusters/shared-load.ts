@@ -1,4 +1,4 @@
-/** Clusters that follow one channel need the same object at the same moment. */
+/** Lets concurrent requests share a load: clusters that follow one channel need the same object at the same moment. */
 import { abortable } from '#runtime/bundle';
 
 export const CHECK_TIMEOUT_MS = 10_000;
@@ -7,7 +7,8 @@ export const CHECK_TIMEOUT_MS = 10_000;
 export type LoadOnce = (id: string, signal: AbortSignal, load: (signal: AbortSignal) => Promise<void>) => Promise<void>;
 
 /**
- * A shared load does not end with the request that began it. Without `shareReads`, as on Workers, nothing is shared.
+ * Creates a `LoadOnce`. A shared load has its own timeout, and does not end with the request that began it. Without
+ * `shareReads`, as on Workers, each caller runs its own load.
  */
 export function sharedLoads(shareReads: boolean): LoadOnce {
   const loading = new Map<string, Promise<void>>();
@@ -20,15 +21,15 @@ export function sharedLoads(shareReads: boolean): LoadOnce {
 }
 
 const POLL_MS = 10;
-/** On Workers, a load ends without a word when the client of its request goes away. */
+/** The longest wait for another request's load. On Workers, that ends silently when its client goes away. */
 const LONGEST_POLL_MS = 1_000;
 
 /** Runs `load`, unless a run of the same id is under way and ends within `waitMs`. */
 export type LoadInTurn = (id: string, waitMs: number, load: () => Promise<unknown>) => Promise<void>;
 
 /**
- * For large objects where requests cannot share a promise. A request looks at a flag until the other's load has ended, so
- * a burst downloads a snapshot once, and not once for each review.
+ * Creates a `LoadInTurn` for platforms where requests cannot share a promise. A request polls a flag until the other's
+ * load has ended, so a burst downloads a large snapshot once, and not once for each review.
  */
 export function polledLoads(sleep: (milliseconds: number) => Promise<unknown>): LoadInTurn {
   const loading = new Map<string, { hasEnded: boolean }>();

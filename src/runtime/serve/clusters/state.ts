@@ -64,9 +64,10 @@ export function mainServing(state: ClusterState | undefined): Serving | undefine
 }
 
 /**
- * What answers at a time. The entries of one request can reach different instances, and a binding that moves between
- * entries must not be missed by both. So all instances switch together, when each of them has had `refreshMs` to see
- * the change.
+ * Returns what to serve at `time`: `served.before` within `refreshMs` of the change, and otherwise `served` itself.
+ *
+ * The webhook entries of one request can reach different instances, and a binding that moves between entries must not
+ * be missed by both. So all instances switch together, when each of them has had `refreshMs` to see the change.
  */
 export function servedAt(served: Served, time: number, refreshMs: number): Served {
   const { before } = served;

@@ -84,8 +84,9 @@ export interface ReviewAnswer {
 }
 
 /**
- * A review that is too large or too complex is denied. As an error it would be left to the `failurePolicy` of the
- * webhook: with `Ignore`, users could get anything admitted by making it large.
+ * Builds the denial of a review that is too large or too complex. An error would be left to the webhook's
+ * `failurePolicy`: with `Ignore`, users could get anything admitted by making it large. Without `head`, no response can
+ * be encoded, and there is only the rejection.
  */
 export function tooMuch(head: ReviewHead | undefined, rejection: Rejection): ReviewAnswer {
   return { rejection, ...(head ? { body: encodeDenial(head, rejection) } : {}) };
@@ -107,6 +108,7 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
   return Object.assign(answer, writer, use);
 }
 
+/** Encodes a decision as the response, and collects what the log says of it. */
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {
   const { listsMatches, failsOpen = false, phase } = input;
   const subject = subjectOf(review.request);
@@ -146,7 +148,10 @@ function withPatchesAnnotation(verdict: Outcome['verdict'], { patches }: Partial
   };
 }
 
-/** The reasons of a denial get their room before the warnings about what is excepted. */
+/**
+ * Returns the verdict as the user sees it: a denial with its explanation, and the warnings. The reasons of a denial get
+ * their room before the warnings about what is excepted.
+ */
 function shownVerdict(outcome: Outcome, denial: DenialContext | undefined): Outcome['verdict'] {
   if (!denial && outcome.verdict.rawWarnings.length === 0) return outcome.verdict;
 
@@ -174,8 +179,8 @@ function withOwnDecisions(
 const MOST_NAMED = 5;
 
 /**
- * No binding denies, and some cannot be decided. Where an error would admit the request anyway, the others' results are
- * kept.
+ * Answers a review in which no binding denies, and some cannot be decided. That is an error 500, unless the webhook
+ * fails open. An error would then admit the request anyway, so the other bindings' results are sent, with a warning.
  */
 function answerUndecided(
   review: Review,

@@ -43,7 +43,10 @@ export interface ReviewTask extends EngineChoice {
   readonly probe?: ProbeTask;
   /** Fewer steps than a review may take, for a first try. */
   readonly maxSteps?: number;
-  /** With this the decider calls no registry and makes no live look-up, and says what else it needs. */
+  /**
+   * What the main thread has fetched. If set, the decider calls no registry and makes no live look-up, but answers with
+   * what else it needs (see `deferred-facts.ts`).
+   */
   readonly fetched?: FetchedFacts;
 }
 
@@ -68,7 +71,7 @@ export interface Decider {
   /** Forgets all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
   readonly onCacheMiss?: ObjectCache['onMiss'] | undefined;
-  /** Calls `onWait` when it begins to wait for the API of the cluster. */
+  /** Answers one review or probe. Calls `onWait` when it begins to wait for the API of the cluster. */
   decide(task: ReviewTask, onWait?: () => void): Promise<ReviewAnswer>;
 }
 
@@ -132,7 +135,7 @@ export function createDecider({
     return bundle;
   };
 
-  /** `undefined` if it was evicted, or its base. */
+  /** Returns a loaded snapshot, combined with its base if it has one. `undefined` if either was evicted. */
   const restoreSnapshot = async (id: string, baseId: string | undefined): Promise<Snapshot | undefined> => {
     const stored = snapshots.peek(id) ?? (await snapshots.restore(id));
     if (!stored || !('base' in stored)) return stored;
@@ -180,7 +183,7 @@ export function createDecider({
       const storedFacts = facts && !liveSource ? { reference: facts, snapshot, kept, now: now() } : undefined;
 
       if (probe) {
-        // With the prefilter, probes can be all that an instance gets before its first denial.
+        // Warm up the policies. With the prefilter, probes can be all that an instance gets before its first denial.
         if (budgetMs >= PREPARE_MS) bundle.prepare(task, now());
 
         const registries =

@@ -28,8 +28,8 @@ export interface Fetchers {
 /** Registries and look-ups get this share of a review's time. The rest is for the other bindings and the denial. */
 export const FETCH_SHARE = 0.7;
 /**
- * Each is a whole decision. A policy needs one more for each expression that depends on an earlier one's images.
- * Rounds with only look-ups do not count: the engine bounds those.
+ * The most rounds that may ask about images. Each round is a whole decision, and a policy needs one more for each
+ * expression that depends on an earlier one's images. Rounds with only look-ups do not count: the engine bounds those.
  */
 const MAX_IMAGE_ROUNDS = 16;
 /** The number of parsed lists that a decider keeps for the other reviews of a burst. */
@@ -98,6 +98,7 @@ export function deferringAnswerer(): (question: ReviewQuestion, fetched: Fetched
   };
 }
 
+/** Returns a function that parses a fetched list, and remembers the `KEPT_LISTS` that were used last. */
 function listParser(): (fact: Fact<string>) => Fact<readonly JsonObject[]> {
   let kept: readonly { readonly text: string; readonly value: readonly JsonObject[] }[] = [];
   return (fact) => {

@@ -4,7 +4,10 @@ import type { CompiledPolicies } from '#engine/policy';
 import { once } from '#engine/values';
 import type { DenialContext } from '#runtime/review';
 
-/** `view` has all policies of the cluster, and `ofEntry` those of the webhook that calls. */
+/**
+ * Returns a function that gives a denial its context: each policy's help, and whether a policy in another webhook may
+ * deny the request too. `view` has all policies of the cluster, and `ofEntry` those of the webhook that calls.
+ */
 export function denialContexts(
   view: CompiledPolicies,
   ofEntry: CompiledPolicies,

@@ -23,7 +23,7 @@ export interface EngineChoice {
   readonly labels?: Labels;
   /** Set while the server is overloaded. */
   readonly stopsAtDenial?: boolean;
-  /** Those in effect, absent if there is none. Their policies are left out. */
+  /** The suspensions in effect; absent if there is none. Their policies are left out. */
   readonly suspensions?: readonly PolicySuspension[];
   /** One of the suspended policies. Only that one runs. */
   readonly onlyPolicy?: string;
@@ -41,7 +41,7 @@ export interface EntryEngine extends Engine {
 
 export interface Engines {
   readonly attestors: CompiledPolicies['attestors'];
-  /** `now`, in milliseconds since the epoch, decides which exceptions hold. */
+  /** Returns the engine for a call, cached. `now`, in milliseconds since the epoch, decides which exceptions hold. */
   engineFor(choice: EngineChoice, now: number): EntryEngine;
   /** Throws `BundleError` when any part of the bundle cannot run. */
   check(): void;
@@ -49,7 +49,10 @@ export interface Engines {
   prepare(choice: EngineChoice, now: number): void;
 }
 
-/** Clusters that differ only in params and exceptions share their loaded policies, so an engine is cheap to make again. */
+/**
+ * The most engines that are cached. One is cheap to make again, because clusters that differ only in params and
+ * exceptions share their loaded policies.
+ */
 const MAX_ENGINES = 256;
 /** Enough for each entry of some hundred clusters. */
 const MAX_FINGERPRINTS = 8_192;
@@ -57,7 +60,7 @@ const MAX_FINGERPRINTS = 8_192;
 /** A policy takes about two milliseconds to prepare, and a probe must be answered in time. Larger sets stay lazy. */
 const MAX_PREPARED_POLICIES = 300;
 
-/** Throws `BundleError` when the policies do not have the form of a bundle. */
+/** Creates a bundle's engines, each on first use. Throws `BundleError` if the policies do not have a bundle's form. */
 export function enginesOf(compiled: CompiledPolicies, load: LoadPolicies): Engines {
   load(compiled, { lazy: true });
   const engines = memo<EntryEngine>(MAX_ENGINES);
@@ -118,7 +121,10 @@ function runningPolicies(
   return { ...policies, validating: policies.validating.filter(runs), mutating: policies.mutating.filter(runs) };
 }
 
-/** Makes the programs of a view, which the engines of all its entries share, and runs them. Returns whether it has. */
+/**
+ * Compiles the policies of a view, which the engines of all its entries share, and runs them once to warm them up.
+ * Returns false if there are too many, or one is faulty.
+ */
 function prepareView(view: CompiledPolicies, version: ClusterVersion | undefined, load: LoadPolicies): boolean {
   if (view.validating.length + view.mutating.length > MAX_PREPARED_POLICIES) return false;
 
@@ -131,7 +137,10 @@ function prepareView(view: CompiledPolicies, version: ClusterVersion | undefined
   }
 }
 
-/** It has `failurePolicy: Fail`, and does more than warn or audit. Without a `binding`, one of its policy's must. */
+/**
+ * Whether a binding denies what it cannot decide: its policy has `failurePolicy: Fail`, and it does more than warn or
+ * audit. If `skipped` names no binding, it is enough that one of the policy's bindings does.
+ */
 function isStrict({ validating, mutating }: CompiledPolicies, phase: Phase, skipped: Skipped): boolean {
   const policy = (phase === 'validate' ? validating : mutating).find(({ name }) => name === skipped.policy);
   if (!policy || policy.failurePolicy === 'Ignore') return false;

@@ -7,7 +7,7 @@ export interface Weight {
   heapBytes(): number;
   /** Set for a compact form: its bytes outside the heap. */
   readonly packedBytes?: number;
-  /** It only adds to another object, so that a review needs both. */
+  /** Set for a document of changes. It only adds to its base, so a review needs both. */
   readonly isAddition?: boolean;
 }
 
@@ -18,10 +18,11 @@ export interface Entry<Form extends Weight = Weight> {
   decoded: Form | undefined;
   /** Whether `bytes` may be dropped: true for a snapshot, and false for a bundle. */
   readonly isEvictable: boolean;
+  /** How often it has been decoded. */
   readonly decodings: number;
 }
 
-/** One review needs a bundle and a snapshot, however large they are. */
+/** How many of the last used entries are spared. One review needs a bundle and a snapshot, however large they are. */
 const ALWAYS_KEPT = 2;
 /** A compact snapshot that keeps more than this part of the heap's share decoded counts as bulky. */
 const BULKY_SHARE = 1 / 20;
@@ -37,8 +38,8 @@ function isBulky(entry: Entry, shares: MemoryShares): boolean {
 }
 
 /**
- * Evicts until the entries fit into their shares, but spares what the last review has used. `all` has the least recently
- * used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
+ * Evicts until the entries fit into their shares, but spares what the last review has used. `all` has the least
+ * recently used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
  */
 export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): void {
   const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
@@ -47,11 +48,13 @@ export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): 
   // Bulky snapshots go first, because they come back small.
   dropBulky(all, candidates, shares, growth);
 
-  // One that is in use must not push out all that is small already, so it does not count here.
+  // Then drop other decoded forms. A bulky snapshot that is in use must not push out all that is small already, so it
+  // does not count here.
   const smallBytesOf = (entry: Entry): number => (isBulky(entry, shares) ? 0 : heapBytesOf(entry));
   freeUntil({ all, sizeOf: smallBytesOf, limit: shares.decoded }, candidates, dropDecoded);
 
-  // Outside the heap, a compact snapshot loses nothing with its stored bytes. Any other must then be read again.
+  // Last, free memory outside the heap. Compact snapshots go first, since they still work without their stored bytes. A
+  // snapshot that loses both forms must be read again.
   const buffers = { all, sizeOf: bufferBytesOf, limit: shares.compressed };
   const snapshots = candidates.filter(({ isEvictable }) => isEvictable);
   freeUntil(buffers, snapshots.filter(isCompact), dropBytes);

@@ -20,7 +20,7 @@ import {
 } from '#runtime/facts';
 
 export interface FactsReference {
-  /** Id of a snapshot that was loaded; or why there is none. */
+  /** The id of a snapshot that was loaded. If there is none, `failure` may say why. */
   readonly id?: string;
   /** Set if that is a document of changes: the id of its base, which was loaded too. */
   readonly baseId?: string;
@@ -66,7 +66,7 @@ type ParseStored = (bytes: Uint8Array<ArrayBuffer>, maxBytes: number) => Promise
 
 export const parseAtOnce: ParseStored = async (bytes, maxBytes) => parseJson(await gunzipText(bytes, maxBytes));
 
-/** A little slower, and needs no memory for the document's text. */
+/** Parses while it unpacks. That is a little slower than `parseAtOnce`, and never holds the whole text. */
 export const parseInPieces: ParseStored = async (bytes, maxBytes) => {
   const parser = createPieceParser();
   await gunzipTextInChunks(bytes, maxBytes, parser.write);
@@ -74,8 +74,8 @@ export const parseInPieces: ParseStored = async (bytes, maxBytes) => {
 };
 
 /**
- * Decodes a stored snapshot, or its changes. Without the right key, nothing is known of its Secrets. Rejects with `FactError` or
- * `BundleError`.
+ * Decodes a stored snapshot, or its changes. Without the right key, nothing is known of its Secrets. Rejects with
+ * `FactError` or `BundleError`.
  */
 export async function decodeSnapshot(
   bytes: Uint8Array<ArrayBuffer>,
@@ -109,7 +109,10 @@ export interface LiveWatchers {
 /** Makes the source of one review from the API of a cluster. */
 export type LiveSources = (cluster: string, facts: LiveFacts, deadline: number, watchers: LiveWatchers) => FactSource;
 
-/** Each cluster has one connection, and one cache of what its API said lately. */
+/**
+ * Creates the live sources. A cluster's reviews share one connection and one cache of what its API said lately. Both
+ * are replaced when its server, certificate or token changes.
+ */
 export function liveSources(connectApi: ConnectApi, now: () => number): LiveSources {
   const apis = new Map<string, { readonly key: string; readonly call: CallApi; readonly cache: LiveCache }>();
 

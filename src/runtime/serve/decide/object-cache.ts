@@ -1,7 +1,9 @@
 /**
- * Bundles and snapshots within the memory budget. The least recently used ones lose their decoded form first, and are
- * decoded again on demand. A snapshot then gets a compact form, so a fleet that fits pays nothing for that. Snapshots can lose
- * their stored bytes too, and must then be read again. Bundles never do: they outlast an outage of the store.
+ * Caches bundles and snapshots within the memory budget, both as stored bytes and decoded (see `eviction.ts`).
+ *
+ * The least recently used ones lose their decoded form first, and are decoded again on demand. Only then does a
+ * snapshot get a compact form, so a fleet that fits pays nothing for compacting. Snapshots can lose their stored bytes
+ * too, and must then be read again. Bundles never do, so that they outlast an outage of the store.
  */
 import { unpackedSize } from '#runtime/bundle';
 import { DeadlineError } from '../deadline.ts';
@@ -13,7 +15,7 @@ type Bytes = Uint8Array<ArrayBuffer>;
 
 export interface Decoded<T> extends Weight {
   readonly value: T;
-  /** Set for a compact form: that of a later version, if it can share this one's memory. */
+  /** Set for a compact form. Returns the compact form of a later version if that can share this one's memory. */
   readonly renew?: (later: T) => Promise<Decoded<T> | undefined>;
 }
 
@@ -22,7 +24,7 @@ export interface DecodeContext<T> {
   readonly id: string;
   /** How often this object has lost its decoded form. */
   readonly evictions: number;
-  /** That of the compact version of this cluster's snapshot that was used last, if there is one. */
+  /** The `renew` of this cluster's most recently used compact snapshot, if it has one. */
   readonly renew: Decoded<T>['renew'];
   /** Call it before decoding takes much of the heap. It evicts bulky snapshots, also the one that was used last. */
   readonly makeRoom: (heapBytes: number) => void;
@@ -38,7 +40,10 @@ export interface ObjectKind<T> {
 
 /** The objects of one kind. */
 export interface Section<T> {
-  /** Rejects as `decode` does, and then keeps nothing. */
+  /**
+   * Decodes an object and keeps it. Rejects as `decode` does, and then keeps nothing. Rejects with `DeadlineError` if
+   * it cannot get its turn to decode in time.
+   */
   add(id: string, bytes: Bytes): Promise<T>;
   /** The object, if it is decoded. Counts as a use. */
   peek(id: string): T | undefined;
@@ -49,8 +54,9 @@ export interface Section<T> {
 export interface ObjectCache {
   section<T>(kind: ObjectKind<T>): Section<T>;
   bytesOf(id: string): Bytes | undefined;
+  /** Forgets all objects but these. */
   retain(ids: ReadonlySet<string>): void;
-  /** The listener is called when an object is decoded for the third time or more. If that goes on, the cache thrashes. */
+  /** Sets the listener for objects that are decoded a third time or more. If that goes on, the cache thrashes. */
   onMiss(listener: () => void): void;
 }
 
@@ -69,6 +75,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
   const room = createMemoryBudget(shares.decoding, now);
   let reportMiss = (): void => undefined;
 
+  /** Moves an entry to the most recently used end, and returns it. With `entry`, it stores that under the id. */
   const use = (id: string, entry = entries.get(id)): CacheEntry | undefined => {
     entries.delete(id);
     if (entry) entries.set(id, entry);
@@ -97,6 +104,7 @@ export function createObjectCache(shares: MemoryShares, now: () => number): Obje
       return decoded.value as T;
     };
 
+    /** Decodes an object once the budget for concurrent decoding has room for its JSON. */
     const load = async (id: string, bytes: Bytes): Promise<T> => {
       const loaded = await room.reserve(id, unpackedSize(bytes), now() + LONGEST_WAIT_MS, () => decodeOnce(id, bytes));
       if (loaded === undefined) throw new DeadlineError('too much is being decoded at the same time');

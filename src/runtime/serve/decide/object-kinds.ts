@@ -1,4 +1,7 @@
-/** How the cache decodes bundles and snapshots, and what they weigh. `npm run bench -- runtime fleet` shows the real heap. */
+/**
+ * How the cache decodes bundles and snapshots, and what they weigh. `npm run bench -- runtime fleet` shows the real
+ * heap.
+ */
 import { once, stringifyJson } from '#engine/values';
 import { decodeBundle, digestOf, toBytes, unpackedSize } from '#runtime/bundle';
 import type { Snapshot, SnapshotChanges } from '#runtime/facts';
@@ -31,7 +34,7 @@ type StoredFacts = Snapshot | SnapshotChanges;
 /** Bytes of JSON. The text of a larger snapshot can take a good part of a Worker's heap. */
 const LARGE_BYTES = 3_000_000;
 
-/** `unsealingKey` opens the Secrets, and is in PEM. */
+/** Tells the cache how to decode snapshots, and when to compact them. `unsealingKey`, in PEM, opens the Secrets. */
 export function snapshotKind(unsealingKey: string | undefined): ObjectKind<StoredFacts> {
   /** The clusters whose reviews keep most of a snapshot decoded in any case. Compacting theirs would only cost time. */
   const readWhole = new Set<string>();
@@ -42,7 +45,8 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
       const size = unpackedSize(bytes);
       const cluster = clusterOfId(id);
 
-      // Compacting costs more than decoding. If even the compact form keeps being evicted, it is tried less and less often.
+      // Compact after 1, 2, 4, 8, … evictions. Compacting costs more than decoding, so if even the compact form keeps
+      // being evicted, it is tried less and less often.
       const isToCompact = Number.isInteger(Math.log2(evictions)) && !readWhole.has(cluster);
       const isLarge = size > LARGE_BYTES;
       if (isLarge) makeRoom(DATA_EXPANSION * size);
@@ -51,12 +55,12 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
       const heapBytes = fixedSize(DATA_EXPANSION * size);
       if ('base' in value) return { value, heapBytes, isAddition: true };
 
-      // A sender stores a small snapshot anew each minute, mostly with the same objects.
+      // Reuse the last compact form if possible: a sender stores a small snapshot each minute, mostly unchanged.
       const renewed = await renew?.(value);
       if (renewed) return renewed;
       if (!isToCompact) return { value, heapBytes };
 
-      // Its library builds tables when it is loaded, which a cold start must not wait for.
+      // Imported late: its compression library builds tables when loaded, which a cold start must not wait for.
       const { packTables, openTables } = await import('#runtime/facts/compact.ts');
       const tables = openTables(packTables(value, size), growthWatcher({ cluster, size, readWhole, onGrowth }));
       if (tables.unpackedLength() > size / 2) readWhole.add(cluster);
@@ -65,7 +69,7 @@ export function snapshotKind(unsealingKey: string | undefined): ObjectKind<Store
   };
 }
 
-// The functions that outlive `decode` are made below, where the whole snapshot is out of their reach.
+// The closures that outlive `decode` are made below. Made inside it, they could keep the whole snapshot in memory.
 
 function fixedSize(bytes: number): () => number {
   return () => bytes;
@@ -79,7 +83,10 @@ interface Growth {
   readonly onGrowth: (heapBytes: number) => void;
 }
 
-/** The result is called with the characters of JSON that a compact snapshot is about to unpack. */
+/**
+ * Returns the callback for a compact snapshot that is about to unpack `length` characters of JSON. It makes room in the
+ * cache, and stops compacting the cluster's snapshots if that is more than half of this one.
+ */
 function growthWatcher({ cluster, size, readWhole, onGrowth }: Growth): (length: number) => void {
   return (length) => {
     if (length > size / 2) readWhole.add(cluster);
@@ -87,7 +94,7 @@ function growthWatcher({ cluster, size, readWhole, onGrowth }: Growth): (length:
   };
 }
 
-/** `digest` is that of the tables. A later snapshot with the same digest shares them. */
+/** Builds the cache's form of a compact snapshot. A later snapshot whose tables have the same `digest` shares them. */
 function compactForm(tables: CompactTables, value: Snapshot, digest: string): Decoded<StoredFacts> {
   return {
     value,
@@ -103,6 +110,7 @@ function compactForm(tables: CompactTables, value: Snapshot, digest: string): De
 /** Characters of JSON. Each digest is a call to another thread, so small texts are joined. */
 const DIGEST_LENGTH = 256_000;
 
+/** Hashes the large parts of a snapshot, without holding all of their text at once. */
 async function digestOfTables(snapshot: Snapshot): Promise<string> {
   const { tableTexts } = await import('#runtime/facts/compact.ts');
 

@@ -16,7 +16,10 @@ export interface OldSource {
 /** The error for a source that `failsAlone`. */
 export class OldSourceError extends FactError {}
 
-/** `undefined` for a source that is current. `now` is in milliseconds since the epoch. */
+/**
+ * Describes a source that is old: its list fails, or it was last confirmed more than `maxAgeSeconds` ago. Returns
+ * `undefined` for a source that is current. `now` is in milliseconds since the epoch.
+ */
 export function oldSource(
   { time: dated = 0, sender }: Snapshot,
   name: string,
@@ -27,7 +30,7 @@ export function oldSource(
   const time = Math.min(dated, readAt);
   const isBeyondLimit = (since: number): boolean => maxAgeSeconds !== undefined && now - since > maxAgeSeconds * 1000;
 
-  // Without a time, the state is about a list that the snapshot lacks. The other lists of the source are current.
+  // A state without `confirmedAt` is about a list that the snapshot lacks. The source's other lists are current.
   const state = stateOfSource(sender, name);
   const behind = state?.confirmedAt === undefined ? undefined : state;
   const confirmedAt = behind ? Date.parse(behind.confirmedAt ?? '') : time;
@@ -41,7 +44,7 @@ export function oldSource(
 /** If the store had no newer snapshot so recently, it is not the reason why a source is minutes old. */
 const RECENT_READ_MS = 30_000;
 
-/** For a request that the old state has decided. `now` is in milliseconds since the epoch. */
+/** Words the remark for a request that an old source has decided. `now` is in milliseconds since the epoch. */
 export function oldSourceText({ name, ageMs, failure }: OldSource, reference: FactsReference, now: number): string {
   const text = `decided by the last state of the source "${name}", which is ${ageText(ageMs)} old`;
   if (failure !== undefined) return `${text}, because it cannot be listed: ${failure}`;
@@ -53,8 +56,8 @@ export function oldSourceText({ name, ageMs, failure }: OldSource, reference: Fa
 }
 
 /**
- * For a source that is not old yet, although its snapshot says that it is behind the others: its watch lags, or it is
- * being listed again. `undefined` for any other.
+ * Words the remark for a source that is not old yet, but which its snapshot says is behind the others: its watch lags,
+ * or it is being listed again. `undefined` if the snapshot does not say so.
  */
 export function lagText({ sender }: Snapshot, name: string, now: number): string | undefined {
   const confirmedAt = stateOfSource(sender, name)?.confirmedAt;
@@ -64,12 +67,12 @@ export function lagText({ sender }: Snapshot, name: string, now: number): string
   return `the source "${name}" may be out of date by up to ${age}, because the cluster's sender has not caught up with the API server`;
 }
 
-/** For the log and for probes, of a snapshot that an instance does not take. `time` is in milliseconds since the epoch. */
+/** Says why an instance refuses a snapshot, for the log and for probes. `time` is in milliseconds since the epoch. */
 export function refusalText(time: number): string {
   return `${REFUSED_SNAPSHOT}, because its date ${new Date(time).toISOString()} is before that of the one in use`;
 }
 
-/** For a request that must not be decided by the old state. */
+/** Builds the `stale` error for a request that an old source must not decide. */
 export function oldSourceError({ name, failure, failsAlone }: OldSource, maxAgeSeconds: number | undefined): FactError {
   const cause =
     failure === undefined
@@ -79,7 +82,7 @@ export function oldSourceError({ name, failure, failsAlone }: OldSource, maxAgeS
   return failsAlone ? new OldSourceError('stale', message) : new FactError('stale', message);
 }
 
-/** Tells the engine of each param that an old source lacks, because it may have been created since. */
+/** Adds a `doubt` to each param that an old source lacks, to tell the engine that it may have been created since. */
 export function withOldAbsences(facts: Facts, needs: Needs, oldOf: (source: string) => OldSource | undefined): Facts {
   const params = new Map(facts.params);
   for (const need of needs.params) {

@@ -25,7 +25,10 @@ export interface ProbeTask {
 
 type FactFailures = Pick<ProbeReport, 'facts' | 'old'>;
 
-/** `namespace` is one that the cluster has. */
+/**
+ * Answers a probe with an admission whose warnings carry the report. It first tries a sample of each kind of fact in
+ * the scope, for which `namespace` should be one that the cluster has.
+ */
 export async function answerProbe(
   { report, scope, registries = [], refused }: ProbeTask,
   text: string,
@@ -34,6 +37,7 @@ export async function answerProbe(
 ): Promise<ReviewAnswer> {
   const review = decodeReview(text);
   if (review.kind === 'rejection') return { rejection: review };
+
   const failures = scope && (await failuresOf(source, sampleOf(scope, namespace)));
   const facts = failures && refused ? withRefusal(failures, refused.time) : failures;
   const format = text.includes(PROBE_FORMAT) && { format: DOCUMENT_FORMAT };
@@ -46,13 +50,19 @@ export async function answerProbe(
   };
 }
 
-/** The refusal comes first, because it can be the cause of the rest. By itself it leaves each source a last state. */
+/**
+ * Adds to the failures that the instance refuses the store's snapshot. That comes first, because it can be the cause of
+ * the rest. By itself it only makes the facts `old`: each source still has a last state.
+ */
 function withRefusal(failures: FactFailures, time: number): FactFailures {
   if (failures.facts === undefined) return { facts: refusalText(time), old: true };
   return { ...failures, facts: `${refusalText(time)}; ${failures.facts}` };
 }
 
-/** Each source is asked alone, and named if it fails. If there are several and all fail, the cause is the cluster's, and is said once. */
+/**
+ * Asks for each need alone, and describes the failures with their sources. If there are several sources and all fail,
+ * the cause is the cluster's, and is said once.
+ */
 async function failuresOf(facts: FactSource | undefined, needs: Needs): Promise<FactFailures> {
   if (!facts) return { facts: 'the cluster has no facts' };
 
@@ -88,6 +98,7 @@ async function failureOf(source: FactSource, needs: Needs): Promise<{ readonly m
   }
 }
 
+/** Builds one need for each entry of a scope, in `namespace` where the entry names none. */
 function sampleOf({ namespaces, params, access, lookups }: FactsScope, namespace: string): Needs {
   // RBAC allows this group everything, so a snapshot can answer also where a cluster has other authorizers.
   const user = { username: 'postern-probe', groups: ['system:masters'] };

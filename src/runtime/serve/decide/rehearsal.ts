@@ -1,7 +1,7 @@
 /**
- * A review whose result nobody reads. Loaded policies are not yet quick: V8 compiles each function of the engine at its
- * first call, and the engine each regular expression at its first match. Most policies are about Pods, so it creates
- * one.
+ * Warms up an engine with a review whose result nobody reads. Loaded policies are not yet quick: V8 compiles each
+ * function of the engine at its first call, and the engine each regular expression at its first match. Most policies
+ * are about Pods, so the review creates one.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { NO_FACTS } from '#engine/policy';
@@ -33,7 +33,7 @@ const REQUEST: AdmissionRequest = {
   },
 };
 
-/** It fetches no fact and no image, and does a tenth of the work that a review may. */
+/** Runs both phases on a made-up Pod. It fetches no fact or image, and does at most a tenth of a review's work. */
 export function rehearse(engine: Engine): void {
   const work = new Work(MAX_STEPS / 10);
   for (const phase of ['validate', 'mutate'] as const) engine.admit(phase, REQUEST, NO_FACTS, work);

@@ -1,6 +1,7 @@
 /**
- * A sender that has lost a right gets it back by a role and a binding. If the missing facts refused those, no sync could
- * repair the cluster. So old or missing facts never refuse them. Current facts, and policies that need none, still do.
+ * A sender that has lost a right gets it back by a role and a binding. If the missing facts refused those, no sync
+ * could repair the cluster. So old or missing facts never refuse them. Current facts, and policies that need none,
+ * still do.
  */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import type { Undecided } from '#engine/policy';
@@ -12,7 +13,10 @@ import { withCause } from './unknown-rights.ts';
 const ROLE = 'postern-facts';
 const ACCOUNTS = ['ServiceAccount postern/postern-facts', 'ServiceAccount postern/postern-sender'];
 
-/** Anybody can use the name. So a role counts only if it just reads, and a binding only if it gives that role to postern alone. */
+/**
+ * Whether a request writes the sender's own role or binding. Anybody can use their name, so a role counts only if it
+ * just lists and watches, and a binding only if it gives that role to postern's accounts alone.
+ */
 export function grantsSenderRights({ resource, name, object }: AdmissionRequest): boolean {
   if (name !== ROLE || resource.group !== 'rbac.authorization.k8s.io' || !object) return false;
 

@@ -42,8 +42,12 @@ export interface Webhook {
 }
 
 /**
- * Where the webhook fails open, an error would admit the request, so an old source still decides by its last state. Where it
- * fails closed, an old source admits nothing. One whose list fails still denies there, so that a violator learns why.
+ * Decides a review from a snapshot. What an old source may do depends on the webhook:
+ *
+ * - If it fails open, an error would admit the request. So an old source still decides by its last state.
+ * - If it fails closed, an old source admits nothing. One whose list fails still denies, so that a violator learns why.
+ *
+ * No last state is used from the reserve, or for a request that restores the sender's rights (see `repair.ts`).
  */
 export async function decideBySnapshot(
   question: Question,
@@ -65,9 +69,11 @@ export async function decideBySnapshot(
   let result = await decideWithUnknownRights({ ...question, source, onNeeds }, reads, isStrict);
   if (!reads.isRead || isDeniedUnread) return { result };
 
+  // A denial that also holds without any facts does not depend on the snapshot either.
   const isDenied = isDenial(result);
   if (isDenied && (await deniesWithoutFacts(question))) return { result };
 
+  // If an old source has answered, say so. Where that must not admit the request, decide again without old sources.
   if (reads.old && (isDenied || failsOpen)) {
     result = byLastState(result, oldSourceText(reads.old, stored.reference, stored.now));
   } else if (reads.old) {
@@ -77,6 +83,7 @@ export async function decideBySnapshot(
 
   if (isRepair && !isDenied && !failsOpen && !reads.lacksNamespace && !reads.isEvicted) result = admitUndecided(result);
 
+  // A newer snapshot is worth waiting for only if it could end a denial, or bring the request's namespace.
   const snapshot = stored.reference.etag;
   if (!reads.isRenewed || !(isDenied || reads.lacksNamespace))
     return { result, snapshot, snapshotUse: { isEvicted: reads.isEvicted, lag: reads.lag } };
@@ -87,12 +94,16 @@ export async function decideBySnapshot(
   const age = reads.lacksNamespace ? { completeUntil: 0 } : { completeUntil, delayMs: sender?.delayMs };
   const snapshotUse = { lag: reads.lag, awaited: { ...age, isRepeatable: !question.images } };
 
-  // Anybody who may create a namespace can get ahead of the snapshot, so that must not count as an outage.
+  // If the namespace is missing, a strict binding denies. Anybody who may create a namespace can get ahead of the
+  // snapshot, so that must not count as an outage.
   const strict = !isDenied && 'kind' in result ? result.skipped?.find(isStrict) : undefined;
   return { result: strict ? { ...result, ...namespaceDenial(question, strict) } : result, snapshot, snapshotUse };
 }
 
-/** A denial names the source and its age. An admission keeps its patch, and counts as undecided. */
+/**
+ * Marks a result that rests on an old source. A denial gets `message`, which names the source and its age. An admission
+ * keeps its patch, but counts as undecided.
+ */
 function byLastState(result: FinalOutcome | Undecided, message: string): FinalOutcome | Undecided {
   if (isDenial(result)) return withCause(result, message);
   return 'kind' in result ? result : { kind: 'undecided', message, partial: result.outcome };

@@ -1,4 +1,4 @@
-/** The facts of a snapshot for one decision. It notes what the decision has asked of it. */
+/** A fact source that answers one decision from a snapshot, and records what the decision has asked of it. */
 
 import { type AdmissionRequest, NAMESPACE_NAME } from '#engine/kubernetes';
 import { type AccessNeed, type Facts, type Needs, NO_FACTS } from '#engine/policy';
@@ -51,7 +51,10 @@ export interface StoredFacts {
   readonly now: number;
 }
 
-/** `mayUse` says whether an old source may answer by its last state. If not, its facts are unknown. */
+/**
+ * Creates the source for one decision. Its `reads` fill as the decision runs. `mayUse` says whether an old source may
+ * answer by its last state. If not, `answer` rejects with a `stale` error, and those facts are unknown.
+ */
 export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => boolean): SnapshotSource {
   const { reference, snapshot, kept, now } = stored;
   const { id, maxAgeSeconds } = reference;
@@ -78,7 +81,8 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
   return {
     reads,
 
-    // The engine uses a namespace at hand also where it does not need one, and would not say so.
+    // Offer the namespace ahead of time only if its source is current. The engine uses a namespace at hand also where
+    // it does not need one, and would not say so.
     atHand: (namespace) =>
       snapshot && hasCurrentNamespaces
         ? { onNamespaceRead: onCurrentRead, ...atHandIn(snapshot, namespace) }
@@ -122,7 +126,10 @@ export function snapshotSource(stored: StoredFacts, mayUse: (old: OldSource) => 
   };
 }
 
-/** A snapshot that is kept for a source answers for it, unless it was made for policies that did not read the fact. */
+/**
+ * Answers each need from the earlier snapshot that is kept for its source, if there is one. It falls back on `snapshot`
+ * if the earlier one was made for policies that did not read the fact.
+ */
 function answerWithKept(
   snapshot: Snapshot,
   kept: NonNullable<StoredFacts['kept']>,
@@ -141,7 +148,10 @@ function answerWithKept(
   return answers.reduce(mergeFacts, NO_FACTS);
 }
 
-/** A probe fails for an old source. What a namespace has stored beyond a limit does not make it fail. */
+/**
+ * Creates the source for a probe. An old source fails the probe. Objects that are too large or too deep do not, since
+ * any namespace can store those.
+ */
 export function probeSource(stored: StoredFacts): SnapshotSource {
   const { snapshot } = stored;
   const sources = snapshot?.sender?.sources?.map(({ leftOut, tooDeep, ...state }) => state);
@@ -149,6 +159,7 @@ export function probeSource(stored: StoredFacts): SnapshotSource {
   return snapshotSource({ ...stored, snapshot: whole }, () => false);
 }
 
+/** Builds the error that says why the instance has no snapshot to answer from. */
 function unusable({ id, failure, isTooLarge, live }: FactsReference): FactError {
   if (live)
     return new FactError(
@@ -160,7 +171,10 @@ function unusable({ id, failure, isTooLarge, live }: FactsReference): FactError 
   return new FactError('unavailable', failure ?? "the store has no snapshot of the cluster's facts");
 }
 
-/** No snapshot will have a namespace before its creation is admitted. But it is known to hold no params. */
+/**
+ * For a request that creates a namespace, adds that to `created`, so that params in it count as absent, not unknown. No
+ * snapshot can have a namespace before its creation is admitted, but it is known to hold no params.
+ */
 function withNewNamespace(snapshot: Snapshot, request: AdmissionRequest | undefined): Snapshot {
   const { operation, resource, namespace } = request ?? {};
   const isCreation = operation === 'CREATE' && resource?.group === '' && resource.resource === 'namespaces';
@@ -168,6 +182,7 @@ function withNewNamespace(snapshot: Snapshot, request: AdmissionRequest | undefi
   return { ...snapshot, created: overlay(snapshot.created ?? new Map(), new Map([[namespace, 0]])) };
 }
 
+/** For the facts of `serve -f`, adds each needed namespace that the snapshot lacks, with only Kubernetes' defaults. */
 function withAssumedNamespaces(snapshot: Snapshot, { namespaces, params }: Needs): Snapshot {
   if (!snapshot.params.has(ASSUMED_NAMESPACES)) return snapshot;
 
@@ -193,7 +208,7 @@ function explained(error: unknown, snapshot: Snapshot, needs: Needs): unknown {
   );
 }
 
-/** It names no URL path: an expression may build that from secret data. */
+/** Says that RBAC cannot judge a right. It names no URL path: an expression may build that from secret data. */
 export function unknownRightText({ verb, resource }: AccessNeed): string {
   const right = `${verb} ${resource?.resource ?? 'a URL path'}`;
   return `RBAC does not grant the right to ${right}, and the function cannot ask the cluster's other authorizers`;

@@ -14,12 +14,18 @@ const MAX_DECISIONS = 31;
 
 type Result = FinalOutcome | Undecided;
 
-/** `reads` are those of the question's source. `isStrict`: whether a binding denies what it cannot decide. */
+/**
+ * Decides a request, and tries both answers for each right that RBAC cannot judge. It is denied if any combination
+ * denies it. If the combinations give different patches, or are too many, it stays undecided or is denied (`inexact`).
+ *
+ * `reads` must be those of the question's source. `isStrict` says whether a binding denies what it cannot decide.
+ */
 export async function decideWithUnknownRights(
   question: Question,
   reads: SnapshotReads,
   isStrict: (binding: Skipped) => boolean,
 ): Promise<Result> {
+  /** Decides with these answers assumed. `right` is a further unknown right that it asked for, unless it denied. */
   const decideWith = async (access: Facts['access']) => {
     reads.unknownRight = undefined;
     const result = await decide({ ...question, access });
@@ -29,6 +35,7 @@ export async function decideWithUnknownRights(
   const first = await decideWith(question.access ?? new Map());
   if (!first.right) return first.result;
 
+  // Prepare the result for when trying both answers settles nothing.
   const cause = unknownRightText(first.right);
   const skipped = ('kind' in first.result && first.result.skipped) || [];
   const denying = skipped.find((binding) => question.phase === 'validate' || isStrict(binding));

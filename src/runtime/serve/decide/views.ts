@@ -1,4 +1,7 @@
-/** The view of each cluster, made again only when its labels change or one of its exceptions ends. */
+/**
+ * Caches each cluster's view: the part of a bundle that applies to it. A view is made again only when the cluster's
+ * labels change or one of its exceptions ends.
+ */
 import { type CompiledPolicies, hasGroups, type Viewpoint, viewOf } from '#engine/policy';
 
 export interface ClusterView {
@@ -7,7 +10,7 @@ export interface ClusterView {
   readonly id: number;
   /** Equal only for views with the same policies and bindings. Their params and exceptions can differ. */
   readonly policiesId: string;
-  /** Milliseconds since the epoch. */
+  /** When the first of its exceptions ends, in milliseconds since the epoch; infinite without any. */
   readonly until: number;
 }
 

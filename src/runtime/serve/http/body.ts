@@ -16,9 +16,10 @@ export interface LargeBody {
   readonly rejection: Rejection;
 }
 
+/** The characters that are kept of a body that is too large, so that its denial can name the review. */
 const HEAD = 1_000;
 
-/** The text of the body, or 415 or 413. */
+/** Reads a review's body as text. Returns a 415 for another type than JSON, and a `LargeBody` beyond `maxBytes`. */
 export async function readBody(request: ReviewHttpRequest, maxBytes: number): Promise<string | Rejection | LargeBody> {
   const type = request.headers.get('content-type') ?? '';
   if (!/^application\/json *(;|$)/i.test(type)) return reject(415, 'the content type must be application/json');
@@ -72,7 +73,7 @@ export async function readBytes(request: Request, maxBytes: number): Promise<Uin
   }
 }
 
-/** Whether a JSON text opens more objects and arrays than that. Brackets in strings count too. */
+/** Whether a JSON text opens more than `most` objects and arrays. Brackets in strings count too. */
 export function hasMoreContainers(text: string, most: number): boolean {
   if (text.length <= most) return false;
   const opening = /[[{]/g;

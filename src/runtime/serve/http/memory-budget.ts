@@ -5,8 +5,8 @@ import { timeSince } from '#engine/values';
 /** Limits the bytes of the request bodies in memory. */
 export interface MemoryBudget {
   /**
-   * Does the work while the cluster takes so many bytes, and first waits until there is room for them. `undefined` when
-   * there is none before the deadline, in milliseconds since the epoch.
+   * Waits until there is room for `bytes`, and reserves them for the cluster while `work` runs. Resolves to `undefined`
+   * if there is no room before the `deadline`, in milliseconds since the epoch.
    */
   reserve<T>(cluster: string, bytes: number, deadline: number, work: () => Promise<T>): Promise<T | undefined>;
 }
@@ -28,7 +28,7 @@ interface Reservation {
  */
 const LARGEST_SHARE = 0.4;
 
-/** A cluster never takes more than it leaves to the others, so they always find room. */
+/** Creates a budget of `size` bytes. A cluster never takes more than it leaves free, so the others always find room. */
 export function createMemoryBudget(size: number, now: () => number): MemoryBudget {
   const reservations = new Set<Reservation>();
   const taken = new Map<string, number>();

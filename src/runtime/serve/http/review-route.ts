@@ -22,7 +22,7 @@ export function createReviewRoute(instance: Instance): (context: Context) => Pro
     const inBackground: InBackground = (work) => (waitUntil ? waitUntil(work, context) : work);
 
     const answering = answer(review, inBackground);
-    // On Workers a request ends when its client goes away, and would not give back its share of the memory.
+    // Keep the review running if its client goes away. On Workers it would end there, and never give back its memory.
     waitUntil?.(answering, context);
     const result = await answering;
     if (result.isPostponed) {
@@ -73,7 +73,8 @@ async function storeViolations(
 }
 
 /**
- * For the other routes of a frozen instance. With a prefilter, the calls of senders can be all that it gets for hours.
+ * Middleware that writes overdue violations after the other routes, on a platform that freezes instances. With a
+ * prefilter, the calls of senders can be all that an instance gets for hours.
  */
 export function catchUpOnViolations({ violations, platform }: Instance): MiddlewareHandler {
   return async (_context, next) => {

@@ -13,9 +13,10 @@ interface Call {
 }
 
 /**
- * The function that says whether a caller with the right token may go on. The command probes from anywhere, with a
- * second token that clusters never get. Probes of the API server are not exempt: they must show whether its reviews get
- * through.
+ * Returns a function that says whether a caller with the right token may go on, judged by its address.
+ *
+ * The command probes from anywhere, with a second token that clusters never get. Probes of the API server are not
+ * exempt: they must show whether its reviews get through.
  */
 export function createSourceCheck(
   now: () => number,

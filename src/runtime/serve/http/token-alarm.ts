@@ -8,7 +8,8 @@ export interface TokenAlarm {
 const MINUTE = 60_000;
 
 /**
- * `raise` gets the number of wrong tokens since the last call. Only for clusters that exist: their number is bounded.
+ * Creates an alarm that calls `raise` at most once a minute for each cluster, with the number of wrong tokens since the
+ * last call. Report only clusters that exist: it keeps an entry for each name.
  */
 export function createTokenAlarm(now: () => number, raise: (cluster: string, count: number) => void): TokenAlarm {
   const counts = new Map<string, { raisedAt: number; count: number }>();

@@ -4,7 +4,7 @@ import { digestOf, toBytes } from '#runtime/bundle';
 /** Whether the digest of a token is in the list. The time does not depend on where tokens or digests differ. */
 export type TokenCheck = (token: string, digests: readonly string[]) => Promise<boolean>;
 
-/** No token has this digest. An unknown cluster takes as long to answer as a wrong token. */
+/** A digest that no token has. Checking against it makes an unknown cluster take as long as a wrong token. */
 export const NO_TOKENS = [`sha256-${'0'.repeat(64)}`];
 
 /** Two for each cluster, and the clusters that a server has. */
@@ -31,7 +31,7 @@ export function createTokenCheck(): TokenCheck {
   };
 }
 
-/** An empty text is in no list. */
+/** Whether the list has the text. It compares every item, so its time does not tell which. `''` is never found. */
 function isIn(text: string, list: readonly string[]): boolean {
   let found = false;
   for (const candidate of list) found = equalText(text, candidate) || found;

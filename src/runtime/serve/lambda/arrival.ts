@@ -13,7 +13,11 @@ export interface Start {
  */
 const HANDOVER_MS = 500;
 
-/** In milliseconds since the epoch. Give `start` for the first event of an instance. */
+/**
+ * Returns when an event reached AWS, in milliseconds since the epoch: the time that it states, if that is plausible.
+ * Otherwise it is the start of the process if the event has waited for that, or else `now`. Pass `start` only for the
+ * first event of an instance.
+ */
 export function arrivalOf({ requestContext }: LambdaEvent, now: number, start?: Start): number {
   // Payload formats 2.0 and 1.0. The event of a load balancer has no time.
   const { timeEpoch, requestTimeEpoch } = requestContext as { timeEpoch?: unknown; requestTimeEpoch?: unknown };

@@ -12,7 +12,7 @@ import type { ReviewHttpRequest } from '../http/body.ts';
 type HttpEvent = Extract<LambdaEvent, { rawPath: string }>;
 type Fetch = (request: Request) => ReturnType<App['fetch']>;
 
-/** The routes find `requestContext` and `arrivedAt` in Hono's `env`. */
+/** Answers a Lambda event with the app. The routes find `requestContext` and `arrivedAt` in Hono's `env`. */
 export function respondToEvent(
   app: Pick<App, 'fetch'>,
   event: LambdaEvent,
@@ -56,7 +56,10 @@ function plainRequest({ rawPath, rawQueryString, headers, body, isBase64Encoded 
   };
 }
 
-/** The adapter encodes base64 byte by byte, which takes a second for 4 MB. So it never sees a binary body. */
+/**
+ * Answers through Hono's adapter, but encodes a binary body here. The adapter would encode base64 byte by byte, which
+ * takes a second for 4 MB.
+ */
 async function respondThroughAdapter(fetch: Fetch, event: LambdaEvent): Promise<APIGatewayProxyResult> {
   let base64: string | undefined;
   const fetchWithoutBytes: Fetch = async (request) => {

@@ -1,7 +1,7 @@
 /**
- * Who is served next. Clusters take turns, and none may use more than its share of the workers, so one of them cannot
- * make the others wait. Nothing is refused here: under `failurePolicy: Ignore`, a refused review is an admitted object.
- * `room.ts` bounds the memory of what waits.
+ * A queue in which clusters take turns. None may use more than its share of the workers, so one of them cannot make the
+ * others wait. Nothing is refused here: under `failurePolicy: Ignore`, a refused review is an admitted object.
+ * `http/memory-budget.ts` bounds the memory of what waits.
  */
 
 /** Times are milliseconds of the queue's clock. */
@@ -16,7 +16,7 @@ export interface FairQueue<Job extends QueueTicket> {
   /** The next job whose cluster is below its share. Whoever takes it calls `done` at its end. */
   take(): Job | undefined;
   done(cluster: string): void;
-  /** Returns whether the job was still waiting. */
+  /** Takes a job out of the queue. Returns whether it was still waiting. */
   remove(job: Job): boolean;
   /** The number of jobs that wait. */
   size(): number;

@@ -33,8 +33,8 @@ export function readLimits(cgroup = '/sys/fs/cgroup'): Limits {
 }
 
 /**
- * The memory budget, and one thread more than cores: one cluster may keep all cores busy, and the others still find a
- * thread.
+ * Chooses the memory budget and the number of threads. It aims at one thread more than cores, so that one cluster may
+ * keep all cores busy and the others still find a thread. Memory and `MAX_THREADS` can lower that, but not below 2.
  */
 export function sizeFor({ cores, memoryBytes }: Limits): { readonly threads: number; readonly memoryBytes: number } {
   return {

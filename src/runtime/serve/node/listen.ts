@@ -49,11 +49,17 @@ const REQUEST_MS = 35_000;
 const HEADERS_MS = 10_000;
 const HANDSHAKE_MS = 10_000;
 const CHECK_INTERVAL_MS = 1_000;
-/** A request that is on its way arrives sooner. The API server does not repeat one whose connection closes under it. */
+/**
+ * How long a stopping server keeps idle connections open. A request that is on its way arrives sooner, and the API
+ * server does not repeat one whose connection closes under it.
+ */
 const LINGER_MS = 1_000;
 /** Less than the 30 s that Kubernetes gives a Pod to end. */
 const GRACE_MS = 25_000;
-/** In a burst, an API server opens one for each webhook call, and one that is closed under it is a call that failed. */
+/**
+ * The default limit is high: in a burst, an API server opens a connection for each webhook call, and one that is closed
+ * under it is a failed call.
+ */
 const MAX_CONNECTIONS = 5_000;
 const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: HANDSHAKE_MS } as const;
 
@@ -62,7 +68,7 @@ const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: HANDSHAKE_MS } as const;
  * all places. Returns a function that closes them all.
  */
 function limitHandshakes(server: ServerType, most: number): () => void {
-  // The socket that has the handshake behind it is another object, with the same address.
+  // Keyed by address, because after the handshake Node hands out another socket object for the same client.
   const waiting = new Map<string, Socket>();
   const clientOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`;
 

@@ -11,7 +11,7 @@ const BUSY_MS = 250;
 /** Milliseconds that the event loop has waited and worked so far. */
 export type LoopTimes = () => { readonly idle: number; readonly active: number };
 
-/** The result must be called once for each review. */
+/** Returns a function that says whether the server is overloaded. Call it once for each review, as it counts them. */
 export function overloadDetector(loopTimes: LoopTimes = performance.eventLoopUtilization): () => boolean {
   let start = loopTimes();
   let reviews = 0;

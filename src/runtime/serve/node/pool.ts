@@ -38,13 +38,13 @@ export interface Pool extends Decider {
   close(): Promise<void>;
 }
 
-/** The budget in the main thread: about 3 ms. */
+/** The steps that a review may take in the main thread: about 3 ms. */
 const QUICK_STEPS = 300_000;
 /** Parsing is not counted work, so a review with more characters goes to a thread first. */
 const QUICK_LENGTH = 128 * 1024;
 /** When no thread has answered in time, the main thread still tries a review of up to this length. */
 const LAST_TRY_LENGTH = 2 * 1024 * 1024;
-/** When more reviews wait for the main thread, the others help. */
+/** When more reviews than this wait for the main thread, the worker threads help. */
 const BACKLOG = 32;
 /**
  * Threads have a low priority. When one has not helped after this time, the cores are busy, and the main thread tries
@@ -76,15 +76,16 @@ export function createPool(options: PoolOptions): Pool {
   const lookups = sharedLookups(keys.connectApi && liveSources(keys.connectApi, Date.now));
   const turns = createTurns();
 
+  /** The number of reviews that are in worker threads only because of a backlog. */
   let helping = 0;
   /**
-   * By cluster: its reviews in threads that exceeded the budget. With many, further tries would only delay other
-   * clusters.
+   * By cluster: how many of its reviews are in threads because they exceeded the main thread's budget. With many,
+   * further tries in the main thread would only delay other clusters.
    */
   const slow = new Map<string, number>();
   const slowOf = ({ cluster }: ReviewTask): number => slow.get(cluster) ?? 0;
 
-  /** A thread gets a bundle or a snapshot when it first needs it. */
+  /** Sends a bundle or a snapshot to a thread, unless it has it. Threads get each only when they first need it. */
   const send = async (thread: Thread, method: 'loadBundle' | 'loadFacts', id = ''): Promise<void> => {
     const bytes = local.bytesOf(id);
     if (!bytes || thread.loaded.has(id)) return;
@@ -96,8 +97,8 @@ export function createPool(options: PoolOptions): Pool {
     threads.run(waiting, async (thread, onWait) => {
       await send(thread, 'loadBundle', task.digest);
       for (const id of idsOf(task.facts)) await send(thread, 'loadFacts', id);
-      // Where the work can run out, the order of the policies decides the verdict. So it is the usual one, also in an
-      // overload.
+      // Do not stop at the first denial here, even in an overload. Where the work can run out, the order of the
+      // policies decides the verdict, so it must be the usual one.
       const whole = { ...task, stopsAtDenial: false, budgetMs: timeLeft(waiting) };
       const answered = (await thread.call('decide', [whole], onWait)) as ReviewAnswer;
       if (answered.snapshotUse?.isEvicted) for (const id of idsOf(task.facts)) thread.loaded.delete(id);
@@ -107,6 +108,7 @@ export function createPool(options: PoolOptions): Pool {
   const inMain = (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | 'shed'> =>
     turns.run(waiting, () => local.decide({ maxSteps: QUICK_STEPS, ...task, budgetMs: timeLeft(waiting) }));
 
+  /** Tries the main thread, and a worker if the budget runs out. A denial from the first try is never lost. */
   const mainFirst = async (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | Unfinished> => {
     const quick = await inMain(task, waiting);
     if (quick === 'shed' || !quick.isCutShort) return quick;
@@ -115,6 +117,7 @@ export function createPool(options: PoolOptions): Pool {
     return isDenial(quick) && !isDenial(whole) ? quick : whole;
   };
 
+  /** Tries a worker. If none answers in time, it tries the main thread, unless the review is too long for that. */
   const threadFirst = async (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | Unfinished> => {
     const whole = await inThread(task, waiting);
     if (typeof whole !== 'string' || task.text.length > LAST_TRY_LENGTH) return whole;
@@ -122,6 +125,7 @@ export function createPool(options: PoolOptions): Pool {
     return quick !== 'shed' && (!quick.isCutShort || isDenial(quick)) ? quick : whole;
   };
 
+  /** Gives a review to a worker, and also to the main thread if the worker has not answered after `HEDGE_MS`. */
   const hedged = async (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | Unfinished> => {
     helping += 1;
     const helped = inThread(task, waiting).finally(() => {
@@ -131,6 +135,7 @@ export function createPool(options: PoolOptions): Pool {
     return typeof early === 'string' ? mainFirst(task, waiting) : early;
   };
 
+  /** Chooses where a review is tried first, by its size, its cluster's slow reviews, and the backlog. */
   const route = (task: ReviewTask, waiting: QueueTicket): Promise<ReviewAnswer | Unfinished> => {
     if (task.probe && task.text.length <= QUICK_LENGTH) return mainFirst(task, waiting);
     if (task.text.length > QUICK_LENGTH || slowOf(task) >= size) return threadFirst(task, waiting);

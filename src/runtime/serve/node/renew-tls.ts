@@ -14,7 +14,10 @@ export interface TlsRenewal {
   stop(): void;
 }
 
-/** Files that cannot be used, such as a new certificate beside the old key, change nothing and are logged once. */
+/**
+ * Reads the files every `POLL_MS`, and gives the server a certificate that has changed. Files that cannot be used, such
+ * as a new certificate beside the old key, change nothing and are logged once.
+ */
 export function renewTls(
   server: Pick<Listening, 'renew'>,
   first: Tls | undefined,

@@ -11,7 +11,7 @@ import type { ReviewTask } from '../decide/decider.ts';
 import type { Fetchers } from '../decide/deferred-facts.ts';
 import type { LiveSources } from '../decide/fact-sources.ts';
 
-/** A listing begins when no review has joined it for this time, or after `MOST_PAUSES` of it. */
+/** A listing begins when no review has joined it for `PAUSE_MS`, or at the latest after `MOST_PAUSES` such pauses. */
 const PAUSE_MS = 50;
 const MOST_PAUSES = 20;
 
@@ -20,7 +20,7 @@ interface Batch {
   /** The look-ups that these reviews wait for, by the key of each need. */
   readonly needs: Map<string, ObjectNeed>;
   reviews: number;
-  /** The latest of its reviews, in milliseconds since the epoch. */
+  /** The latest deadline of its reviews, in milliseconds since the epoch. */
   deadline: number;
 }
 
@@ -44,6 +44,7 @@ export type SharedLookups = (task: ReviewTask, deadline: number) => Fetchers['ob
 export function sharedLookups(sources: LiveSources | undefined): SharedLookups {
   const queues = new Map<string, Queue>();
 
+  /** Adds a need to the batch that has not begun yet, or opens one behind the read under way. */
   const join = (key: string, need: ObjectNeed, deadline: number, open: Open): Queue => {
     const queue: Queue = queues.get(key) ?? { last: Promise.resolve(new Map()), received: 0 };
     queues.set(key, queue);
@@ -66,6 +67,7 @@ export function sharedLookups(sources: LiveSources | undefined): SharedLookups {
   };
 }
 
+/** Waits for the queue's previous read, closes the batch, and reads its needs. Found lists become JSON texts. */
 async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], open: Open): Promise<Facts> {
   await Promise.allSettled([queue.last]);
   if (verb === 'list') await gather(batch);
@@ -95,6 +97,7 @@ async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], op
   }
 }
 
+/** Waits while further reviews keep joining the batch. */
 async function gather(batch: Batch): Promise<void> {
   for (let [pauses, seen] = [0, 0]; pauses < MOST_PAUSES && seen < batch.reviews; pauses++) {
     seen = batch.reviews;

@@ -25,7 +25,9 @@ interface PendingCall {
   readonly onWait: (() => void) | undefined;
 }
 
-/** `file` is the built module of `thread.ts`. */
+/**
+ * Starts a worker thread. `file` is the built module of `thread.ts`. `onExit` is called when it ends for any reason.
+ */
 export function startThread(file: URL, workerData: ThreadData, onExit: () => void): Thread {
   const worker = new Worker(file, { workerData });
   const calls = new Map<number, PendingCall>();

@@ -11,7 +11,10 @@ import { startThread, type Thread, ThreadEnded } from './thread-client.ts';
 export type Unfinished = 'shed' | 'late';
 
 export interface Threads {
-  /** Times are those of `performance.now`. `work` calls `onWait` when its thread can do something else meanwhile. */
+  /**
+   * Runs `work` when a thread is free and its cluster has the turn. `work` calls `onWait` when the thread can do
+   * something else meanwhile. The ticket's times are those of `performance.now`.
+   */
   run<T>(waiting: QueueTicket, work: (thread: Thread, onWait: () => void) => Promise<T>): Promise<T | Unfinished>;
   /** Makes all threads forget all bundles and snapshots but these. */
   retain(ids: ReadonlySet<string>): void;
@@ -28,8 +31,8 @@ const STUCK_MS = 2_000;
 /** The pause before a thread that ended is replaced, so that one that cannot start does not keep the server busy. */
 const RESTART_MS = 100;
 /**
- * So many reviews of a cluster may wait for its API beside those that are decided: all of them need a thread again
- * afterwards.
+ * How many reviews of a cluster may free their thread while they wait for its API. It is limited because all of them
+ * need a thread again afterwards.
  */
 const MAX_WAITING_FOR_API = 8;
 
@@ -56,6 +59,7 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
     assign();
   };
 
+  /** Gives each idle thread the next job of the queue. */
   const assign = (): void => {
     for (const thread of threads) {
       const job = busy.has(thread) ? undefined : queue.take();
@@ -63,6 +67,7 @@ export function createThreads(file: URL, size: number, data: ThreadData): Thread
     }
   };
 
+  /** Runs a job. The thread is free again when the job ends or waits for an API. It is ended if the job is stuck. */
   const occupy = async (thread: Thread, job: Job): Promise<void> => {
     const release = (): void => {
       busy.delete(thread);

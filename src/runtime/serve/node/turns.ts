@@ -18,11 +18,12 @@ const SLICE_MS = 2;
  */
 const EXTENSION = 4;
 /**
- * A token bucket for the jobs in extensions. In a lasting overload, long slices would only make other clusters wait.
+ * A token bucket limits the jobs that start in extensions: it holds `BURST_JOBS`, and refills in `REFILL_MS`. In a
+ * lasting overload, long slices would only make other clusters wait.
  */
 const BURST_JOBS = 2_000;
 const REFILL_MS = 60_000;
-/** So many jobs of a cluster may be under way. More than a few are only while they wait for its API. */
+/** How many jobs of a cluster may be under way. There are more than a few only while they wait for its API. */
 const SHARE = 32;
 /** A short job is still of use so long after its deadline, which is within the margin of `deadline.ts`. */
 const GRACE_MS = 350;
@@ -37,6 +38,7 @@ export function createTurns(): Turns {
   let slice = { start: 0, extendedMs: 0 };
   let credit = BURST_JOBS;
 
+  /** Plans the next slice for after the event loop has served the sockets. */
   const schedule = (): void => {
     if (isScheduled || queue.size() === 0) return;
     isScheduled = true;
@@ -50,6 +52,7 @@ export function createTurns(): Turns {
     });
   };
 
+  /** Starts jobs until the slice and its extension are over, or no job may start. */
   const runSlice = (): void => {
     for (;;) {
       const elapsed = performance.now() - slice.start;

@@ -21,7 +21,7 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
   const hasToken = ({ document }: ClusterState, token: string): Promise<boolean> =>
     isAccepted(token, document && 'tokens' in document.value ? document.value.tokens : NO_TOKENS);
 
-  /** Unknown clusters, removed ones and wrong tokens are not told apart. */
+  /** Refuses a caller without a valid token. Unknown clusters, removed ones and wrong tokens all get the same 404. */
   const refuseToken = (cluster: string, { document, failure }: ClusterState): Rejection => {
     if (!document && failure) return unreadable(failure.message);
 

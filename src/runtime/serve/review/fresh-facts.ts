@@ -1,9 +1,9 @@
 /**
- * The one rule of freshness for all facts of a snapshot, which follows its cluster by a second or two.
+ * Keeps decisions fresh, although a snapshot follows its cluster by a second or two. Two rules cover all its facts:
  *
  * 1. A review that reads the snapshot asks the store for a newer one, unless this instance did within the last second.
  * 2. A denial that rests on a fact waits once for the next snapshot. One apply may have labelled a namespace, and then
- *    created the Pod that this label allows.
+ * created the Pod that this label allows.
  */
 import type { SnapshotRead } from '../clusters/refresh.ts';
 import { decisionBudgetMs } from '../deadline.ts';
@@ -18,7 +18,7 @@ import type { ReviewRequest } from './review-request.ts';
 const RECHECK_MS = 1_000;
 /** Reviews that lack a fact read the store no more often than this. */
 const POLL_MS = 200;
-/** A sender that works needs less, however long the webhook's timeout is. */
+/** The longest wait for the next snapshot. A sender that works needs less, however long the webhook's timeout is. */
 const LONGEST_WAIT_MS = 4_000;
 
 /** An answer, and the snapshot that gave it. */
@@ -27,6 +27,10 @@ export interface Attempt {
   readonly answer: ReviewAnswer;
 }
 
+/**
+ * Decides a review, and again with a newer snapshot where the two rules above ask for that. On Lambda the answer can
+ * instead tell the API server to call again (see `repeat-call.ts`).
+ */
 export async function decideWithFreshFacts(
   instance: Instance,
   review: ReviewRequest,
@@ -39,7 +43,7 @@ export async function decideWithFreshFacts(
   const current = await review.waits.during('store', () => recheck(instance, review, first));
   if (!awaitsSnapshot(review, current)) return current;
 
-  // A slow store has taken the time for a wait already.
+  // Do not wait if a slow store has already used up the time for that.
   const wanted = waitOf(review, current);
   if (instance.now() >= review.arrivedAt + wanted.longestMs) return current;
 
@@ -50,8 +54,10 @@ export async function decideWithFreshFacts(
 }
 
 /**
- * Rule 1. A request that would pass waits for the store until its deadline, as it would in a new instance. A denial
- * waits for a third of the time that is left, and so does any review while the store is known not to answer.
+ * Rule 1: asks the store for a newer snapshot, and decides again if there is one.
+ *
+ * A request that would pass waits for the store until its deadline, as it would in a new instance. A denial waits for a
+ * third of the time that is left, and so does any review while the store is known not to answer.
  */
 function recheck(instance: Instance, review: ReviewRequest, attempt: Attempt): Promise<Attempt> {
   const { subject, rejection, body } = attempt.answer;
@@ -66,14 +72,17 @@ function recheck(instance: Instance, review: ReviewRequest, attempt: Attempt): P
   });
 }
 
+/** Whether to read the snapshot again: it was evicted, or it predates the review and a newer one could help. */
 function awaitsSnapshot({ arrivedAt }: ReviewRequest, { answer: { snapshotUse } }: Attempt): boolean {
   const { isEvicted = false, awaited } = snapshotUse ?? {};
   return isEvicted || (awaited !== undefined && awaited.completeUntil < arrivedAt);
 }
 
 /**
- * Most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a review
- * leaves half of its time for the network, and waits no longer than the sender needs for a change.
+ * Returns how long a review waits for the next snapshot.
+ *
+ * Most denials stay, and a webhook that fails open admits the violator if the answer comes too late. So a review leaves
+ * half of its time for the network, and waits no longer than the sender needs for a change.
  */
 function waitOf({ arrivedAt, deadline }: ReviewRequest, { answer }: Attempt): Wait {
   const { delayMs = Number.POSITIVE_INFINITY } = answer.snapshotUse?.awaited ?? {};
@@ -83,7 +92,10 @@ function waitOf({ arrivedAt, deadline }: ReviewRequest, { answer }: Attempt): Wa
   return { longestMs, neededMs: Math.min(longestMs, delayMs + 2 * POLL_MS) };
 }
 
-/** Rule 2. The reads that the platform allows are spread over the time. */
+/**
+ * Rule 2: polls the store and decides again, until the answer awaits no newer snapshot or the time `until` has come.
+ * The reads that the platform allows are spread over that time.
+ */
 async function pollUntil(instance: Instance, review: ReviewRequest, first: Attempt, until: number): Promise<Attempt> {
   const { now, platform, sleep } = instance;
   const { maxSnapshotReads = Number.POSITIVE_INFINITY } = platform.limits ?? {};
@@ -117,7 +129,7 @@ async function decideAgain(
   const answer = await decider.decide(task);
   waits.add(answer.waited);
 
-  // A denial is not given up for a run that had too little time, or that an overloaded server has shed.
+  // Keep the last verdict if the new run had too little time, or an overloaded server has shed it.
   const isUnfinished = !isVerdict(answer) && (now() >= deadline || !answer.snapshotUse);
   return isUnfinished && isVerdict(last.answer) ? last : { task, answer };
 }

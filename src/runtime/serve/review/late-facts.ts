@@ -11,7 +11,10 @@ import type { Attempt } from './fresh-facts.ts';
 /** An instance asks the store each second. The other half of the three seconds is the sender's. */
 const LATE_READ_MS = 1_500;
 
-/** `arrivedAt` is that of the review. Both times are in milliseconds since the epoch. */
+/**
+ * Returns the answer, with a warning if this instance has not seen the store's snapshot lately, or a source lags.
+ * `arrivedAt` is when the review came. Both times are in milliseconds since the epoch.
+ */
 export function withLateFactsWarning({ task, answer }: Attempt, arrivedAt: number, now: number): ReviewAnswer {
   const { body, subject, rejection, snapshotUse } = answer;
   if (!snapshotUse || snapshotUse.isEvicted || !subject) return answer;
@@ -19,7 +22,7 @@ export function withLateFactsWarning({ task, answer }: Attempt, arrivedAt: numbe
   const text = (task.facts && lateReadText(task.facts, arrivedAt, now)) ?? snapshotUse.lag;
   if (text === undefined) return answer;
 
-  // An error has no warnings.
+  // An error response cannot carry warnings, so the text goes into its message.
   if (body === undefined && rejection)
     return { ...answer, rejection: { ...rejection, message: `${rejection.message}; ${text}` } };
 
@@ -30,7 +33,7 @@ export function withLateFactsWarning({ task, answer }: Attempt, arrivedAt: numbe
   };
 }
 
-/** `undefined` if the store had no newer snapshot shortly before the review. */
+/** Says why the facts may be out of date; `undefined` if the store had no newer snapshot shortly before the review. */
 function lateReadText(facts: FactsReference, arrivedAt: number, now: number): string | undefined {
   const { seenInStoreAt } = facts;
   if (seenInStoreAt === undefined) return undefined;
@@ -46,8 +49,8 @@ function causeOf({ refused, failure }: FactsReference): string {
   if (failure === undefined && refused)
     return 'the store now has a snapshot with an earlier date, after a restore or from a wrong clock';
 
-  // A provider's own message follows a semicolon, and can name roles and hosts. The API server drops a warning with a
-  // control character.
+  // Cut off the provider's own message, which follows a semicolon and can name roles and hosts. Remove control
+  // characters, or the API server would drop the warning.
   const [reason = 'no answer in time'] = failure?.split(';') ?? [];
   const detail = reason.replace("the cluster's facts cannot be read: ", '').replace(/\p{Cc}+/gu, ' ');
   return `the function could not read a newer snapshot from the store: ${detail}`;

@@ -14,7 +14,7 @@ import type { ReviewTask } from '../decide/decider.ts';
 import type { Instance } from '../instance.ts';
 import type { ReviewRequest } from './review-request.ts';
 
-/** The API server waits for no call longer than this, so an older marker is free. */
+/** A marker that is older than this may be overwritten: the API server waits no longer for a call. */
 const MARKER_MS = 30_000;
 /** For a read and a write of S3, which take about 50 ms together. */
 const STORE_MS = 500;
@@ -27,8 +27,8 @@ export interface Wait {
 }
 
 /**
- * Resolves to the response, which usually makes the caller come again, or to the time until which the review waits
- * here.
+ * Decides who waits for the next snapshot. Resolves to a 429 that makes the API server call again, or to `until`, the
+ * time up to which the review waits here. If the marker cannot be read or stored, it resolves to the present answer.
  */
 export async function waitAtCaller(
   { store, clusters, platform, now }: Instance,
@@ -65,7 +65,10 @@ export async function waitAtCaller(
 interface Marker {
   /** Milliseconds since the epoch. */
   readonly firstCallAt: number;
-  /** This call has stored it. If another review has the key, no repetition could be recognised. */
+  /**
+   * True if this call has stored the marker. Only then may it ask for a repetition: if another review has the key, none
+   * could be recognised.
+   */
   readonly isNew: boolean;
 }
 

@@ -19,9 +19,12 @@ import { taskOf } from './review-task.ts';
 import { compareShadow } from './shadow.ts';
 import { withSuspendedWarnings } from './suspended-warnings.ts';
 
-/** An object has up to 3 MiB, and a stored one half of that. JSON from Go writes six characters for each `<`. */
+/**
+ * The default limit for a body. An object has up to 3 MiB and a stored one half of that, but Go's JSON writes six
+ * characters for each `<`.
+ */
 const DEFAULT_BODY_BYTES = 32 * 1024 * 1024;
-/** Where nothing runs after a response, it waits for the shadow, but no longer. */
+/** The time limit for the shadow. Where nothing can run after a response, the response waits for it. */
 const LONGEST_SHADOW_MS = 1_000;
 
 /** Answers a review. Never rejects. */
@@ -59,6 +62,7 @@ export function reviewSteps(instance: Instance): AnswerReview {
     answer(review, inBackground).catch((error: unknown) => ({ rejection: rejectionOf(instance, error) }));
 }
 
+/** Reads the body, decides, compares with the shadow if there is one, and adds postern's own warnings. */
 async function decideBody(
   instance: Instance,
   review: ReviewRequest,
@@ -95,6 +99,7 @@ function notServed(state: ClusterState): Rejection {
   return reject(503, 'this webhook configuration is unknown: run `postern sync`', 1);
 }
 
+/** Returns a 503 if the channel has expired, or the state was last found current over `maxStaleSeconds` ago. */
 function refuseOutdated({ now, maxStaleSeconds }: Instance, state: ClusterState): Rejection | undefined {
   const { channel } = state;
   const expires = channel?.value.expires;
@@ -109,7 +114,10 @@ function maxBodyBytesOf({ maxBodyBytes, platform }: Instance): number {
   return maxBodyBytes ?? platform.limits?.maxBodyBytes ?? DEFAULT_BODY_BYTES;
 }
 
-/** The API server always says the length. A request without one counts as the largest body. */
+/**
+ * Returns the bytes to reserve for a body. The API server always says the length, so a request without one counts as
+ * the largest body.
+ */
 function bodyBytesOf(instance: Instance, { request }: ReviewRequest): number {
   const maxBytes = maxBodyBytesOf(instance);
   return Math.min(Number(request.headers.get('content-length') ?? maxBytes), maxBytes);

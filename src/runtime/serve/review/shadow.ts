@@ -5,8 +5,8 @@ import type { Decider, ReviewTask } from '../decide/decider.ts';
 import { type LogRecord, type ReviewSubject, requestIn } from '../telemetry/log.ts';
 
 /**
- * The record of a review that the shadow decides otherwise; `undefined` when both responses are the same, and in an
- * overload.
+ * Decides a review again with the shadow bundle, and returns a log record if that differs from the `active` answer.
+ * Returns `undefined` when both responses are the same, and in an overload.
  */
 export async function compareShadow(
   decider: Decider,
@@ -30,7 +30,7 @@ export async function compareShadow(
   };
 }
 
-/** The same patch from a policy with another name does not count as a difference. */
+/** Whether two responses are equal. The same patch from a policy with another name does not count as a difference. */
 function isSameResponse(one: ReviewAnswer, other: ReviewAnswer): boolean {
   if (one.body === other.body) return true;
   if (!one.subject?.patches || !other.subject?.patches) return false;
@@ -40,7 +40,7 @@ function isSameResponse(one: ReviewAnswer, other: ReviewAnswer): boolean {
   return withoutNames(one) === withoutNames(other);
 }
 
-/** `allowed`, `allowed, 2 changes, 1 warning`, `denied (Invalid)`, `undecided`. */
+/** Sums up an answer for the log: `allowed`, `allowed, 2 changes, 3 warnings`, `denied (Invalid)` or `undecided`. */
 function resultText({ rejection, subject }: ReviewAnswer): string {
   if (rejection || subject?.undecided !== undefined) return 'undecided';
   const { allowed, reason, operations, warnings }: Partial<ReviewSubject> = subject ?? {};

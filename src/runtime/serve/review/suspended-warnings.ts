@@ -14,7 +14,10 @@ import { addWarnings } from './add-warnings.ts';
 /** The response waits at most this long for the warnings, and at most half of the time that it has left. */
 const LONGEST_WAIT_MS = 2_000;
 
-/** `answer` is that of the enforced policies. `deadline` is in milliseconds since the epoch. Never rejects. */
+/**
+ * Runs the suspended policies, and adds their warnings to `answer`, which is that of the enforced policies. Only
+ * validating calls get any. `deadline` is in milliseconds since the epoch. Never rejects.
+ */
 export async function withSuspendedWarnings(
   { decider, log, now }: Instance,
   task: ReviewTask,
@@ -51,7 +54,10 @@ interface SuspendedAnswer extends ReviewAnswer {
   readonly decisions: readonly Decision[];
 }
 
-/** Each run decodes the review again, and its memory was reserved only once. So they take turns, and share the time. */
+/**
+ * Runs each suspended policy alone, with an equal share of the time that is left. They run one after the other, because
+ * each run decodes the review again, and its memory was reserved only once.
+ */
 async function decideInTurn(
   { decider, now }: Pick<Instance, 'decider' | 'now'>,
   task: ReviewTask,
@@ -71,7 +77,10 @@ async function decideInTurn(
   return answers;
 }
 
-/** The note comes first, because the API server cuts the end of a long warning. */
+/**
+ * Turns a suspended policy's denials and errors into warnings. The note "(suspended until …)" comes first in each
+ * message, because the API server cuts the end of a long warning.
+ */
 function softenedDecisions(
   { subject, rejection }: ReviewAnswer,
   { policy, until }: PolicySuspension,

@@ -51,8 +51,8 @@ const SIGNED: Partial<Record<ClusterRight['kind'], SignedKind>> = {
   inventory: { beginning: beginningOf('inventory'), read: inventoryIn },
 };
 /**
- * Unpacked bytes of a document that is read whole. The prefilter of all shipped policies, which fills most of a report,
- * has about half as many.
+ * A document of up to this many unpacked bytes is checked against its schema. The prefilter of all shipped policies,
+ * which fills most of a report, has about half as many.
  */
 const MAX_PARSED_BYTES = 256 * 1024;
 /** Enough characters of a document to match the `beginning` of any kind. */
@@ -70,8 +70,8 @@ export interface Upload {
 }
 
 /**
- * Why an upload is not stored, if it is not. `charge` gets the bytes that are unpacked. `now` is in milliseconds since
- * the epoch.
+ * Checks an upload, and resolves to its rejection, or to `undefined` if it may be stored. `charge` is called with the
+ * bytes that are unpacked, for the quota. `now` is in milliseconds since the epoch.
  */
 export async function objectionTo(
   upload: Upload,
@@ -88,6 +88,7 @@ export async function objectionTo(
   }
 }
 
+/** Checks a document's signature, size and time, the schema of a small one, and that it replaces no newer one. */
 const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replaced }, now, charge) => {
   const document = await verifiedDocument(key, bytes, keys);
 
@@ -112,7 +113,10 @@ const checkSigned: typeof objectionTo = async ({ kind, keys, key, bytes, replace
   return undefined;
 };
 
-/** A cluster can fill no more keys than a function can: so many for each hour, and only for this hour. */
+/**
+ * Checks a batch of violations. A cluster can fill no more keys than a function can: `VIOLATION_SLOTS` for each hour,
+ * and only for the present hour.
+ */
 const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now, charge) => {
   const [, slot = ''] = /\/(\d{4})\.ndjson\.gz$/.exec(key) ?? [];
   const isOfNow = [now - MAX_SKEW_MS, now + MAX_SKEW_MS].some((time) => violationsKey(cluster, time, slot) === key);
@@ -126,15 +130,16 @@ const checkViolations: typeof objectionTo = async ({ cluster, key, bytes }, now,
 };
 
 /**
- * `NaN` for a damaged document, which anything may replace. Its signature does not matter: an old key may have made it.
+ * Reads the time of a stored document, in milliseconds since the epoch. `NaN` for a damaged one, which anything may
+ * replace. The signature is not checked: an old key may have made it.
  */
 export async function storedTimeOf(kind: ClusterRight['kind'], stored: Uint8Array<ArrayBuffer>): Promise<number> {
   return timeIn(kind, await storedBeginning(stored));
 }
 
 /**
- * Whether a key is the slot that the stored changes name. A sender chooses the slot by the snapshot that it saw last, and
- * a restore or another sender can have replaced that. Rejects with `StoreError`.
+ * Whether `key` holds the base that the stored changes name, which must not be overwritten. A sender chooses the slot
+ * by the snapshot that it saw last, and a restore or another sender can have replaced that. Rejects with `StoreError`.
  */
 export async function isBaseInUse(
   store: BundleStore,

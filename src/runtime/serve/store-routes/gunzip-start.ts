@@ -9,8 +9,8 @@ const STEP_BYTES = 8 * 1024;
 export const MAX_STEP_OUTPUT = STEP_BYTES * 1032;
 
 /**
- * The first characters of gzipped UTF-8. With `maxBytes` it also checks the rest, without keeping it; otherwise it
- * stops after them. Rejects with `BundleError`.
+ * Returns the first `length` characters of gzipped UTF-8. With `maxBytes` it also unpacks the rest without keeping it,
+ * to check that it is intact and within that size. Rejects with `BundleError`.
  */
 export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number, maxBytes?: number): Promise<string> {
   const { readable, writable } = new DecompressionStream('gzip');
@@ -26,8 +26,8 @@ export async function gunzipStart(bytes: Uint8Array<ArrayBuffer>, length: number
   };
 
   /**
-   * Each step waits until the reader has taken the output of the one before, or has stopped. That also gives reviews
-   * their turns.
+   * Writes the input in steps. Each waits until the reader has taken the output of the one before, or has stopped. That
+   * also gives reviews their turns.
    */
   const feed = async (): Promise<void> => {
     for (let start = 0; start < bytes.byteLength; start += STEP_BYTES) {

@@ -14,7 +14,8 @@ const LISTING_MS = 15_000;
 
 export interface Members {
   /**
-   * `undefined` for a cluster that is unknown or removed. Rejects with `StoreError`, `BundleError` or `TooManyLookups`.
+   * Returns a cluster's document, cached for `MAX_AGE_MS`; `undefined` if the cluster is unknown or removed. Rejects
+   * with `StoreError`, `BundleError` or `TooManyLookups`.
    */
   find(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
   /** Reads the cluster's document from the store, also if the cache has it. */

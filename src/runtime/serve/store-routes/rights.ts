@@ -29,7 +29,7 @@ export async function rightFor(store: BundleStore, claim: Claim): Promise<Cluste
   return right.kind !== 'bundle' || (await namesBundle(store, claim)) ? right : undefined;
 }
 
-/** Here `{bundle}` stands for any digest. */
+/** Finds the right whose key pattern matches `key`. `{bundle}` matches any digest here, and `namesBundle` checks it. */
 function matchingRight({ name, cluster }: Claim, key: string): ClusterRight | undefined {
   return CLUSTER_RIGHTS.find((right) => {
     const own = right.key.replace('{cluster}', name).replace('{channel}', cluster.channel);
@@ -38,6 +38,7 @@ function matchingRight({ name, cluster }: Claim, key: string): ClusterRight | un
   });
 }
 
+/** Whether the claimed bundle is one that the cluster's routings, its channel or one of its retired routings names. */
 async function namesBundle(store: BundleStore, claim: Claim): Promise<boolean> {
   const { cluster, key, retired } = claim;
   const isNamedBy = (pins: readonly (Omit<Served, 'revision'> | undefined)[]): boolean =>

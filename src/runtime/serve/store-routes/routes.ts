@@ -43,7 +43,9 @@ interface Call {
 
 const TOO_MANY = reject(429, 'too many requests to the store', 1);
 
-/** `options.store` checks signatures, and `unverified` is the same store without that. */
+/**
+ * Creates the handler of the store routes. `store` checks signatures, and `unverified` is the same store without that.
+ */
 export function createStoreRoutes(
   { store, log, now = Date.now, platform }: AppOptions,
   unverified: BundleStore,
@@ -53,7 +55,10 @@ export function createStoreRoutes(
   let failure = '';
   const alarm = createTokenAlarm(now, (_, count) => log({ event: 'store-failure', count, message: failure }));
 
-  /** The cluster can have read a newer document than the cached one, which names another channel or bundle. */
+  /**
+   * Finds the right that allows a call. Without one it reads the cluster's document again: the cluster can have read a
+   * newer one than is cached here, which names another channel or bundle.
+   */
   const rightOf = async (call: Call, access: Claim['access']): Promise<ClusterRight | undefined> => {
     const { name, cluster, key, request, signal } = call;
     const claim = { name, cluster, key, access, retired: request.headers.get(RETIRED_HEADER)?.split(' ') ?? [] };
@@ -128,7 +133,10 @@ export function createStoreRoutes(
     }
   };
 
-  /** Anybody can get these answers, so they lack the provider's text, which follows a semicolon. The log has it. */
+  /**
+   * Turns an expected error into a rejection, and throws any other. Anybody can get these answers, so they lack the
+   * provider's text, which follows a semicolon. The log has it.
+   */
   const rejectionOf = (error: unknown): Rejection => {
     if (error instanceof TooManyLookups) return TOO_MANY;
     const isTimeout = error instanceof Error && error.name === 'TimeoutError';

@@ -30,10 +30,13 @@ const KINDS = new RegExp(
 const PLACE = /(?:: ["']?(?=\/)|:\s+(?=\.)|unknown field "|struct field \w*|no such key: )([^\s:'"]{1,200})/;
 const WORD = /[^/.[\]=,]+/g;
 
-/** In characters. The log cuts the end of a text, which would be the cause. */
+/** Matches an expression of over 600 characters, to shorten it. The log cuts a text's end, which would be the cause. */
 const LONG_EXPRESSION = /^(\[?expression '.{600}).+(' resulted in error)/s;
 
-/** The message of any other decision stays as it is. */
+/**
+ * Returns a decision's message for the log. For an error it appends the kinds of error and the masked path that its
+ * `detail` has. The message of any other decision stays as it is.
+ */
 export function messageWithCause({ policy, message, detail }: Decision, wordsOf: PolicyWords | undefined): string {
   return keepingNote(message, (beginning) => {
     const shortened = beginning.replace(LONG_EXPRESSION, '$1…$2');
@@ -47,7 +50,10 @@ export function messageWithCause({ policy, message, detail }: Decision, wordsOf:
   });
 }
 
-/** `/metadata/labels/*` for a label whose key came from the object. `undefined` if no word would be left. */
+/**
+ * Returns the path that an error names, with `*` for each word that the policy does not have: `/metadata/labels/*` for
+ * a label whose key came from the object. `undefined` if there is no path, or no word would be left.
+ */
 function maskedPlace(error: string, words: ReadonlySet<string> | undefined): string | undefined {
   const masked = PLACE.exec(error)?.[1]?.replace(WORD, (word) => (words?.has(word) ? word : '*'));
   return masked !== undefined && /\w/.test(masked) ? masked : undefined;

@@ -9,7 +9,7 @@ import { createStoredRecords } from './stored-records.ts';
 export type TakenPatches = Pick<ViolationBatch, 'patches' | 'droppedPatches'>;
 
 export interface PendingPatches {
-  /** `time` is in milliseconds since the epoch. */
+  /** Counts the patches of a review, if it has any. `time` is in milliseconds since the epoch. */
   add(cluster: string, review: ReviewRecord, time: number): void;
   has(cluster: string): boolean;
   /** Whether one of them is this instance's first of its kind in the hour. */
@@ -19,7 +19,10 @@ export interface PendingPatches {
   giveBack(cluster: string, taken: TakenPatches): void;
 }
 
-/** Characters of one cluster's patches: about 400 records. With the violations, a batch stays below `MAX_VIOLATIONS_BYTES`. */
+/**
+ * Characters of one cluster's patches: about 400 records. With the violations, a batch stays below
+ * `MAX_VIOLATIONS_BYTES`.
+ */
 const MAX_CLUSTER_TEXT = 100_000;
 /** Characters of the patches of all clusters. */
 const MAX_TEXT = 2_000_000;
@@ -98,7 +101,7 @@ export function createPendingPatches(): PendingPatches {
       pending.dropped += droppedPatches;
       for (const { time, last = time, count, ...record } of patches) {
         const tally = { records: [record], first: Date.parse(time), last: Date.parse(last), count };
-        // No review has such a key. Readers add up the equal records of a batch.
+        // Use a number as the key, which no review has. Readers add up the equal records of a batch.
         insert(pending, String(pending.tallies.size), tally);
       }
     },

@@ -95,7 +95,10 @@ export interface AnalyticsDataset {
   writeDataPoint(point: { indexes: string[]; blobs: string[]; doubles: number[] }): void;
 }
 
-/** Cloudflare samples by index (96 bytes at most), so rare failures have their own and are not lost among reviews. */
+/**
+ * Writes each metric as a data point of Workers Analytics Engine. Cloudflare samples by index (96 bytes at most), so
+ * each metric of a cluster has its own, and rare failures are not lost among reviews.
+ */
 export function analyticsSink(dataset: AnalyticsDataset): MetricSink {
   return (cluster, values) => {
     for (const [name, value] of Object.entries(values))

@@ -19,13 +19,17 @@ export type Uncounted<Record extends RequestRecord> = Omit<Record, 'time' | 'las
 /** Strongest first. */
 const ACTIONS: readonly Decision['action'][] = ['Deny', 'Error', 'Warn', 'Audit'];
 
-/** A binding can deny, warn and audit with one message: only its strongest action counts. */
+/**
+ * Returns the violations of a review, without the user's name. A binding can deny, warn and audit with one message:
+ * only its strongest action is recorded.
+ */
 export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation>[] {
   const { decisions = [], undecided, username } = review;
   if (decisions.length === 0 && undecided === undefined) return [];
 
   const named = requestOf(review, review.name);
-  // The controller of a CronJob retries a denied Job under the same name, so those keep theirs.
+  // Only Pods with generated names count together under their workload. Jobs keep their names, because the controller
+  // of a CronJob retries a denied Job under the same one.
   const request =
     named.resource === 'pods' && hasGeneratedName(named) ? { ...named, byWorkload: true as const } : named;
   const anonymous = (message: string): string => keepingNote(message, (text) => withoutUsername(text, username));
@@ -54,7 +58,7 @@ export function violationsOf(review: ReviewRecord): readonly Uncounted<Violation
   return [...strongest.values()];
 }
 
-/** One for each mutating policy that changed the object, or that an exception has left out. */
+/** Returns one record for each mutating policy that changed the object, or that an exception has left out. */
 export function patchesOf(review: ReviewRecord): readonly Uncounted<PatchRecord>[] {
   const { patches = [], excepted = [], username } = review;
   const request = requestOf(review, patchedName(review));
@@ -75,7 +79,10 @@ export function keyOfPatches(review: ReviewRecord): string | undefined {
   return JSON.stringify([patches, excepted, operation, resource, namespace, patchedName(review), workload, revision]);
 }
 
-/** The Pods of a workload count together, unless `why` could not find one by its name. */
+/**
+ * Returns the object's name for a patch record. It is left out for the Pods of a workload, so that they count together,
+ * unless `postern why` could then not find the record by the Pod's name.
+ */
 function patchedName({ workload, resource, name }: ReviewRecord): string | undefined {
   return workload !== undefined && resource === 'pods' && hasUsualName(workload, name ?? '') ? undefined : name;
 }

@@ -1,4 +1,6 @@
-/** What the log says of a request and its outcome. Texts are cut here already, because this goes from thread to thread. */
+/**
+ * What the log says of a request and its outcome. Texts are cut here already, because this goes from thread to thread.
+ */
 import type { AdmissionRequest } from '#engine/kubernetes';
 import { type Decision, keepingNote, type Outcome } from '#engine/policy';
 import { stringAt } from '#engine/values';

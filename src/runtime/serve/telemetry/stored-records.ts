@@ -1,7 +1,7 @@
 /** The records that this instance has stored in the present hour, which is the finest period of a report. */
 
 const HOUR_MS = 3_600_000;
-/** Characters of all keys. Beyond that it starts again, which only costs some writes. */
+/** The limit for the characters of all keys. Beyond it everything is forgotten, which only costs some extra writes. */
 const MAX_TEXT = 2_000_000;
 
 export interface StoredRecords {

@@ -48,8 +48,8 @@ export interface ViolationLogOptions {
 export interface ViolationLog {
   add(cluster: string, review: ReviewRecord): void;
   /**
-   * Writes what is due for a cluster. Unless it is frozen, it waits until the rest is due, and writes that too. Never
-   * rejects.
+   * Writes a cluster's batch if it is due. If it has news but is not due yet, an instance that is not frozen waits
+   * until then, unless another request already does. Never rejects.
    */
   settle(cluster: string): Promise<void>;
   /**
@@ -105,6 +105,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
   const patches = createPendingPatches();
   let textLength = 0;
 
+  /** Adds a violation to the batch, or joins it with an equal one. Without room, it is only counted as dropped. */
   const count = (collected: PendingBatch, key: string, violation: Violation): void => {
     const known = collected.violations.get(key);
     const fits = collected.textLength + key.length <= MAX_BATCH_TEXT && textLength + key.length <= MAX_TEXT;
@@ -128,7 +129,10 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
     return { reviews, dropped, matched: counted, violations: [...violations.values()] };
   };
 
-  /** Counts what was not written in the next batch. Returns the number of lost violations. */
+  /**
+   * Carries the counts of a batch that was not written over to the next one. Its violations are lost, and count as
+   * dropped. Returns their number.
+   */
   const giveBack = (collected: PendingBatch, { reviews, dropped, matched, violations }: ViolationBatch): number => {
     const lost = violations.reduce((sum, violation) => sum + violation.count, 0);
     collected.reviews += reviews;
@@ -138,7 +142,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
     return lost;
   };
 
-  /** False if the keys that it tried are taken. */
+  /** Stores a batch under a random one of the hour's first `slots` keys. False if all that it tried are taken. */
   const putBatch = async (cluster: string, time: number, batch: ViolationBatch, slots: number): Promise<boolean> => {
     const bytes = await encodeViolations(batch);
     for (let attempt = 0; attempt < MAX_ATTEMPTS[isFrozen ? 'frozen' : 'running']; attempt++) {
@@ -148,6 +152,7 @@ export function createViolationLog({ store, now, isFrozen, onLoss }: ViolationLo
     return false;
   };
 
+  /** Ends a cluster's batch and stores it. With `isLast`, a batch of only patches may take any key of the hour. */
   const write = async (cluster: string, collected: PendingBatch, isLast = false): Promise<void> => {
     if (collected.reviews === 0) return;
     if (isFrozen && isUrgent(collected)) collected.allowance.spend();
@@ -243,7 +248,7 @@ function nothingCollected(now: () => number): PendingBatch {
   };
 }
 
-/** Returns whether the policy matched for the first time. */
+/** Adds to a policy's count of matches. Returns whether it matched for the first time. */
 function addMatches({ matched }: PendingBatch, policy: string, times: number): boolean {
   const before = matched.get(policy);
   matched.set(policy, (before ?? 0) + times);

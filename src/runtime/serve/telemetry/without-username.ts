@@ -1,4 +1,7 @@
-/** A `messageExpression` can quote the user. Projects keep their own copies of policies, so the function cannot rely on `lint` alone. */
+/**
+ * Removes a user's name from messages, since a `messageExpression` can quote it. Projects keep their own copies of
+ * policies, so the function cannot rely on `lint` alone.
+ */
 import { escapeToken } from '#engine/jsonpatch';
 
 const PLACEHOLDER = '<user>';
@@ -12,7 +15,7 @@ const CUT = '…';
 /** Fewer characters before a cut tell nothing, and are often the start of another word. */
 const SHORTEST_REST = 4;
 
-/** The text with a placeholder for the name, also in lower case, in a JSON Pointer, or if a cut has left only its start. */
+/** Replaces the name with `<user>`: also in lower case, escaped for a JSON Pointer, or if a cut left only its start. */
 export function withoutUsername(text: string, username: string | undefined): string {
   if (!username) return text;
 
@@ -29,6 +32,7 @@ function withoutSpelling(text: string, name: string): string {
   return replaced.endsWith(CUT) ? withoutRest(replaced.slice(0, -CUT.length), name) + CUT : replaced;
 }
 
+/** Replaces the start of the name at the end of a text that was cut. */
 function withoutRest(text: string, username: string): string {
   for (let length = Math.min(username.length, text.length); length >= SHORTEST_REST; length--)
     if (text.endsWith(username.slice(0, length))) return text.slice(0, -length) + PLACEHOLDER;

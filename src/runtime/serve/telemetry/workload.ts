@@ -18,15 +18,16 @@ const EARLIEST_RUN_MS = Date.UTC(2021, 3);
 const LATEST_RUN_AHEAD_MS = 30 * 86_400_000;
 
 /**
- * Only the name of its Job shows that a Pod is of a CronJob. That ends in the minutes since 1970 (k8s: getJobName in
- * pkg/controller/cronjob). The plain Job `migrate-20270108` would be of 2008.
+ * Whether a Job's name shows that a CronJob has made it, which a Pod can tell in no other way. Such a name ends in the
+ * minutes since 1970 (k8s: getJobName in pkg/controller/cronjob). The plain Job `migrate-20270108` would be of 2008,
+ * which is too early.
  */
 function isScheduled(job: string): boolean {
   const time = Number(/-(\d+)$/.exec(job)?.[1]) * 60_000;
   return time >= EARLIEST_RUN_MS && time <= Date.now() + LATEST_RUN_AHEAD_MS;
 }
 
-/** Each patched Pod asks, and those of one workload mostly have the same `<generateName>*`. */
+/** Caches `hasUsualName`. Each patched Pod asks, and those of one workload mostly have the same `<generateName>*`. */
 const usualNames = memo<boolean>(500);
 
 /** Whether `why` can tell from a Pod's name that it may be of this workload. An operator can choose any name. */

@@ -17,6 +17,7 @@ export interface WriteAllowance {
 
 /** `now` gives milliseconds. */
 export function createWriteAllowance(now: () => number): WriteAllowance {
+  /** When the bucket will be full again. Each write moves that `MS_PER_WRITE` further into the future. */
   let fullAt = Number.NEGATIVE_INFINITY;
   const isEmpty = (): boolean => fullAt - now() > (BURST_WRITES - 1) * MS_PER_WRITE;
 
