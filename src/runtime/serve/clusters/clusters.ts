@@ -332,7 +332,7 @@ export function createClusters(options: ClustersOptions): Clusters {
 
     const signal = after(budgetMs / 2);
     const deadline = now() + budgetMs / 2;
-    // `begin` may join a check that was under way, and does not know of this routing. Then a second one is needed.
+    // `begin` may join a check that began before this routing was known. Then a second check is needed.
     const checked = await withDeadline(begin(name, signal, { deadline }), signal);
     return checked.serving?.has(routing) || isFailing(checked)
       ? checked

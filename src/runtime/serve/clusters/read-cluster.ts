@@ -141,8 +141,8 @@ export async function readCluster(
     // Keep what has loaded, and note what has failed.
     const facts = await reads;
     const fatal = errors.find((error) => !(error instanceof ShadowError));
-    // If the new revision could not be loaded, keep the earlier channel. Restoring that revision in the store then does
-    // not count as going back.
+    // If the new revision never ran, keep the earlier channel. The new one may then be undone by restoring the revision
+    // before it, which `refuseOlder` would otherwise refuse.
     const hasNeverRun = fatal && ![...serving.values()].some(({ revision }) => revision === channel.value.revision);
     const current = hasNeverRun && state.channel ? state.channel : { ...channel, name: channelName };
     // New facts count too, even if a bundle cannot be loaded.

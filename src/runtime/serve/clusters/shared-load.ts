@@ -21,7 +21,7 @@ export function sharedLoads(shareReads: boolean): LoadOnce {
 }
 
 const POLL_MS = 10;
-/** The longest wait for another request's load. On Workers, that ends silently when its client goes away. */
+/** The longest wait for another request's load. On Workers, a load ends silently when its client goes away. */
 const LONGEST_POLL_MS = 1_000;
 
 /** Runs `load`, unless a run of the same id is under way and ends within `waitMs`. */
