@@ -1,6 +1,6 @@
 /**
- * All that the sender uses of the fleet's operations: it reads documents, observes its cluster, and sends facts and audits. It
- * does not import `index.ts`, which would load the code of plans and deliveries into its Pod.
+ * Exports the operations that the sender uses: it reads documents, observes its cluster, and sends facts and audits.
+ * The sender does not import `index.ts`, which would load the code of plans and deliveries into its Pod.
  */
 export { auditViews, type EnforcedView, policiesIn } from './audit/audit-views.ts';
 export { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from './audit/document.ts';

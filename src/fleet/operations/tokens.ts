@@ -1,6 +1,6 @@
 /**
- * The secrets of clusters. They are derived from the signing key, which can make new ones anyway. So a command that is repeated, or
- * runs on another machine, comes to the same ones, and nothing else has to be kept.
+ * The secrets of clusters. They are derived from the signing key, which could make new ones anyway. So a command that
+ * is repeated, or runs on another machine, gets the same secrets, and nothing else has to be kept.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { type Signer, toBytes, toPem } from '#runtime/bundle';
@@ -38,8 +38,9 @@ export async function derivedFactsKey(signer: Signer | undefined, cluster: strin
 }
 
 /**
- * 32 bytes; random without a key. Ed25519 signatures are deterministic (RFC 8032). No stored signature is of such a message: those
- * begin with a key of the store, which has no space.
+ * Derives 32 bytes for a purpose by hashing a signature; without a key they are random. Ed25519 signatures are
+ * deterministic (RFC 8032). No stored signature reveals the result: stored messages begin with a key of the store,
+ * which has no space, while this one has one.
  */
 async function derive(signer: Signer | undefined, purpose: string): Promise<Buffer> {
   if (!signer) return randomBytes(32);

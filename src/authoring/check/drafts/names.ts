@@ -1,6 +1,7 @@
 /**
- * The names in a draft are chosen by users of the cluster. In an exception `*` is a wildcard and white space is an error,
- * but a Role can have both in its name, and an owner reference or a record can say anything.
+ * Turns the names of objects into names for exceptions. The cluster's users choose them, so they need care: in an
+ * exception `*` is a wildcard and white space is an error, but a Role can have both in its name, and an owner reference
+ * or a record can say anything.
  */
 import { literalText } from '#compiler/cel-text';
 import { ofName } from '#compiler/compile/warnings/name-faults.ts';

@@ -1,6 +1,6 @@
 /**
- * Violators that the function recorded, and that the cluster no longer has. A Helm hook is such a Job: it is deleted once it has run,
- * and comes back with the next upgrade.
+ * Finds the violators that the function recorded, and that the cluster no longer has. An example is the Job of a Helm
+ * hook: it is deleted once it has run, and comes back with the next upgrade.
  */
 import { BUILTIN_RESOURCES, groupResourceText } from '#engine/kubernetes';
 import {
@@ -72,8 +72,9 @@ export function goneViolators(
 }
 
 /**
- * A cluster's users know its token, so they can send any review. A ConfigMap without a namespace would get an exception for
- * all namespaces. k8s: the request for a Namespace has its own name as the namespace.
+ * Whether an API server could have sent a request with this kind, namespace and name. A cluster's users know its token,
+ * so they can send any review, and a ConfigMap without a namespace would get an exception for all namespaces.
+ * k8s: the request for a Namespace has its own name as the namespace.
  */
 function couldBeSent(
   { kind, namespaced }: { readonly kind: string; readonly namespaced: boolean },

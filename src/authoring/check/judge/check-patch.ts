@@ -1,6 +1,6 @@
 /**
- * Applies the patch of an answer with `fast-json-patch`, an implementation that is not ours, and compares the result with the
- * object that the engine has. A difference is a bug of postern: the API server would store something else.
+ * Applies the patch of an answer with `fast-json-patch`, an independent implementation, and compares the result with
+ * the engine's object. A difference is a bug of postern: the API server would store something else.
  */
 import fastJsonPatch, { type Operation } from 'fast-json-patch';
 import type { Outcome } from '#engine/policy';

@@ -9,9 +9,9 @@ import { judgeEach, judgeFor, type PolicySet, setupFor } from './judge.ts';
 import { startThread, type Thread } from './threads.ts';
 
 export interface Parallelism {
-  /** Beside the main thread. */
+  /** The number of worker threads, besides the main thread. */
   readonly threads: number;
-  /** The number of objects after which they start. */
+  /** The number of objects after which the workers start. */
   readonly after: number;
 }
 
@@ -22,9 +22,9 @@ interface Batch {
 }
 
 const BATCH = 25;
-/** The batches that a thread holds, so that it has work while the main thread is busy. */
+/** How many batches a thread may hold, so that it has work while the main thread is busy. */
 const PER_THREAD = 3;
-/** The batches that wait for an earlier one. */
+/** How many batches may wait for an earlier one before reading pauses. */
 const MAX_WAITING = 64;
 
 /** A thread costs a second and about 100 MB, which pays only for many objects and many policies. */
@@ -35,7 +35,10 @@ function parallelismFor({ compiled: { validating, mutating } }: PolicySet): Para
   };
 }
 
-/** Throws `InputError`. */
+/**
+ * Judges the targets, and yields their results in batches, in the order of the objects. A batch runs on the main thread
+ * if no worker has room, or if its worker fails. Throws `InputError`.
+ */
 export async function* judgeAll(
   targets: Targets,
   policies: PolicySet,
@@ -45,12 +48,14 @@ export async function* judgeAll(
   const setup = await setupFor(targets, policies);
   const judge = judgeFor(setup, io.err);
   const believe = believingRealPods();
+
   const threads: Thread[] = [];
   const waiting: Batch[] = [];
   const nextResults = async (): Promise<readonly Result[]> => {
     const { subjects = [], results = [] } = waiting.shift() ?? {};
     return (await results).map((result, index) => believe(subjects[index], result));
   };
+
   let count = 0;
   try {
     for await (const batch of batchesOf(targets)) {
@@ -59,7 +64,8 @@ export async function* judgeAll(
       while (count >= parallelism.after && threads.length < parallelism.threads && !setup.facts && !setup.images)
         threads.push(startThread(setup, io));
       count += batch.length;
-      const thread = threads.find((one) => one.pending() < PER_THREAD);
+
+      const thread = threads.find((candidate) => candidate.pending() < PER_THREAD);
       const here = (): Promise<readonly Result[]> => judgeEach(judge, batch);
       const entry = { subjects: batch, results: thread ? thread.judge(batch).catch(here) : here(), isDone: false };
       const finish = (): void => {
@@ -67,6 +73,7 @@ export async function* judgeAll(
       };
       entry.results.then(finish, finish);
       waiting.push(entry);
+
       await setImmediate();
       while (waiting[0]?.isDone || waiting.length > MAX_WAITING) yield await nextResults();
     }

@@ -12,7 +12,10 @@ export interface ValidatedRequest {
 
 const cachedWriters = memoFor<readonly CompiledMutatingPolicy[]>(1024);
 
-/** If the text of the mutation does not show which field it writes, the answer is yes. */
+/**
+ * Whether `mutation`, or a mutation that it could trigger, can write a field that would repair the failed check. If a
+ * mutation's text does not show which field it writes, the answer is yes.
+ */
 export function couldSatisfy(
   compiled: CompiledPolicies,
   mutation: string,

@@ -1,4 +1,7 @@
-/** Both ends of a worker thread that judges objects. It runs the file of the command itself, which users copy alone. */
+/**
+ * Both ends of a worker thread that judges objects. The thread runs the command's own file, because users copy only
+ * that.
+ */
 
 import { on } from 'node:events';
 import { parentPort, Worker, workerData } from 'node:worker_threads';

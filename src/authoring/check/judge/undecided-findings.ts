@@ -9,8 +9,10 @@ export type RequestFinding = Omit<Finding, 'isAboutPods'>;
 type UndecidedBinding = NonNullable<Outcome['undecided']>[number];
 
 /**
- * For a request without a verdict. Bindings that verify images are skipped in every run without the flag, and so are those that read what
- * an inventory leaves out. So the findings of the others are kept.
+ * Returns the findings for a request without a verdict. Usually that is one `Undecided` finding.
+ *
+ * But two causes recur in every run: verifying images without `--verify-images`, and reading what an inventory leaves
+ * out. If there is no other cause, each skipped binding gets a finding, and the findings of the others are kept.
  */
 export function undecidedFindings(
   { message, skipped = [], partial }: Undecided,

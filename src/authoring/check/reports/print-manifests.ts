@@ -35,7 +35,8 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     },
   });
 
-  // The output is applied, so it deploys a manifest also if the kustomization beside it does not. Unused patches are left out.
+  // The output gets applied, so judge a manifest as deployed even if the kustomization beside it does not use it.
+  // Unused patches are still left out.
   const judgeAsApplied = async (subject: ObjectToJudge | Skipped): Promise<Result> => {
     if (isSkipped(subject) || !subject.role || subject.role === 'upgrade') return judge(subject);
 

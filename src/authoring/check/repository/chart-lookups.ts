@@ -14,8 +14,8 @@ const REASON =
   'pipe `helm template --dry-run=server` into `postern check -`';
 
 /**
- * A skip for each of the chart's own templates that calls `lookup`. It fails no check, because most such calls only keep a password.
- * `chart` is the path of Chart.yaml.
+ * Returns a skip for each of the chart's own templates that calls `lookup`. The skips are harmless, because most such
+ * calls only keep a password. `chart` is the path of Chart.yaml.
  */
 export async function chartLookups(chart: string, io: Io): Promise<readonly Skipped[]> {
   const templates = join(dirname(chart), 'templates');

@@ -18,7 +18,7 @@ const BUILTIN_APIS: ReadonlySet<string> = new Set(
 );
 
 /**
- * Chooses what to render. `roots` are the charts and the kustomizations that no other package includes, except
+ * Chooses what to render. `roots` are all charts, and the kustomizations that no other package includes, except
  * libraries. `included` has the paths that their output covers, at any depth.
  */
 export function renderPlan(packages: readonly Package[]): {

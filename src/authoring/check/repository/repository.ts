@@ -41,7 +41,10 @@ export interface RepositoryOptions extends ChartOptions {
   readonly render?: boolean;
 }
 
-/** Reads the files anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave out objects of other kinds. */
+/**
+ * Yields the objects of the files, which it reads anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave
+ * out objects of other kinds.
+ */
 export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | Skipped>;
 
 interface FileInput extends RenderedInput {
@@ -56,13 +59,16 @@ const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_NAMES.source}`);
 const PART = { chart: 'part of a Helm chart', kustomization: 'a patch or other input of a kustomization' };
 const ONLY_AS_PART = 'judged only as a part of the kustomization that includes it; check it alone to judge it as it is';
 
-/** Throws `InputError` for a path that is missing, or named and too large. */
+/**
+ * Finds the files of `paths`, and with `render` renders their charts and kustomizations. Throws `InputError` for a path
+ * that is missing, or for a file that is named explicitly and is too large.
+ */
 export async function openRepository(options: RepositoryOptions, io: Io): Promise<Repository> {
   const inputs = await inputsOf(options, io);
   const { namespace } = options;
   const isExcluded = excluding(options.exclude);
   return function* (kinds) {
-    // A document can also spell its kind with an escape or a tag.
+    // Parse only documents whose text could have a wanted kind. A document can also spell that with an escape or a tag.
     const names = kinds?.map((kind) => basename(kind).replace(/\W/g, '.'));
     const wanted = names && new RegExp([...names, String.raw`\\[xuU\r\n]|!!|!<`].join('|'));
     for (const input of inputs) {
@@ -103,6 +109,7 @@ function withDestinations(
   return [namespace ? { ...subject, target: { namespace, isRequired } } : subject];
 }
 
+/** Decides for each file whether it is read, rendered or skipped, and which deliveries of Flux or Argo CD deploy it. */
 async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly Input[]> {
   const skips: Skipped[] = [];
   const ignores = (file: string): boolean => {
@@ -111,12 +118,16 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
     if (isGoVendor) skips.push(skipped('harmless', 'modules of Go', { file, line: 1 }));
     return isGoVendor || ['.git', '.postern', 'node_modules'].includes(basename(file));
   };
+
+  // Find the files, and sort out templates of other tools and postern's own output.
   const candidates = await findManifests(options.paths, options.exclude, ignores, FILE_NAMES);
   const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_NAMES.test(path);
   const found = candidates.filter((file) => !isTemplate(file));
   const own = await ownOutputAmong(found);
   for (const file of own) skips.push(skipped('harmless', OWN_OUTPUT, { file, line: 1 }));
   const files = found.filter(({ path }) => !own.has(path));
+
+  // Find the charts and kustomizations, and choose those to render.
   const packages = await findPackages(files.map(({ path }) => path));
   const present = files.flatMap(({ path }) => (packages.ownerOf(path) ? [] : (packages.definedBy(path) ?? [])));
   const { roots, included } = renderPlan(options.render ? present : []);
@@ -132,7 +143,10 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
     ...[...own].map((file) => resolve(file, '..')),
   ]);
 
-  /** With `deliveries` it is applied by itself, even if a kustomization includes it too. */
+  /**
+   * Reads, renders or skips one file. Returns `undefined` if the output of another package covers it. With `deliveries`
+   * the file is applied by itself, even if a kustomization includes it too.
+   */
   const read = async (
     { path: file, isDiscovered }: FoundFile,
     deliveries: readonly Located[] = [],
@@ -183,15 +197,19 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
     present,
     options.render ?? false,
   );
+
+  // Add the deliveries to the inputs. A chart is rendered again for each namespace and release that it is delivered as.
   const inputs: (Input | undefined)[] = skips;
   for (const [file, input] of first) {
     const deliveries = byFile.get(resolve(file.path));
     if (!deliveries || (input && 'reason' in input)) inputs.push(input);
     else if (packages.definedBy(file.path)?.kind === 'chart') {
-      for (const one of new Map(deliveries.map((each) => [`${each.namespace}/${each.release}`, each])).values())
-        inputs.push(await read(file, [one]));
+      for (const delivery of new Map(deliveries.map((each) => [`${each.namespace}/${each.release}`, each])).values())
+        inputs.push(await read(file, [delivery]));
     } else inputs.push(input ? { ...input, deliveries } : await read(file, deliveries));
   }
+
+  // Collect the skips for what could not be rendered as it is deployed.
   const rendered = new Set(inputs.flatMap((input) => (input && 'chunks' in input ? [resolve(input.file)] : [])));
   const isExcluded = excluding(options.exclude);
   const reported = all.filter(({ by: { place } }) => !(place?.kustomization && isExcluded(place.file)));
@@ -217,7 +235,7 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
 function* gitOpsObjects(inputs: Iterable<Input | undefined>): Generator<ObjectToJudge> {
   for (const input of inputs) {
     if (!input || 'reason' in input) continue;
-    for (const one of documentsIn(input, GITOPS_GROUPS)) if (!isSkipped(one)) yield one;
+    for (const document of documentsIn(input, GITOPS_GROUPS)) if (!isSkipped(document)) yield document;
   }
 }
 

@@ -12,8 +12,8 @@ export type { Audit };
 export const AUDIT_INTERVAL_MS = 3_600_000;
 
 /**
- * `undefined` when there is none. It returns the error for one that is damaged, or that neither the sender nor the project signed.
- * Rejects with `StoreError` when the store does not answer.
+ * Reads a cluster's audit; `undefined` if there is none. Returns the error for one that is damaged, or that neither the
+ * sender nor the project signed. Rejects with `StoreError` if the store does not answer.
  */
 export function readAudit(store: BundleStore, name: string, cluster: Cluster): Promise<Audit | Error | undefined> {
   return signedReport(store, auditKey(name), reportSigners(name, cluster), parse)

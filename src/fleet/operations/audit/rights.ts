@@ -22,8 +22,8 @@ const WORKLOADS: readonly Resource[] = WORKLOAD_RESOURCES.map((name) => {
 });
 
 /**
- * The ClusterRole `name`, Roles for params and look-ups in one namespace, and their bindings. `withWorkloads` adds the workloads and
- * PodTemplates even if no policy is about them yet.
+ * Builds the roles for auditing some views, and their bindings: the ClusterRole `name`, and Roles for the params and
+ * look-ups that name a namespace. `withWorkloads` adds workloads and PodTemplates even if no policy is about them yet.
  */
 export function auditRights(
   name: string,

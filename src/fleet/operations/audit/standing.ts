@@ -41,8 +41,8 @@ const LOGS = 'the log of its sender says why';
 const NOT_CONNECTED = 'it is not connected yet: run `postern sync`';
 
 /**
- * Of the connected clusters with these names, or of all; and of the `declared` ones that should be audited, but are not connected.
- * Rejects with `StoreError` when the store does not answer.
+ * Reads the audits of the connected clusters in `names`, or of all if that is empty. The result also has the `declared`
+ * clusters that should be audited but are not connected. Rejects with `StoreError` if the store does not answer.
  */
 export async function readAudits(
   store: BundleStore,

@@ -1,6 +1,6 @@
 /**
- * A cache of what never changes: bundles, routings, and what follows from them. Most clusters of a fleet share these, so an operation
- * computes each once. It also holds what a plan has made and nothing has stored yet.
+ * A cache of what never changes: bundles, routings, and what follows from them. Most clusters of a fleet share these,
+ * so an operation computes each only once. It also holds what a plan has made but not yet stored.
  */
 
 import { createHash } from 'node:crypto';
@@ -40,8 +40,8 @@ export interface Recipe {
 }
 
 /**
- * A routing that covers `main` and `others`. It does no I/O. If the inputs are those of `last`, the entries of that routing are taken:
- * compiling a prefilter takes seconds.
+ * Makes a routing that covers `main` and `others`, without I/O. If the inputs are those of `last`, it reuses that
+ * routing's entries, because compiling a prefilter takes seconds.
  */
 export type MakeRouting = (
   main: Omit<LoadedView, 'labels'>,
@@ -88,7 +88,8 @@ export function createArchive(store: BundleStore): Archive {
     changesSeveralEntries(await routing(id), await whole(before), await whole(after)),
   );
   const byInputs = new Map<string, MadeRouting>();
-  // Labels reach the entries only through what they select. So `region: eu` and `region: us` mostly share one prefilter.
+  // Labels affect the entries only through what they select. So `region: eu` and `region: us` usually share one
+  // prefilter.
   const byContent = new Map<string, MadeRouting>();
   const sharedRouting = (...[main, others, request, known]: Parameters<MakeRouting>): MadeRouting => {
     const selected = [{ ...main, labels: request.labels }, ...others].map((one) => [

@@ -27,8 +27,9 @@ export function hostOf(url: URL): string {
 }
 
 /**
- * The chain that a client verifies: the server's certificate, its issuers, and last the one that is trusted. `trusted` is PEM; without it
- * the public authorities count. Rejects with the error of Node's TLS, whose `code` says why.
+ * Connects to a server, and returns the chain that a client verifies: the server's certificate, its issuers, and last
+ * the trusted one. `trusted` is in PEM; without it the public authorities are used. Rejects with the error of Node's
+ * TLS, whose `code` says why.
  */
 export async function presentedChain(url: URL, trusted: string | undefined): Promise<readonly X509Certificate[]> {
   const host = hostOf(url);

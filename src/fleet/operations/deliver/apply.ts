@@ -1,7 +1,11 @@
 /**
  * Delivers a plan by applying it to the cluster. The order keeps the cluster protected if the run ends after any step:
- * the store and the facts, a probe through a temporary webhook, the webhooks, the native policies, a probe through the
- * real webhooks, what is no longer needed.
+ *
+ * 1. Write the store and the facts.
+ * 2. Probe through a temporary webhook.
+ * 3. Apply the webhooks, and then the native policies.
+ * 4. Probe through the real webhooks.
+ * 5. Remove what is no longer needed.
  */
 
 import type { ObjectReference } from '#cluster-client';
@@ -34,7 +38,10 @@ import { applyRights, prepareFunction, withOldSources } from './prepare.ts';
 import { endRotation, isSaved, record } from './record.ts';
 import { hasNewRanges, restoreRanges } from './source-ranges.ts';
 
-/** Throws `InputError` when the cluster cannot be read or changed. */
+/**
+ * Applies a plan to its cluster. A failed probe is returned as `failure`. Throws `InputError` if the cluster cannot be
+ * read or changed.
+ */
 export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> {
   const { name } = planned.request;
   const client = fleet.cluster(planned.connection.context);
@@ -91,7 +98,7 @@ export async function applyPlan(fleet: Fleet, planned: Plan): Promise<Delivery> 
   return { ...done, enforcing: served.revision };
 }
 
-/** A cluster that has everything needs only its last probe. */
+/** Does steps 1 and 2. It skips both for a cluster that already has everything, which needs only the last probe. */
 async function prepare(fleet: Fleet, plan: Plan, hasChanges: boolean): Promise<Preparation> {
   const {
     request: { name },
@@ -117,7 +124,7 @@ async function needsNewSnapshot(fleet: Fleet, name: string, cluster: Cluster): P
   return hasFailingSource || snapshotProblem({ name, cluster, now: fleet.now() }, snapshot) !== undefined;
 }
 
-/** The record names the native copies before they exist, so a run that is killed loses none. */
+/** Does step 3, and returns the cluster's updated document. */
 async function applyObjects(fleet: Fleet, plan: Plan, saved: Cluster): Promise<Cluster> {
   const { request, connection } = plan;
 

@@ -1,6 +1,7 @@
 /**
- * A source that fails keeps the last state that was cut for earlier policies. A new policy that reads more of it, such as
- * another annotation, would take that for absent. So it waits until the source works. Policies that read other sources do not.
+ * A source that fails keeps its last state, which was narrowed to what earlier policies read. A new policy that reads
+ * more of it, such as another annotation, would conclude that this is absent. So such a policy waits until the source
+ * works again. Policies that read other sources do not wait.
  */
 import { type CompiledPolicies, type Viewpoint, viewOf } from '#engine/policy';
 import {

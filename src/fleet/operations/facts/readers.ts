@@ -9,8 +9,8 @@ import type { Fleet } from '../fleet.ts';
 export const SOURCES_FORMAT = 8;
 
 /**
- * `undefined` if the function does not say. The same for a cluster that calls a Service: what answers there need not be what
- * this machine reaches, and only the sender's probes can tell.
+ * Asks the function which form of snapshot it can read. Returns `undefined` if it does not say, and for a cluster that
+ * calls a Service: what answers there need not be what this machine reaches, and only the sender's probes can tell.
  */
 export async function askFunction(fleet: Fleet, name: string, cluster: Cluster): Promise<Readers | undefined> {
   if (connectionOf(name, cluster).service !== undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * An export must not change what a controller does with other files. Flux applies all manifests below a folder only while that has no
- * kustomization.yaml, and prunes what disappears. So postern's kustomization.yaml in the wrong folder deletes a team's workloads.
+ * Keeps an export from changing what a controller does with other files. Flux applies all manifests below a folder only
+ * while that has no kustomization.yaml, and prunes what disappears. So postern's kustomization.yaml in the wrong folder
+ * would delete a team's workloads.
  */
 
 import { dirname, join, relative, resolve } from 'node:path';
@@ -16,8 +17,8 @@ const FLUX_ROOT_FILE = 'flux-system/gotk-sync.yaml';
 const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 
 /**
- * Throws `InputError` when a first export to `<out>/<name>` would hide other manifests, or would be applied with them. For a folder that
- * postern has written before, it returns a warning instead.
+ * Throws `InputError` if a first export to `<out>/<name>` would hide other manifests, or would be applied with them.
+ * For a folder that postern has written before, it returns a warning about a hidden manifest instead.
  */
 export async function checkExportFolder(
   disk: Disk,

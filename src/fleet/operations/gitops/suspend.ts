@@ -46,7 +46,8 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
   const files = {
     [WEBHOOKS]: suspended,
     [NATIVE]: yamlOf(native.filter((one) => stringAt(one, 'kind') !== 'ValidatingAdmissionPolicyBinding')),
-    // Without the chart's check of the token. In a rotation, Argo CD can have a token that the check refuses, and would apply nothing.
+    // Leave out the chart's check of the token. During a rotation Argo CD can have a token that the check refuses, and
+    // would then apply nothing.
     [TEMPLATE]: templateText(suspended),
   };
   for (const [file, text] of Object.entries(files)) await disk.writeFile(join(folder, file), withHeader(text), {});

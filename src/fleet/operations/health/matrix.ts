@@ -15,7 +15,10 @@ import { reminders } from './reminders.ts';
 
 export interface MatrixCell {
   readonly policy: string;
-  /** The strongest action of the bindings for this cluster; `removed` while only an older revision has them; `suspended` for that time. */
+  /**
+   * The strongest action of the bindings for this cluster. It is `removed` while only an older revision has them, and
+   * `suspended` during a suspension.
+   */
   readonly action: 'deny' | 'warn' | 'audit' | 'mutate' | 'removed' | 'suspended';
   /** The cluster does not have this version of the policy yet. */
   readonly pending: boolean;

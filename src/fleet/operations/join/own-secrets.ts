@@ -32,9 +32,12 @@ export interface OwnSecrets {
 }
 
 /**
+ * How a cluster's token and key relate to those in Git.
+ *
  * - `incomplete`: the cluster lacks its token or its key. It is new, or a first `join` was killed.
- * - `not in Git`: it has both, and Git has no credentials for it. They are derived ones, or its file was not written yet.
- * - `ahead of Git`: its token or its key differs from the newest in Git. A rotation was killed before it wrote the file.
+ * - `not in Git`: it has both, and Git has no credentials for it. They are derived, or its file was not written yet.
+ * - `ahead of Git`: its token or its key differs from the newest in Git. A rotation was killed before it wrote the
+ *   file.
  * - `rotating`: Git has its newest pair, but its webhooks still have an older token.
  * - `settled`: Git, its Secrets and its webhooks agree.
  */
@@ -52,8 +55,9 @@ function stateOf(
 }
 
 /**
- * Keeps what the cluster has, and makes what it lacks. So a second run changes nothing, a run that was killed is finished by the next, and
- * a cluster with derived credentials moves over without a gap. Throws `InputError`.
+ * Returns a joined cluster's tokens and keys: it keeps those that the cluster has, and makes those that it lacks. So a
+ * second run changes nothing, the next run finishes one that was killed, and a cluster with derived credentials moves
+ * over without a gap. Throws `InputError`.
  */
 export async function ownSecrets(
   name: string,

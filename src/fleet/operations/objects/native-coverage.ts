@@ -21,8 +21,9 @@ export interface ParamSources {
 }
 
 /**
- * The first thing that only the native policy does, as a clause such as "only the native one matches CREATE namespaces".
- * Resolves to `undefined` if `own` covers it. Rejects with `InputError` if the cluster cannot be read.
+ * Finds the first thing that only the native policy does, and describes it in a clause such as "only the native one
+ * matches CREATE namespaces". Returns `undefined` if `own` covers it. Rejects with `InputError` if the cluster cannot
+ * be read.
  */
 export async function findGap(native: PolicyTerms, own: OwnPolicy, params: ParamSources): Promise<string | undefined> {
   const { rules, expressions, variables } = termsOf(fieldsOf(own), []);

@@ -1,6 +1,7 @@
 /**
- * The Node server for a cluster whose API server cannot call out. Its store is the function, so it needs no bucket. The chart and
- * deploy/server.yaml describe the same server; test/fleet/operations/server-pod.long.test.ts compares the three.
+ * The manifests of a local copy: the Node server for a cluster whose API server cannot call out. Its store is the
+ * function, so it needs no bucket. The chart and deploy/server.yaml describe the same server;
+ * test/fleet/operations/server-pod.long.test.ts compares the three.
  */
 
 import { minorOf } from '#engine/kubernetes';
@@ -110,8 +111,9 @@ export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
 }
 
 /**
- * Prefers other zones, and other nodes. The nodes are not a second spread constraint, because the scheduler skips all constraints for a node
- * that lacks the label of one, and many clusters have no zones.
+ * Makes the scheduler prefer different zones and different nodes. Nodes use an anti-affinity and not a second spread
+ * constraint, because the scheduler skips all constraints for a node that lacks the label of one, and many clusters
+ * have no zones.
  */
 function spreading(labelSelector: JsonObject): JsonObject {
   const otherNode = { weight: 100, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname', labelSelector } };

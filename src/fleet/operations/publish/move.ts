@@ -57,7 +57,10 @@ export interface MovePlan extends Target, Effects {
 /** In place of the time when a channel expires. */
 export const NEVER = 'never';
 
-/** Reads the store and writes nothing. Throws `InputError` when a guard refuses the move. */
+/**
+ * Plans a publish, promotion or rollback. It reads the store and writes nothing. Throws `InputError` if a guard
+ * refuses.
+ */
 export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> {
   const { store, archive } = fleet;
   if (intent.kind === 'publish') {
@@ -131,8 +134,8 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 }
 
 /**
- * Carries out a plan, and returns the channel. Nothing counts before the last write. Throws `InputError` when somebody
- * else was first.
+ * Carries out a plan, and returns the channel. The new revision takes effect only with the last write. Throws
+ * `Overtaken` if somebody else has moved the channel first.
  */
 export async function applyMove(
   fleet: Fleet,
@@ -163,6 +166,7 @@ export async function applyMove(
   );
 }
 
+/** Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. */
 async function originOf(fleet: Fleet, intent: Intent, { restored }: Target): Promise<Origin> {
   const origin = await fleet.origin();
   if (!restored) return origin;
@@ -171,7 +175,10 @@ async function originOf(fleet: Fleet, intent: Intent, { restored }: Target): Pro
   return { ...without(origin, 'commit'), ...(commit !== undefined && { commit }) };
 }
 
-/** A plain sync publishes the checkout. That would end a trial in the project's channel, and fails after a rollback. */
+/**
+ * Returns the sync command to suggest after a move. A plain sync publishes the checkout, which would end a trial in the
+ * project's channel and fails after a rollback. So in those cases it has `--no-publish`.
+ */
 async function syncAfter(
   { project, store }: Fleet,
   intent: Intent,
@@ -191,6 +198,7 @@ function refuseSecrets(compiled: CompiledPolicies): CompiledPolicies {
   );
 }
 
+/** Returns when a new revision expires: as a publish asks, or else after the same period as the current revision. */
 function expiryOf(intent: Intent, current: Channel | undefined, now: number): string | undefined {
   const asked = intent.kind === 'publish' ? intent.expires : undefined;
   if (asked !== undefined) return asked === NEVER ? undefined : asked;

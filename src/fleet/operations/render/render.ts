@@ -43,7 +43,7 @@ import type { Wanted, WantedFacts } from './wanted.ts';
 /** The fallback when a cluster's version is unknown: webhooks for this version are valid in all later ones. */
 const ASSUMED_VERSION = '1.29';
 
-/** Throws `InputError` when a guard refuses. */
+/** Computes all that a cluster should have after this sync. Throws `InputError` if a guard refuses. */
 export function render(input: RenderInput): Wanted {
   const { request, published, observed, now } = input;
   const { name, settings } = request;
@@ -97,6 +97,7 @@ interface Design extends ClusterRoutings {
   readonly installation: Installation;
 }
 
+/** Chooses a cluster's routings, and what postern installs in it for facts, audits and a local copy. */
 function designOf(
   input: RenderInput,
   connection: Connection,
@@ -131,8 +132,8 @@ function withSender(connection: Connection): Connection {
 }
 
 /**
- * Whether a sender is declared, or must send the facts of the newest routing. That routing leaves out the sender's
- * namespace, so this must be known before its prefilter is compiled.
+ * Whether a cluster gets a sender: because one is declared, or because the newest routing needs its facts. That routing
+ * leaves out the sender's namespace, so this must be known before its prefilter is compiled.
  */
 function getsSender(
   input: RenderInput,
@@ -234,8 +235,8 @@ function factsOf(input: RenderInput, { connection, made, routings, installation 
 }
 
 /**
- * A document before format 3 dropped its old routings. Without a document, the cluster's files or token show that there
- * was one.
+ * Whether the cluster's document may lack routings that the cluster has had. A document before format 3 dropped its old
+ * ones. If there is no document, the cluster's files or its token show that one was lost.
  */
 function hasLostRoutings(
   { request, published: { before, last }, observed }: RenderInput,

@@ -26,14 +26,20 @@ export interface ClusterRoutings {
   readonly retired: readonly ClusterRouting[];
 }
 
-/** A file that is not in use is expected to be applied for so long. */
+/** How long after it was written a file may still be applied, although the cluster is not seen to use it. */
 const EXPORTED_MS = 30 * 86_400_000;
 
+/**
+ * Makes a cluster's newest routing, and decides which older ones stay. One stays if the cluster is seen to use it, or
+ * if it is among the last `MOST_ROUTINGS` and `mayStillCall` says so.
+ */
 export function routingsOf(input: RenderInput, connection: Connection, kubernetes: string): ClusterRoutings {
   const made = routingCovering(input, connection, kubernetes, previousWithFacts(input, connection, kubernetes));
+
   const { pins, restored } = input.published;
   const isNewest = (pin: ClusterRouting): boolean => urlRoutingOf(pin) === made.id;
   const newest = withExportTime(input, newestPin(input, made, pins.find(isNewest)));
+
   const older = [...restored, ...pins].filter((pin) => !isNewest(pin));
   const recent = older.slice(1 - MOST_ROUTINGS);
   const stays = (pin: ClusterRouting): boolean =>
@@ -47,7 +53,9 @@ export function coveredPrevious({ previous }: Published, { record }: Connection)
   return previous?.digest === record.forgotten ? undefined : previous;
 }
 
-/** For asking which facts a routing needs. Its filters do not change those, and take seconds to compile. */
+/**
+ * Returns an input for asking which facts a routing needs. Filters do not change those, and take seconds to compile.
+ */
 export function withoutFilters(input: RenderInput): RenderInput {
   return { ...input, skipsFilters: true };
 }
@@ -69,8 +77,9 @@ function previousWithFacts(input: RenderInput, connection: Connection, kubernete
 }
 
 /**
- * It also covers the canary or shadow and `previous`, so that neither a promotion nor one rollback waits for the
- * cluster.
+ * Makes a routing for the wanted view. It also covers the stable view, the canary or shadow, and `previous`, so that
+ * neither a promotion nor one rollback has to wait for the cluster. Such an extra view is left out if it needs a Secret
+ * and the cluster lacks `secretParams`.
  */
 function routingCovering(
   input: RenderInput,
@@ -118,8 +127,8 @@ function addressLimitsOf(input: RenderInput): Pick<RoutingOptions, 'callsService
 }
 
 /**
- * `known` is its pin in the cluster's document. That is behind only if the store had lost the routing, which was now
- * made again.
+ * Returns the pin of the newest routing. `known` is its pin in the cluster's document. That is out of date only if the
+ * store had lost the routing, which has now been made again.
  */
 function newestPin(
   { published: { channel, wanted, candidate } }: RenderInput,
@@ -141,15 +150,15 @@ function newestPin(
 }
 
 /**
- * Somebody may apply a file much later. An export notes only the first time, because its second run must change
- * nothing.
+ * Notes in a pin when its routing was written to a file, which somebody may apply much later. An export notes only the
+ * first time, because running it again must change nothing.
  */
 function withExportTime({ request, given, now }: RenderInput, pin: ClusterRouting): ClusterRouting {
   const isWrittenNow = request.delivery.kind === 'by-hand' || (given.mayLag && pin.exportedAt === undefined);
   return isWrittenNow ? { ...pin, exportedAt: iso(now) } : pin;
 }
 
-/** For an older routing that the cluster was not seen to use. */
+/** Whether a cluster may still call an older routing that it was not seen to use. */
 function mayStillCall(
   { request, published, observed, given, now }: RenderInput,
   pin: ClusterRouting,

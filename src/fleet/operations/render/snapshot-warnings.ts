@@ -14,8 +14,9 @@ export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
 }
 
 /**
- * For a cluster that fails closed. Without nodes no sender runs, so its facts grow old. A node gets ready only with its
- * network plugin, and the sender needs such a node. So a policy that refuses the plugin's Pod for old facts locks the cluster.
+ * Warns of policies that need facts to admit Pods, in a cluster that fails closed. They can deadlock it: without nodes
+ * no sender runs, so the facts grow old. The sender needs a ready node, and a node needs its network plugin, whose Pod
+ * such a policy then refuses.
  */
 export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
   const validating = view.validating.filter(({ bindings }) =>

@@ -1,6 +1,7 @@
 /**
- * The Kubernetes roles for planning and for syncing. k8s: nobody may grant a right that they lack, except with the verbs `escalate` and
- * `bind`, which have no limit. So the role for syncing holds what it gives to the account for facts.
+ * The Kubernetes roles for planning and for syncing.
+ * k8s: nobody may grant a right that they lack, except with the verbs `escalate` and `bind`, which have no limit. So
+ * the role for syncing itself holds each right that it gives to the account for facts.
  */
 
 import { referenceOf } from '#cluster-client';
@@ -27,8 +28,8 @@ import { firstLabels, sideView } from '../rollout/views.ts';
 import { type Grant, PLAN_RULES, SYNC_RULES, TOKEN_GRANT, writeGrant } from './rules.ts';
 
 /**
- * The ClusterRole `postern-plan`, the roles `postern-impact` for `--impact`, and their bindings to `subjects`. They read no Secret.
- * `views` are the policies whose objects `--impact` must be able to list, beside workloads.
+ * Builds the ClusterRole `postern-plan`, the roles `postern-impact` for `--impact`, and their bindings to `subjects`.
+ * They can read no Secret. `views` are the policies whose objects `--impact` must be able to list, besides workloads.
  */
 export function planRoles(subjects: readonly JsonObject[], views: readonly CompiledPolicies[]): readonly JsonObject[] {
   return [
@@ -38,8 +39,9 @@ export function planRoles(subjects: readonly JsonObject[], views: readonly Compi
 }
 
 /**
- * The ClusterRole and the Roles `postern-sync`, and their bindings, for a sync of `compiled` to any of these clusters. Reads the store:
- * a canary, a rollback and older webhooks need facts too. Rejects with `StoreError`.
+ * Builds the ClusterRole and the Roles `postern-sync`, and their bindings, for a sync of `compiled` to any of these
+ * clusters. It reads the store, because a canary, a rollback and older webhooks need facts too. Rejects with
+ * `StoreError`.
  */
 export async function syncRoles(
   fleet: Fleet,
@@ -97,8 +99,9 @@ const POSSIBLE_SOURCES: Readonly<Record<FactsMode['kind'], readonly FactsSource[
 };
 
 /**
- * For each way in which `render` may install the cluster. Without `facts` in postern.yaml, a sync may fall back from live facts to
- * snapshots, and the sender's store depends on the version of the function. A sync reads the first snapshot itself.
+ * Returns the grants for every way in which `render` may install the cluster. There are several: without `facts` in
+ * postern.yaml a sync may fall back from live facts to snapshots, and the sender's store depends on the version of the
+ * function. A sync also reads the first snapshot itself.
  */
 function installationGrants(
   project: Project,

@@ -1,9 +1,10 @@
 /**
- * An old checkout, or a re-run of an old job, must not undo newer work. So the last published commit has a note. It cannot be part of the
- * revision: a sync that only changes the settings of a cluster makes none.
+ * Keeps an old checkout, or a re-run of an old job, from undoing newer work. A note in the store has the last published
+ * commit. It cannot be part of the revision, because a sync that only changes a cluster's settings makes none.
  *
- * A trial (a canary, a shadow, or any sync of some clusters) often comes from a branch that is never merged. It has a note of its own, which
- * stops only older commits of the same branch, and becomes the published commit when the candidate is promoted.
+ * A trial (a canary, a shadow, or any sync of some clusters) often comes from a branch that is never merged. So it has
+ * a note of its own, which stops only older commits of the same branch. It becomes the published commit when the
+ * candidate is promoted.
  */
 import * as v from 'valibot';
 import { InputError } from '#engine/diagnostics';
@@ -31,8 +32,8 @@ export interface CommitRecorder {
   published(keepsTrial?: boolean): Promise<void>;
   tried(candidate: string | undefined): Promise<void>;
   /**
-   * Whether this candidate was tried from work that the checkout does not have: another branch, or changes that were not committed, at an
-   * earlier commit. Otherwise a checkout without its policies has reverted them.
+   * Whether this candidate was tried from work that the checkout does not have: from another branch, or from
+   * uncommitted changes at an earlier commit. If not, a checkout that lacks its policies has reverted them.
    */
   isOtherWork(candidate: string): Promise<boolean>;
 }

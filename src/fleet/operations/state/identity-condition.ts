@@ -18,7 +18,8 @@ export function identityProblem(state: ObservedCluster): Problem | undefined {
     return failing(
       `${copyText(copy.uid)}, and the older sender there replaces its facts and reports: stop that sender. ${rebuiltFix(name, copy.uid)}`,
     );
-  // Only a sign of life tells a drill, in which the cluster goes on, from a rebuild, in which the copy has taken its place.
+  // In a drill the cluster goes on running, and in a rebuild the copy has taken its place. Only a sign of life from the
+  // cluster tells the two apart.
   const heardAt = lastHeardAt(state);
   if (heardAt > Date.parse(copy.since) && now - heardAt <= MAX_REPORT_AGE_MS) return undefined;
   const reason = `${copyText(copy.uid)}, and its own sender has not reported since. ${rebuiltFix(name, copy.uid)}`;

@@ -53,8 +53,8 @@ const LACKS_RIGHTS =
   'this account lacks rights that the sync needs, so nothing was changed; `postern sync --roles sync` prints them';
 
 /**
- * A cluster that fails does not stop the others. Throws `InputError`, before any change, for what is wrong with the
- * whole fleet.
+ * Runs a sync, under the lease unless it is a dry run. A cluster that fails does not stop the others. For a problem of
+ * the whole fleet it throws `InputError` before any change.
  */
 export function syncFleet(fleet: Fleet, { out, ...request }: SyncRequest): Promise<SyncResult> {
   const job = { ...request, delivery: deliveryTo(out) };
@@ -120,7 +120,7 @@ async function sync(declared: Fleet, request: SyncJob): Promise<SyncResult> {
   };
 }
 
-/** The guards for the settings, the checkout and the deployed function. Throws `InputError`. */
+/** Runs the guards for the settings, the checkout and the deployed function. Throws `InputError`. */
 async function checkFleet(fleet: Fleet, request: SyncJob, { selected }: ClusterSelection): Promise<CommitRecorder> {
   const { project } = fleet;
   for (const [name, { labels = {} }] of Object.entries(project.clusters))
@@ -173,7 +173,7 @@ async function clusterRequests(
     }));
 }
 
-/** What the probes have proved holds only if nobody came between. Throws `Overtaken`. */
+/** Throws `Overtaken` if the lease is lost or a channel has moved, because then the probes prove nothing. */
 async function requireUnmoved({ store, requireLease }: Fleet, channels: ReadonlyMap<string, Channel>): Promise<void> {
   await requireLease();
   for (const [name, { revision }] of channels)
