@@ -40,13 +40,14 @@ interface Need extends Omit<Draft, 'policy'> {
   readonly clusters: readonly string[];
 }
 
+/** Merges the drafts, and builds an Exception for each result, with a name that is not `taken`. */
 export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms): readonly DraftedException[] {
   const needs = drafts.flatMap(({ policy, objects, ...draft }) => {
     const clusters = [parseCluster(draft.view).cluster ?? []].flat();
     return objects.map((object): Need => ({ ...draft, policies: [policy], objects: [object], clusters }));
   });
 
-  // Which order of merges gives fewer exceptions depends on the workloads.
+  // Which order of merges gives fewer exceptions depends on the workloads, so try both for each namespace.
   const merged = groupsOf(mergedIn('clusters', needs), ({ namespace }) => namespace).flatMap((ofNamespace) => {
     const byWorkload = mergedIn('objects', mergedPolicies(ofNamespace));
     const byPolicy = mergedPolicies(mergedIn('objects', ofNamespace));
@@ -57,11 +58,13 @@ export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms
   return merged.map((need) => documentOf(need, freeName(stemOf(need), names), expires));
 }
 
+/** Groups the needs that are equal apart from `fields` and their `view`. */
 function equalExceptFor(fields: readonly (keyof Need)[], needs: readonly Need[]): readonly Group<Need>[] {
   const ignored: readonly string[] = [...fields, 'view'];
   return groupsOf(needs, (need) => JSON.stringify(Object.entries(need).filter(([field]) => !ignored.includes(field))));
 }
 
+/** Merges the needs that differ only in this field, by concatenating its values. */
 function mergedIn(field: 'clusters' | 'objects', needs: readonly Need[]): readonly Need[] {
   return equalExceptFor([field], needs).map((group) => ({
     ...group[0],
@@ -69,6 +72,7 @@ function mergedIn(field: 'clusters' | 'objects', needs: readonly Need[]): readon
   }));
 }
 
+/** Merges the needs that differ only in their policies and checks, as long as that exempts nothing more. */
 function mergedPolicies(needs: readonly Need[]): readonly Need[] {
   return equalExceptFor(['policies', 'checks', 'allChecks', 'opensAllContainers'], needs).flatMap((group) => {
     const merged: Need[] = [];
@@ -82,7 +86,8 @@ function mergedPolicies(needs: readonly Need[]): readonly Need[] {
 }
 
 /**
- * The `checks` of an exception count in each of its policies. Those of `other` must open no further check of `need`'s.
+ * Whether merging with `other` would exempt no further check of the first need's policies. It could, because the
+ * `checks` of an exception apply to each of its policies.
  */
 function staysNarrow({ checks, allChecks }: Need, other: Need): boolean {
   if (!checks || !other.checks) return checks === other.checks;
@@ -121,7 +126,10 @@ function documentOf(need: Need, name: string, expires: string): DraftedException
   return { apiVersion: 'postern.dev/v1', kind: 'Exception', metadata: { name, ...selector }, spec };
 }
 
-/** `allow` excuses only its values. Where a check fails for more, a condition keeps today's values from growing. */
+/**
+ * Returns the `allow` and `matchConditions` that limit an exception. `allow` excuses only its own values. So if a check
+ * also fails for other causes, a match condition takes its place, and keeps today's values from growing.
+ */
 function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: Need): object {
   const values = allow && hasOtherCauses && conditionAllowing(allow, { ...(containers && { containers }) }, false);
   const matchConditions = [
@@ -131,7 +139,7 @@ function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: N
   return { ...(allow && !values && { allow }), ...(matchConditions.length > 0 && { matchConditions }) };
 }
 
-/** Most drafts get the same text, so that a file needs it once. */
+/** Builds the `reason` of an exception. Most drafts get the same text, so that a file needs it only once. */
 function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Need): string {
   return [
     reason,
@@ -153,7 +161,7 @@ function stemOf({ policies, clusters, namespace }: Need): string {
     .slice(0, LONGEST_STEM);
 }
 
-/** Adds the name to `taken`. */
+/** Returns the first of `<stem>`, `<stem>.2` and so on that is not `taken`, and adds it to that set. */
 function freeName(stem: string, taken: Set<string>): string {
   let name = stem;
   for (let count = 2; taken.has(name); count++) name = `${stem}.${count}`;

@@ -40,6 +40,7 @@ export interface Defaulting {
 /** The objects that the merge has made or taken from the policies, each with the names of its new fields. */
 type NewFields = Map<Record<string, Json>, readonly string[]>;
 
+/** Returns the manifest with the changes that the policies made between `before` and `after`. */
 export function mutatedManifest({ manifest, before, after }: Mutation, defaulting: Defaulting): JsonObject {
   const newFields: NewFields = new Map();
   const merged = mergeObjects(manifest, before, after, newFields);
@@ -48,7 +49,7 @@ export function mutatedManifest({ manifest, before, after }: Mutation, defaultin
   return withMountedVolumes(merged, after);
 }
 
-/** `written` with the changes from `before` to `after`. `undefined` stands for a value that is absent. */
+/** Applies the changes from `before` to `after` to `written`. `undefined` stands for a value that is absent. */
 function merge(
   written: Json | undefined,
   before: Json | undefined,
@@ -77,7 +78,9 @@ function mergeObjects(written: JsonObject, before: JsonObject, after: JsonObject
   return merged;
 }
 
-/** Admission plugins only append, so an item of the manifest has the same index in `before`. */
+/**
+ * Like `merge`, for lists. Admission plugins only append, so an item of the manifest has the same index in `before`.
+ */
 function mergeLists(
   written: readonly Json[],
   before: readonly Json[],
@@ -100,8 +103,9 @@ function mergeLists(
 }
 
 /**
+ * Deletes from `merged`, in place, each new field that the API server would fill in anyway.
  * k8s: defaults are set again after each mutation, so an injected container has a `terminationMessagePath` that no
- * policy wrote. This deletes each new field that the API server would bring back. It changes `merged` in place.
+ * policy wrote.
  */
 function dropDefaults(merged: JsonObject, newFields: NewFields, { withDefaults, namedFields }: Defaulting): void {
   // Defaulting can return parts of its argument, which the deletions below would change.
@@ -121,7 +125,10 @@ function dropDefaults(merged: JsonObject, newFields: NewFields, { withDefaults, 
   }
 }
 
-/** A policy can copy or change the mount of the simulated token volume. The Pod is then invalid without that volume. */
+/**
+ * Adds the volumes of `after` that a container mounts but `merged` lacks. A policy can copy or change the mount of the
+ * simulated token volume, and the Pod would be invalid without that volume.
+ */
 function withMountedVolumes(merged: JsonObject, after: JsonObject): JsonObject {
   const nameOf = (item: Json): string => stringAt(item, 'name');
   const containers = ['containers', 'initContainers'].flatMap((list) => objectsAt(merged, 'spec', list));

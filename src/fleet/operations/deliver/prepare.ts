@@ -56,7 +56,10 @@ const NOT_PROBED: Diagnostic = {
   help: 'run `postern doctor` once the cluster has the webhooks',
 };
 
-/** Each step can be repeated, and the cluster's present webhooks keep working after each. Throws `InputError`. */
+/**
+ * Stores a cluster's document, and verifies that the function serves it. Each step can be repeated, and the cluster's
+ * present webhooks keep working after each. Throws `InputError`.
+ */
 export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify = verifyFromHere): Promise<Preparation> {
   const { request, before, connection, facts, changes } = plan;
   const client = fleet.cluster(connection.context);
@@ -112,7 +115,10 @@ function mayLackToken({ before, document, connection }: Plan): boolean {
   return connection.isRotating === true || document.tokens.some((token) => !before.tokens.includes(token));
 }
 
-/** The rights for facts come before the document that promises them, and the first snapshot after it. */
+/**
+ * Applies the rights for facts, stores the cluster's document, and sends a snapshot if one is needed. The rights must
+ * come before the document that promises the facts, and the first snapshot after it.
+ */
 async function saveWithFacts(fleet: Fleet, plan: Plan): Promise<Cluster> {
   const { request, before, connection, document, facts, changes } = plan;
 
@@ -139,6 +145,7 @@ async function save(fleet: Fleet, plan: Plan, document: Cluster): Promise<Cluste
   return saveCluster(fleet, plan.request.name, plan.before, document);
 }
 
+/** Plans the cluster again with snapshots in place of live facts, and adds a warning that says why. */
 async function withSnapshots(fleet: Fleet, { request, published }: Plan, { reason }: ProbeFailure): Promise<Plan> {
   const settings = { ...request.settings, facts: 'snapshot' } as const;
   const facts = factsModeOf(fleet.project, settings);
@@ -150,13 +157,16 @@ async function withSnapshots(fleet: Fleet, { request, published }: Plan, { reaso
   });
 }
 
-/** The plan has the snapshot from before this sync, so it is read again. */
+/**
+ * Whether the last state of the failing sources has all that the wanted policies read. It reads the snapshot again,
+ * because the plan has the one from before this sync.
+ */
 async function isLastStateEnough({ store }: Fleet, { request, published }: Plan, cluster: Cluster): Promise<boolean> {
   const snapshot = hasAccess(request.delivery) ? await observeSnapshot(store, request.name, cluster) : undefined;
   return snapshot?.kind !== 'stored' || !exceedsLastState(snapshot.sources, published.wanted);
 }
 
-/** For a failure that `isOld`. A delivery can probe twice, and warns once. */
+/** Adds the warning for a failure that `isOld`. A delivery can probe twice, so it is added only once. */
 export function withOldSources(plan: Plan, { reason }: ProbeFailure): Plan {
   if (plan.diagnostics.some(({ code }) => code === 'old-source')) return plan;
 

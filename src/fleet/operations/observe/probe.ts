@@ -32,7 +32,9 @@ export type ProbeResult =
    */
   | ({ readonly kind: 'failed' | 'uncalled' | 'unknown' } & ProbeCause);
 
-/** `question` is as for `probeObject`. Never rejects. */
+/**
+ * Probes the function with a dry run through a cluster's API server. `question` is as for `probeObject`. Never rejects.
+ */
 export async function probeCluster(client: ClusterClient, kind: ProbeKind, question?: string): Promise<ProbeResult> {
   const { isAdmitted, text } = await client.dryRun(probeObject(kind, question));
   const report = parseProbeReport(text);
@@ -73,7 +75,7 @@ const CAUSES: Readonly<Record<string, ProbeCause>> = {
   },
 };
 
-/** The API server retries a 503 until its deadline, so a timeout can hide one. */
+/** Translates the API server's error. It retries a 503 until its deadline, so a timeout can hide one. */
 function causeOf(said: string): ProbeCause {
   return CAUSES[said] ?? { reason: said, ...(said.includes('deadline') && { code: 'unavailable' }) };
 }
@@ -86,7 +88,7 @@ const REVIEW = JSON.stringify({
   request: { uid: 'postern-probe', kind: KIND, resource: RESOURCE, operation: 'CREATE', dryRun: true },
 });
 
-/** `path` is that of the cluster (`reviewPath`). Never rejects. */
+/** Probes the function directly from this machine. `path` is the cluster's, from `reviewPath`. Never rejects. */
 export async function probeFunction(
   fleet: Fleet,
   path: string,
@@ -130,15 +132,15 @@ export interface ProbeFailure extends ProbeCause {
   readonly kind?: 'failed' | 'uncalled' | 'unknown';
   /** The function serves what it should, and only lacks facts. */
   readonly isFacts: boolean;
-  /** It has the last state of each source that fails. That holds up no delivery. */
+  /** The function has the last state of each source that fails. That does not hold up a delivery. */
   readonly isOld?: true;
   /** The HTTP status with which the cluster's API refused the function, when that asked for live facts. */
   readonly factsStatus?: number;
 }
 
 /**
- * For a probe or an unknown token, an instance reads the store again, unless it has done so within the last second
- * (`RECHECK_SECONDS`).
+ * How long to wait until every instance would see a change. For a probe or an unknown token, an instance reads the
+ * store again, unless it has done so within the last second (`RECHECK_SECONDS`).
  */
 export const SETTLE_MS = 1_100;
 /** Longer than the 15 seconds after which all instances switch. */
@@ -148,7 +150,10 @@ const FACTS_PATIENCE_MS = 3_000;
 
 type Wanted = Pick<ProbeReport, 'routing' | 'revision' | 'digest'>;
 
-/** Probes until the function serves this revision through this routing, with its facts. Returns why it does not. */
+/**
+ * Probes until the function serves this revision through this routing, with its facts. Returns `undefined` once it
+ * does, and the last failure if the time of `patienceFor` runs out.
+ */
 export function awaitServing(
   fleet: Fleet,
   probe: () => Promise<ProbeResult>,
@@ -167,7 +172,9 @@ export function awaitServing(
   });
 }
 
-/** A probe that could not be made is not repeated. */
+/**
+ * Returns how long to keep probing after a failure, in milliseconds. A probe that could not be made is not repeated.
+ */
 function patienceFor(failure: ProbeFailure | undefined): number {
   if (!failure || failure.kind === 'unknown') return 0;
   return failure.isFacts ? FACTS_PATIENCE_MS : PATIENCE_MS;

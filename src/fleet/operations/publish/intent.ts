@@ -42,13 +42,17 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
 );
 
 export interface Target {
+  /** The channel as it is stored now, if it exists. */
   readonly found: StoredChannel | undefined;
   readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
   /** In a rollback, the revision that it goes back to. */
   readonly restored?: Channel;
 }
 
-/** `clusters` are all of the store. Throws `InputError`. */
+/**
+ * Works out the content that an intent gives its channel. `clusters` has all clusters of the store. Throws
+ * `InputError`.
+ */
 export async function targetOf(
   fleet: Fleet,
   intent: Intent,
@@ -170,7 +174,10 @@ function withLabels(
   return { ...candidate, labels: labelsAfter(candidate, members, relabelled) };
 }
 
-/** The channel without its candidate. What was merged while the candidate ran stays. */
+/**
+ * Returns what a rollback of a candidate restores: the channel without it. If another bundle was published while the
+ * candidate ran, that bundle stays.
+ */
 async function beforeCandidate(store: BundleStore, name: string, channel: Channel): Promise<Channel> {
   const base = await revisionWithoutCandidate(store, name, channel);
   return base.digest === channel.digest
@@ -178,14 +185,17 @@ async function beforeCandidate(store: BundleStore, name: string, channel: Channe
     : { ...without(channel, 'candidate', 'pins'), ...(base.pins && { pins: base.pins }) };
 }
 
-/** Rounded up. The order is that of a hash of the names, so a cluster stays in a share that grows. */
+/** Picks `percent` of the names, rounded up. It orders them by a hash, so a cluster stays in a share that grows. */
 function shareOf(names: readonly string[], percent: number): readonly string[] {
   const hash = (name: string): string => createHash('sha256').update(name).digest('hex');
   const shuffled = [...names].sort((a, b) => order(hash(a), hash(b)));
   return shuffled.slice(0, Math.ceil((names.length * percent) / 100)).sort();
 }
 
-/** A cluster that `postern.yaml` declares counts before it is connected. */
+/**
+ * Throws `InputError` unless a cluster follows the channel. One that `postern.yaml` declares for the channel counts
+ * even before it is connected.
+ */
 function requireMember({ project }: Fleet, channel: string, name: string, cluster: Cluster | undefined): void {
   const declared = declaredIn(project, name);
   if (cluster?.channel === channel || (declared && (declared.channel ?? project.channel) === channel)) return;

@@ -50,7 +50,7 @@ export function refuseUnworkable({ request, project, published }: RenderInput, k
   if (conflict) throw new InputError(`\`localCopy\` does not work together with \`${conflict}\`: remove one of them`);
 }
 
-/** Throws `InputError`. */
+/** Throws `InputError` if the cluster's Kubernetes is known to be older than postern supports. */
 export function refuseOldVersion(name: string, kubernetes: string | undefined): void {
   if (kubernetes !== undefined && minorOf(kubernetes) < OLDEST_MINOR)
     throw new InputError(
@@ -223,6 +223,7 @@ function systemWarning({ excludedNamespaces, failClosed, prefilter }: Connection
   ];
 }
 
+/** Warns if a routing has a mutating webhook although no mutating policy is in force. */
 function keptForRollback({ routing }: MadeRouting, { mutating }: CompiledPolicies): readonly Diagnostic[] {
   if (mutating.some(({ bindings }) => bindings.length > 0) || !routing.entries.some(({ phase }) => phase === 'mutate'))
     return [];
