@@ -38,8 +38,8 @@ export function createProber(fleet: Fleet, name: string, options: ProberOptions)
   let status = { jobs: '', at: Number.NEGATIVE_INFINITY };
 
   /**
-   * Stores the status when there is no probe to report. It skips the write if the same jobs failed less than half an
-   * interval ago: a probe that fails is tried again soon, and that must not cost a write each time.
+   * Stores the status when there is no probe to report. It skips the write if the last status names the same failing
+   * jobs, and is less than half an interval old: a failed probe is retried soon, and must not cost a write each time.
    */
   const reportStatus = async (all: SenderStatus['failures']): Promise<void> => {
     if (jobsIn(all) === status.jobs && timeSince(status.at, fleet.now()) < everyMs / 2) return;

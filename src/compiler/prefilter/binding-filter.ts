@@ -120,8 +120,8 @@ export function unfiltered(subject: Subject, obstacle: Node | undefined): Bindin
 
 /**
  * Translates a policy's expressions for one case. The first clause is for a match condition that fails. Those of the
- * validations and audit annotations follow. A mutating policy has a single clause, which always objects unless the
- * variable `NEEDS_PATCH` is false.
+ * validations and audit annotations follow. A mutating policy has a single clause, which objects unless the variable
+ * `NEEDS_PATCH` is false and no match condition fails.
  */
 function clausesOf(
   { policy }: Subject,

@@ -54,7 +54,7 @@ export interface Case {
   readonly mayLackOwner: boolean;
   /**
    * `Pod` for all kinds with a Pod template, and otherwise the kind without a leading `Cluster`. It is empty for a
-   * resource without a schema, and `*` for a rule with wildcards.
+   * resource without exact shapes (see `caseOf`), and `*` for a rule with wildcards.
    */
   readonly family: string;
   /** The shapes of `object`, `oldObject` and `request`. */

@@ -82,7 +82,8 @@ export function splitFilter<M extends Member>(
  * Builds the filter of an entry without shards, in at most `room.bytes`. Returns `undefined` if nothing fits.
  *
  * To make room, it first shortens the open webhook's size tests and then widens the exceptions, since neither stops a
- * workload. After that it leaves bindings unfiltered: warnings first, then those with large filters.
+ * workload. After that it leaves bindings unfiltered: those that fail open first, then those that fail closed, and in
+ * each group the largest filters first (`mostThatFit`).
  */
 export function entryFilter<M extends Member>(
   all: readonly M[],
@@ -120,8 +121,8 @@ function mostThatFit<M extends Member>(
       const size = alone
         ? conditionsIn([...alone.closed, ...alone.open]).reduce((sum, { text }) => sum + text.length, 0)
         : 0;
-      // Denials keep their filters first, then warnings. Last are bindings with an obstacle, whose filters only save
-      // calls. Within a tier, small filters come first.
+      // Bindings that fail closed keep their filters first, then the other exact ones. Last are the remaining ones with
+      // an obstacle, whose filters only save calls. Within a tier, small filters come first.
       const tier = closedEffects(member).includes('actions') ? 0 : member.filter.obstacle ? 2 : 1;
       const rank = size + tier * bytes;
       return {

@@ -164,8 +164,10 @@ function byChecks(bound: readonly Bound[], preferred: readonly string[]): readon
 }
 
 /**
- * Chooses the groups that get an entry of their own. If there are too many, those are the preferred ones and then the
- * largest. `groups` must start with the group without checks, if there is one, and continue from largest to smallest.
+ * Chooses the groups that get an entry of their own: all but the first. If there are too many, it chooses the preferred
+ * ones, skips the first of the others, and fills up with the next ones.
+ *
+ * `groups` must start with the group without checks, if there is one, and continue from largest to smallest.
  */
 function separateGroups(groups: readonly CheckGroup[], preferred: readonly string[]): readonly CheckGroup[] {
   if (groups.length <= MOST_CHECKED) return groups.slice(1);

@@ -29,7 +29,7 @@ interface Conditions {
 
 /**
  * Builds the webhooks for the conditions of a prefilter. `isExact` says that the closed conditions hold only for
- * violators. A first validating entry without shards gets:
+ * violators. With that, a first validating entry without shards gets:
  *
  *   postern-object-violates-a-policy.validation.policy.admission.k8s.io  failurePolicy: Fail
  *   validation.policy.admission.k8s.io                                   failurePolicy: Ignore

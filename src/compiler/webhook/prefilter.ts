@@ -153,8 +153,8 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
  * a sidecar or a label that does, only a second configuration can see that.
  *
  * A binding is late if its selectors or its filter read the object. The others are called the first time or never, and
- * the API server reinvokes them itself. A binding that must follow a late one is late too, or that one would have the
- * last word.
+ * the API server reinvokes them itself. A binding that must follow one with `IfNeeded` is late too, since that one may
+ * be late and would have the last word. Only entries with `reinvocationPolicy: IfNeeded` have late bindings.
  */
 function lateMembers(
   { webhook }: RoutingEntry,

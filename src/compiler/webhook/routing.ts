@@ -36,8 +36,8 @@ export interface Routing extends EntrySettings {
   /** Its mutating configuration has the name that sorts first. */
   readonly mutateFirst?: true;
   /**
-   * Set if `misplacedIn` finds no mutation that runs at the wrong time. The routing then covers only policies for which
-   * that stays so.
+   * Set with `mutateFirst`, if `misplacedIn` finds no mutation that runs at the wrong time. The routing then covers
+   * only policies for which that stays so.
    */
   readonly keepsOrder?: true;
 }

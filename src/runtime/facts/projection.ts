@@ -65,8 +65,8 @@ export function fieldsOfLookup({ apiVersion, kind, fields }: CompiledLookup): (o
  * Builds a function that keeps only these paths of a value. The step `*` stands for every item or key, and `**` keeps
  * all that is below. At the end of a path a scalar stays, a list keeps its length, and a map is emptied.
  *
- * With the path `['spec', 'ports']`, `{"spec": {"type": "NodePort", "ports": [{"port": 80}]}}` becomes `{"spec":
- * {"ports": [{}]}}`.
+ * With the path `['spec', 'ports']`, `{"spec": {"type": "NodePort", "ports": [{"port": 80}]}}` becomes
+ * `{"spec": {"ports": [{}]}}`.
  */
 function projector(paths: Paths): (value: Json) => Json {
   const steps = new Set(paths.map(([step]) => step));

@@ -165,7 +165,7 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   };
 }
 
-/** Answers an access question by RBAC, or else by the access rules. `undefined` if they cannot tell. */
+/** Answers an access question by RBAC, or by the access rules if the snapshot has no RBAC. `undefined` if unknown. */
 function accessIn({ rbac, access, sender }: Snapshot, need: AccessNeed): AccessAnswer | undefined {
   if (!rbac) return decideAccess(covered(access, 'access rules'), need);
 

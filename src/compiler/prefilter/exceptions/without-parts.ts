@@ -96,7 +96,10 @@ function rewritten(clause: Node, variants: readonly Variant[], { template }: Cas
   return isMonotone ? tree : and(rewrite('old').tree, tree);
 }
 
-/** Hides the excepted parts in a tree. It clears `state.isExact` where it meets a container list outside of a loop. */
+/**
+ * Hides the excepted parts in a tree. If a variant names containers, a container list that is not the range of a loop
+ * clears `state.isExact`.
+ */
 function narrowed(tree: Node, sign: Sign, state: Rewriting): Node {
   if (junctionOf(tree)) return mapTerms(tree, (term) => narrowed(term, sign, state));
   if (isCall(tree, '!_')) return not(narrowed(arg(tree), -sign, state));

@@ -61,8 +61,8 @@ export function guardSizes(tree: Node, context: SizeContext): Node {
 }
 
 /**
- * Builds the condition for large objects, by replacing each test whose cost grows with `true`. The result is true
- * wherever `tree` is.
+ * Builds the condition for large objects. Each test whose cost grows becomes `true`, and an `exists` keeps only the
+ * tests in its body that do not read the item. The result is true wherever `tree` is.
  *
  * So an object of any size passes if an exception covers it, if its namespace is exempt, or if an update leaves its Pod
  * template as it was.

@@ -24,7 +24,7 @@ import {
 /** `optional.none()` */
 export const ABSENT: Translated = sure(optionalOf(FALSE, NONE));
 
-/** Translates `of[key]` and `of.key`. A missing key is an error, unless `of` is an optional: then so is the result. */
+/** Translates `of[key]` and `of.key`. A missing key is an error, but gives an empty optional if `of` is an optional. */
 export function index(of: Translated, key: Translated): Translated {
   return apply(of, (value) => {
     const found = optionalIndex(sure(value), key);

@@ -69,7 +69,8 @@ export interface Clusters extends Pick<Refresh, 'recentFacts'> {
    * Returns the state to answer from, and first checks the store if it is older than `refreshSeconds`. With
    * `ageSeconds`, its documents must have been read within that time instead.
    *
-   * If the store fails or is slow, this returns the last good state. It rejects if there is none within `budgetMs`.
+   * If the store fails or is slow, this returns the last good state. Without one, it returns a state with the
+   * `failure`, or rejects if the check does not end within `budgetMs`.
    */
   current(name: string, budgetMs: number, ageSeconds?: number): Promise<ClusterState>;
   /**
@@ -142,7 +143,7 @@ export function createClusters(options: ClustersOptions): Clusters {
     timeSince(state.failure.at, now()) < 1000 * Math.min(refreshSeconds, 2 ** (state.failure.count - 1));
 
   /**
-   * Whether `held` has another document than `state`, which was read later. `ageOf` cannot tell: a failed check has no
+   * Whether `held` has another document than `state`, and has read it later. `ageOf` cannot tell: a failed check has no
    * `checkedAt` of its own, but it can have read a document with other tokens.
    */
   const isBehind = (state: ClusterState, held: ClusterState): boolean =>

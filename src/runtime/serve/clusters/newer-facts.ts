@@ -9,8 +9,8 @@ import type { KeptSource } from '../decide/fact-sources.ts';
 import type { FactsState } from './state.ts';
 
 /**
- * Times that differ by less than this count as equal. Snapshots between two confirmations are dated a millisecond
- * apart, so their time can be a little after the confirmation.
+ * The margin before a source counts as further behind, or the clock as set back. Snapshots between two confirmations
+ * are dated a millisecond apart, so their time can be a little after the confirmation.
  */
 const TOLERANCE_MS = 1_000;
 

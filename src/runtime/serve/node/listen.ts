@@ -50,8 +50,8 @@ const HEADERS_MS = 10_000;
 const HANDSHAKE_MS = 10_000;
 const CHECK_INTERVAL_MS = 1_000;
 /**
- * How long a stopping server keeps idle connections open. A request that is on its way arrives sooner, and the API
- * server does not repeat one whose connection closes under it.
+ * How long a stopping server keeps idle connections open, counted anew whenever a connection closes. A request that is
+ * on its way arrives sooner, and the API server does not repeat one whose connection closes under it.
  */
 const LINGER_MS = 1_000;
 /** Less than the 30 s that Kubernetes gives a Pod to end. */
