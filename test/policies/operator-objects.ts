@@ -216,6 +216,66 @@ export const OPERATORS = {
     account: 'shop:postgres-pod',
     objects: [{ apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'db-config', namespace: 'shop' } }],
   },
+  MetalLB: {
+    account: 'kube-system:daemon-set-controller',
+    objects: [
+      pod(
+        'metallb-speaker-x2k9z',
+        { namespace: 'metallb-system', ...ownedBy('apps/v1', 'DaemonSet') },
+        {
+          hostNetwork: true,
+          serviceAccountName: 'metallb-speaker',
+          containers: [
+            hardened('speaker', {
+              ...SERVING,
+              securityContext: { ...HARDENED, capabilities: { drop: ['ALL'], add: ['NET_RAW'] } },
+            }),
+          ],
+        },
+      ),
+    ],
+  },
+  Linkerd: {
+    account: 'kube-system:replicaset-controller',
+    objects: [
+      pod('web-5c9d7-x2k9z', ownedBy('apps/v1', 'ReplicaSet'), {
+        serviceAccountName: 'web',
+        initContainers: [
+          hardened('linkerd-init', {
+            securityContext: { ...HARDENED, capabilities: { drop: ['ALL'], add: ['NET_ADMIN', 'NET_RAW'] } },
+          }),
+        ],
+        containers: [hardened('web', SERVING)],
+      }),
+    ],
+  },
+  OpenEBS: {
+    account: 'openebs:openebs-localpv-provisioner',
+    objects: [
+      pod(
+        'init-pvc-1',
+        { namespace: 'openebs' },
+        {
+          restartPolicy: 'Never',
+          serviceAccountName: 'openebs-localpv-provisioner',
+          volumes: [{ name: 'data', hostPath: { path: '/var/openebs/local' } }],
+          containers: [
+            container('local-path-init', {
+              securityContext: { privileged: true },
+              volumeMounts: [{ name: 'data', mountPath: '/data' }],
+            }),
+          ],
+        },
+      ),
+    ],
+  },
+  KubeVirt: {
+    account: 'cdi:cdi-sa',
+    // For a disk of 1Ti, its importer asks for 6 % more.
+    objects: [
+      maker('v1', 'PersistentVolumeClaim')('disk-scratch', {}, { resources: { requests: { storage: '1086Gi' } } }),
+    ],
+  },
   'local-path-provisioner': {
     account: 'local-path-storage:local-path-provisioner-service-account',
     objects: [

@@ -57,6 +57,14 @@ it.each([
   expect(await denyingPolicies(withReady, objects, 'shop:other')).toContain(policy);
 });
 
+it('the ready exception for MetalLB holds only in its namespace', async () => {
+  const { objects, account } = OPERATORS.MetalLB;
+  const copies = objects.map((object) => ({ ...object, metadata: { ...object.metadata, namespace: 'shop' } }));
+
+  expect(await denyingPolicies(withReady, objects, account)).not.toContain('host-namespaces');
+  expect(await denyingPolicies(withReady, copies, account)).toContain('host-namespaces');
+});
+
 it("the ready exceptions admit Istio's gateway", async () => {
   const { objects, account } = OPERATORS.Istio;
   expect(await denyingPolicies(compiled, objects, account)).toEqual(['probes', 'replicas', 'latest-tag']);

@@ -123,3 +123,11 @@ tests:
     metadata: {name: web, namespace: shop}
     spec: {rules: [{host: shop.example.com}], tls: [{hosts: [shop.example.com, "*.example.com"], secretName: shared}]}
   expect: {allowed: true, violations: []}
+
+- name: an alias that is a regular expression names no domain
+  object:
+    apiVersion: networking.k8s.io/v1
+    kind: Ingress
+    metadata: {name: web, namespace: blog, annotations: {nginx.ingress.kubernetes.io/server-alias: '~^shop\..*$'}}
+    spec: {rules: [{host: blog.example.com}]}
+  expect: {allowed: true, violations: []}
