@@ -1,0 +1,47 @@
+/** What the steps of a prediction share. `judgeFor` makes it once for all objects. */
+import type { Admission, Kinds, PromiseCheck } from '#authoring/simulate';
+import type { NamedRule } from '#engine/kubernetes';
+import type { CompiledPolicies, Undecided } from '#engine/policy';
+import type { FactSource } from '#runtime/facts';
+import type { Engine } from '#runtime/review';
+import type { Targets } from '../targets.ts';
+import type { MissingFacts } from './missing-facts.ts';
+import type { AdmitPartly } from './not-checked.ts';
+
+export interface JudgeOptions {
+  readonly engine?: Engine;
+  /**
+   * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
+   * or a patch. `dependent` is the kind of the dependent that the answer is about, as in `Finding`.
+   */
+  readonly watch?:
+    | ((answer: Admission | Undecided, dependent: string | undefined, isRestart?: true) => void)
+    | undefined;
+}
+
+export interface Context extends JudgeOptions {
+  readonly engine: Engine;
+  readonly kinds: Kinds;
+  readonly facts: FactSource;
+  /** The resource rules of the policies that have a binding. */
+  readonly rules: readonly NamedRule[];
+  /** The rules for the ReplicaSet of a Deployment: `rules` without those that would say nothing new about it. */
+  readonly replicaSetRules: readonly NamedRule[];
+  readonly namespaceSensitiveRules: readonly NamedRule[];
+  readonly labelSensitiveRules: readonly NamedRule[];
+  /** Whether the labels of a namespace are known, from the files or from a cluster. */
+  knowsLabels(namespace: string): boolean;
+  readonly user: Targets['user'];
+  readonly brokenPromises: PromiseCheck;
+  readonly compiled: CompiledPolicies;
+  readonly isDraft: boolean;
+  readonly withoutDetails: boolean;
+  /** This field and `admitPartly` are set with `--missing-facts`. */
+  readonly missingFacts: MissingFacts | undefined;
+  readonly admitPartly: AdmitPartly | undefined;
+}
+
+/** Returns a context that reports nothing, for a request that only serves to judge another one. */
+export function quiet(context: Context): Context {
+  return { ...context, kinds: { ...context.kinds, onUnknownField: () => undefined }, watch: undefined };
+}

@@ -1,0 +1,201 @@
+/** Runs one simulated request through the engine, and turns its decisions into findings. */
+import { admission, combined, couldMatch, RequestError, submit } from '#authoring/simulate';
+import type { DiffOperation } from '#engine/jsonpatch';
+import type { AdmissionRequest, NamedRule } from '#engine/kubernetes';
+import {
+  type Decision,
+  isDroppedWarning,
+  isImageWarning,
+  type Outcome,
+  type Verdict,
+  warningText,
+} from '#engine/policy';
+import { type JsonObject, stringAt } from '#engine/values';
+import { isUncovered } from '../drafts/failing-containers.ts';
+import { failureCauses } from '../drafts/failure-causes.ts';
+import { namesToExcept } from '../drafts/violators.ts';
+import type { Finding, Violator } from '../results.ts';
+import { dependsOnWriter, isExceptedForSomebody } from '../stored/writers.ts';
+import type { Context } from './context.ts';
+import { NOT_DECODED, publishedMessage } from './error-texts.ts';
+import type { PartialAdmission } from './not-checked.ts';
+import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } from './undecided-findings.ts';
+
+/** What the policies say to one request. */
+export interface Answer {
+  readonly findings: readonly Finding[];
+  readonly violators?: readonly Violator[];
+  /** As in `Judged`. */
+  readonly hints?: readonly string[];
+  /** Set with `--missing-facts`. */
+  readonly partial?: PartialAdmission | undefined;
+  /** The object after the mutating phase, if that has changed it. */
+  readonly mutated?: JsonObject | undefined;
+  readonly oldObject?: JsonObject | null | undefined;
+  /** The verdict can depend on which namespace the object is in. */
+  readonly dependsOnNamespace?: boolean;
+  /** The verdict can depend on the labels of the namespace. */
+  readonly dependsOnLabels?: boolean;
+  /**
+   * The object as controllers would see it. Set for a denied object too, so that one run shows all that must change.
+   */
+  readonly stored?: JsonObject | null | undefined;
+  /** Why the API server cannot decode the object. */
+  readonly refusal?: string;
+  readonly patch?: readonly DiffOperation[] | undefined;
+  /** As in `Finding`. */
+  readonly dependent?: string | undefined;
+}
+
+/** Where a request comes from. */
+export interface Origin {
+  /** Set for a dependent: the owner for which a controller sends the request. */
+  readonly creator?: JsonObject;
+  /**
+   * The request is made from an object of a cluster. Each binding that matches it is then either evaluated or reported
+   * as undecided, whatever its action.
+   */
+  readonly isStored: boolean;
+  /** The request has a placeholder user. A verdict that depends on the user then does not count as a violation. */
+  readonly isWriterUnknown: boolean;
+}
+
+/**
+ * Evaluates one request, and turns the engine's decisions into findings. `test` describes the request in the form that
+ * `submit` takes: `object`, `oldObject`, `user` and so on.
+ *
+ * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
+ * the action `Error`.
+ */
+export async function evaluateRequest(test: JsonObject, origin: Origin, context: Context): Promise<Answer> {
+  const dependent = origin.creator && stringAt(test, 'object', 'kind');
+  const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
+
+  try {
+    return await evaluateSubmission(submit(test, context.kinds), origin, about, context);
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    const message = context.withoutDetails ? NOT_DECODED : error.message;
+    return { findings: [{ policy: '', action: 'Error', message, ...about }], refusal: message };
+  }
+}
+
+/** `about` says whether the request is for a dependent, and becomes part of each finding. */
+async function evaluateSubmission(
+  submission: ReturnType<typeof submit>,
+  { creator, isStored, isWriterUnknown }: Origin,
+  about: Pick<Finding, 'isAboutPods' | 'dependent'>,
+  context: Context,
+): Promise<Answer> {
+  const { engine, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
+  const { request } = submission;
+
+  const partial = await context.admitPartly?.(submission, facts);
+  const result = partial?.result ?? (await admission(engine, request, facts, submission));
+  watch?.(result, about.dependent);
+
+  const isOfWriter = (decision: Decision): boolean =>
+    isWriterUnknown &&
+    isUncovered(decision) &&
+    (dependsOnWriter(compiled, decision) || isExceptedForSomebody(compiled, decision, request));
+  const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly RequestFinding[] => {
+    const gaps = isStored || partial ? undecided : [];
+    const decided = decidedOnly(decisions, gaps).map((decision) =>
+      toFinding(decision, withoutDetails, isOfWriter(decision)),
+    );
+    return [...decided, ...(partial?.gaps ?? gaps.map(skippedFinding))];
+  };
+
+  if (result.kind === 'undecided') {
+    const ofRequest =
+      partial && result.skipped ? partial.gaps : undecidedFindings(result, (rest) => findingsOf(rest.decisions, rest));
+    const findings = ofRequest.map((finding) => ({ ...finding, ...about }));
+    return { findings, partial, stored: request.object };
+  }
+
+  const { patch, verdict, decisions } = combined(result);
+  const findings = findingsOf(decisions, result.outcome).map((finding): Finding => Object.assign(finding, about));
+
+  // It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false.
+  for (const broken of patch.length > 0 ? await brokenPromises(request, facts) : [])
+    findings.push({ ...broken, action: 'Error', ...about });
+
+  const stored = result.validated ?? request.object;
+  const toExcept = isDraft ? decisions.filter((decision) => isUncovered(decision) && !isOfWriter(decision)) : [];
+  const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
+    namespaceOf(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
+
+  return {
+    findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...about }))],
+    violators: isDraft ? await findViolators(toExcept, { request, stored: stored ?? null, creator }, context) : [],
+    hints: droppedWarningHints(decisions),
+    partial,
+    mutated: patch.length > 0 ? result.mutated?.object : undefined,
+    oldObject: request.oldObject,
+    dependsOnNamespace: isMatchedBy(context.namespaceSensitiveRules),
+    dependsOnLabels: isMatchedBy(context.labelSensitiveRules),
+    stored,
+    patch: result.allowed ? patch : [],
+    dependent: about.dependent,
+  };
+}
+
+/** With `isOfWriter`, another user could pass the check, so the decision does not count as a violation. */
+function toFinding(decision: Decision, withoutDetails: boolean, isOfWriter: boolean): RequestFinding {
+  const { detail, ...finding } = decision;
+  const message = withoutDetails ? publishedMessage(decision) : (detail ?? finding.message);
+
+  return isOfWriter
+    ? { ...finding, action: 'DependsOnWriter', message: `depends on the writer: ${message}` }
+    : { ...finding, message };
+}
+
+/** A request for a Namespace has that name in `namespace`, although the object lies in none. */
+function namespaceOf(request: AdmissionRequest): string {
+  return request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
+}
+
+interface EvaluatedRequest {
+  readonly request: AdmissionRequest;
+  /** The object that the validating phase saw. */
+  readonly stored: JsonObject | null;
+  readonly creator: JsonObject | undefined;
+}
+
+/** Finds what an exception has to name for each violation, by validating changed copies of the object. */
+async function findViolators(
+  violations: readonly Decision[],
+  { request, stored, creator }: EvaluatedRequest,
+  { engine, facts, compiled }: Context,
+): Promise<readonly Violator[]> {
+  const causesOf = failureCauses(stored, compiled, async (change) => {
+    const changed = { ...request, object: change(stored), oldObject: change(request.oldObject ?? null) };
+    const trial = await admission(engine, changed, facts, { phases: ['validate'] });
+    return trial.kind === 'undecided' ? undefined : trial.outcome;
+  });
+
+  const violators: Violator[] = [];
+  for (const { policy, check } of violations) {
+    const failure = { policy, ...(check && { check }) };
+    const causes = await causesOf(failure);
+    for (const named of namesToExcept(request.object ?? request.oldObject ?? {}, creator))
+      violators.push({ ...failure, namespace: namespaceOf(request), ...causes, ...named });
+  }
+  return violators;
+}
+
+/** The warnings that the webhook gives for images whose registry has not answered. */
+function imageFindings({ rawWarnings }: Verdict): readonly RequestFinding[] {
+  return rawWarnings.filter(isImageWarning).map((message) => ({ policy: '', action: 'Warn', message }));
+}
+
+/** Returns a hint for each warning that the API server would drop. `check` prints it, but kubectl would not. */
+function droppedWarningHints(decisions: readonly Decision[]): readonly string[] {
+  const cause = 'its text has a line break or another control character. An error quotes its whole expression';
+  return decisions
+    .filter(
+      ({ action, policy, binding = '', message }) =>
+        action === 'Warn' && isDroppedWarning(warningText(policy, binding, message)),
+    )
+    .map(({ policy }) => `the API server drops a warning of ${policy}, so kubectl will not show it: ${cause}`);
+}

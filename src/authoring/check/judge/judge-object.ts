@@ -1,0 +1,196 @@
+/** Decides which requests an object causes, and merges the answers to them into one result. */
+import { type Admission, couldMatch, createsAnew, dependentsOf, resourceOfObject } from '#authoring/simulate';
+import type { Undecided } from '#engine/policy';
+import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
+import { isBootstrapped, withGeneratedName } from '../drafts/violators.ts';
+import { type Finding, nameOf, type ObjectToJudge, type Result, resultOf, skipped, strongest } from '../results.ts';
+import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
+import { knownWriter } from '../stored/writers.ts';
+import { appliedUpdate } from './applied-update.ts';
+import { type Context, quiet } from './context.ts';
+import { type Answer, evaluateRequest, type Origin } from './evaluate-request.ts';
+import { withoutGuess } from './not-checked.ts';
+
+/**
+ * Judges one object. It evaluates up to three kinds of request, and merges their findings:
+ *
+ * - The creation, update or deletion of the object itself.
+ * - The creation of each dependent, unless the request is a deletion, or an update that makes controllers create
+ *   nothing.
+ * - For a stored workload, the update that `kubectl rollout restart` would send.
+ */
+export async function judgeObject(given: ObjectToJudge, context: Context): Promise<Result> {
+  const { isDeleted, place, resource } = given;
+
+  // If the manifest is applied to an existing object, work out the update that the API server would get.
+  const previous = given.oldObject ? undefined : given.previous;
+  const creation = previous && (await ofEarlierCreation(given, context));
+  const { object, oldObject } = previous ? appliedUpdate(given.object, previous, creation?.mutated) : given;
+  const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
+
+  const isStored = resource !== undefined;
+  const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
+  const user = known ?? context.user;
+  // An exception holds for every writer, so a draft must not rely on the user of `--as` either.
+  const isWriterUnknown = !known && (context.isDraft || ((isStored || !!context.missingFacts) && user === undefined));
+
+  const test = { ...(user && { user }), ...change, ...(resource && { resource }) };
+  const own = await evaluateRequest(test, { isStored, isWriterUnknown }, context);
+  // A placeholder such as `${REPLICAS}` may be why the object cannot be decoded, so that is not counted as a denial.
+  if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
+    return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, nameOf(object));
+
+  // A merged object has defaults only in part, so it is compared as the API server would store it.
+  const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
+  const owner = before && after && !createsAnew(before, after) ? undefined : own.stored;
+  const answers: [Answer, ...Answer[]] = [own, ...(await ofDependents(owner, isStored, context))];
+
+  const restart = restartOf(given);
+  if (restart && matchesRestart(context.rules, resource ?? '') && own.refusal === undefined) {
+    const update = { ...test, object: restart.object, oldObject: restart.oldObject ?? object };
+    answers.push(await ofRestart(update, { isStored, isWriterUnknown }, own, context));
+  }
+
+  return combineAnswers(given, { object, answers, creation }, context);
+}
+
+interface Evaluation {
+  /** The object that was sent: the manifest, or the update that applying it causes. */
+  readonly object: JsonObject;
+  /** The first is for the object itself. Each owner comes before its dependents. */
+  readonly answers: readonly [Answer, ...Answer[]];
+  readonly creation: Answer | undefined;
+}
+
+/** Makes one result of the answers to all requests, and notes which assumptions about the namespace it rests on. */
+function combineAnswers(given: ObjectToJudge, { object, answers, creation }: Evaluation, context: Context): Result {
+  const findings = findingsIn(answers, creation, context);
+  const { place } = given;
+  const [own] = answers;
+
+  const { name = '', namespace = '', uid = '' } = objectAt(given.object, 'metadata') ?? {};
+  const reference = {
+    apiVersion: stringAt(object, 'apiVersion'),
+    kind: stringAt(object, 'kind'),
+    metadata: { name, namespace, uid },
+  };
+  const isUnlabelled =
+    !context.missingFacts &&
+    namespace !== '' &&
+    !context.knowsLabels(String(namespace)) &&
+    answers.some((answer) => answer.dependsOnLabels);
+  const subject = { object: reference, ...(place ? { place } : {}) };
+  const dependentPatches = answers.flatMap(({ dependent, patch }) =>
+    dependent && patch?.length ? [{ dependent, patch }] : [],
+  );
+  const hints = answers.flatMap((answer) => answer.hints ?? []);
+
+  return {
+    name: nameOf(given.object),
+    subject,
+    result: resultOf(findings),
+    findings,
+    violators: answers
+      .flatMap(({ violators = [] }) => violators)
+      .map((violator) => withGeneratedName(violator, object)),
+    ...(isBootstrapped(object) ? { isBootstrapped: true } : {}),
+    ...(!namespace && answers.some((answer) => answer.dependsOnNamespace) ? { assumedNamespace: 'default' } : {}),
+    ...(isUnlabelled ? { assumedUnlabelled: String(namespace) } : {}),
+    ...(hints.length > 0 && { hints }),
+    patch: own.patch ?? [],
+    ...(dependentPatches.length > 0 && { dependentPatches }),
+  };
+}
+
+/**
+ * Simulates the creation of the previous manifest, to learn how mutations changed it. Returns `undefined` if there is
+ * no such manifest or no mutating policy, or if the stored object is known, which has its mutations already.
+ */
+async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: Context): Promise<Answer | undefined> {
+  const { compiled, user } = context;
+  if (!previous?.manifest || previous.stored || compiled.mutating.length === 0) return undefined;
+
+  const test = {
+    ...(user && { user }),
+    object: previous.manifest,
+    namespace: stringAt(object, 'metadata', 'namespace'),
+  };
+  return evaluateRequest(test, { isStored: false, isWriterUnknown: false }, { ...quiet(context), isDraft: false });
+}
+
+/**
+ * Merges the findings of an object and its dependents, and drops duplicates.
+ *
+ * With `--missing-facts`, a denial becomes `NotChecked` if a skipped mutation could have prevented it. A mutation of an
+ * owner affects its dependents too, so `answers` must list each owner before its dependents. A mutation that was
+ * skipped in the earlier `creation` affects all answers.
+ */
+function findingsIn(
+  answers: readonly Answer[],
+  creation: Answer | undefined,
+  { missingFacts, compiled }: Context,
+): readonly Finding[] {
+  if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
+
+  const certain: Finding[] = [];
+  const skippedMutations = [...(creation?.partial?.skippedMutations ?? [])];
+  for (const { findings, partial } of answers) {
+    skippedMutations.push(...(partial?.skippedMutations ?? []));
+    for (const finding of strongest(findings)) certain.push(withoutGuess(finding, partial, skippedMutations, compiled));
+  }
+
+  // "Not checked" for a dependent adds nothing if the same check is already known to deny.
+  const isDenied = ({ policy, check }: Finding): boolean =>
+    certain.some((other) => other.action === 'Deny' && other.policy === policy && other.check === check);
+  const needed = certain.filter(
+    (finding) => finding.action !== 'NotChecked' || !finding.dependent || !isDenied(finding),
+  );
+
+  return strongest(needed).map((finding) =>
+    missingFacts === 'fail' && finding.action === 'NotChecked' ? { ...finding, action: 'Undecided' } : finding,
+  );
+}
+
+/**
+ * Evaluates the restart of a stored workload, and keeps only the findings that `created`, the answer to its creation,
+ * lacks. The Pods are not evaluated again, because they are the same.
+ */
+async function ofRestart(test: JsonObject, origin: Origin, created: Answer, context: Context): Promise<Answer> {
+  // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
+  const seen: (Admission | Undecided)[] = [];
+  const answer = await evaluateRequest(test, origin, { ...context, watch: (verdict) => seen.push(verdict) });
+
+  const isKnown = (finding: Finding): boolean =>
+    created.findings.some(
+      ({ policy, check, action }) => policy === finding.policy && check === finding.check && action === finding.action,
+    );
+  const findings = answer.findings
+    .filter((finding) => !isKnown(finding))
+    .map((finding) => ({ ...finding, message: `on a restart: ${finding.message}` }));
+
+  if (findings.length > 0 || answer.patch?.length)
+    for (const verdict of seen) context.watch?.(verdict, undefined, true);
+  return { ...answer, findings };
+}
+
+/**
+ * Evaluates the creation of each dependent of `owner`, recursively: for a Deployment, its ReplicaSet and then a Pod. A
+ * dependent that no rule could match is not evaluated, but its own dependents are still visited.
+ */
+async function ofDependents(
+  owner: JsonObject | null | undefined,
+  isStored: boolean,
+  context: Context,
+): Promise<readonly Answer[]> {
+  if (!owner) return [];
+
+  const answers: Answer[] = [];
+  for (const { object, user } of dependentsOf(owner)) {
+    const { group, resource } = resourceOfObject(object, context.kinds).resource;
+    const answer = couldMatch(resource === 'replicasets' ? context.replicaSetRules : context.rules, group, resource)
+      ? await evaluateRequest({ object, user }, { creator: owner, isStored, isWriterUnknown: false }, context)
+      : { findings: [], stored: object };
+    answers.push(answer, ...(await ofDependents(answer.stored, isStored, context)));
+  }
+  return answers;
+}
