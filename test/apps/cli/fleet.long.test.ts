@@ -129,7 +129,7 @@ describe('init', () => {
 });
 
 it.each([
-  ['test', '10 passed, 0 failed'],
+  ['test', '12 passed, 0 failed'],
   ['lint', 'nothing to report'],
   ['compile', '1 policy'],
 ])('`postern %s` without a path takes the policies of the project', async (verb, text) => {
