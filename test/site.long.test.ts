@@ -142,7 +142,7 @@ describe.skipIf(!browserPath)('the site', () => {
       ['EKS', 'guides/fleet.html#providers'],
       ['failurePolicy', 'guides/fail-modes.html#the-modes'],
       ['cost', 'operate/function.html#cost'],
-      ['most denied', 'guides/exceptions.html#reports'],
+      ['most denied', 'guides/reports.html#reports-and-the-console'],
       ['private cluster', 'guides/fleet.html#a-cluster-that-cannot-call-out'],
       ['generate', 'guides/migration.html#what-stays-in-kyverno'],
       // This word is in deploy/prometheus-rules.yaml too.

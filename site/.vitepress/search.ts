@@ -10,7 +10,7 @@ const ALIASES = {
   'Pods and their workloads': 'autogen',
   Providers: 'EKS, GKE, AKS, OpenShift',
   'Remove postern': 'uninstall',
-  Reports: 'most denied',
+  'Reports and the console': 'most denied',
   'The modes': 'failurePolicy, fail open, fail closed',
   'What stays in Kyverno': 'generate, cleanup',
 };
