@@ -21,6 +21,8 @@ const LATE = [
   [/^\.\/lookups\/lookups\.ts$/, ['compileLookups']],
   [/^\.\/lookups\/facts-read\.ts$/, ['factsReadBy']],
   [/\/configuration-warnings\.ts$/, ['configurationWarnings']],
+  [/\/cluster-warnings\.ts$/, ['clusterWarnings', 'fieldWarnings']],
+  [/^\.\/fields\/paths\.ts$/, ['formatFieldPath']],
   [/\/url-parse\.ts$/, ['escapedPart', 'parseRequestUri', 'parseUrl', 'queryValues', 'splitHost', 'urlText']],
   [/^\.\/apply-patch\.ts$/, ['applyPatch']],
   [/^\.\/value-index\.ts$/, ['objectsWhere'], /facts\/snapshot/],
