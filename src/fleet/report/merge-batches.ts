@@ -87,10 +87,17 @@ export function createMerger(isDetailed = false, isKept: (record: RequestRecord)
   };
 }
 
-/** A batch whose records are in the order of their first requests, whatever files and roll-ups they came from. */
-export function inOrderOfTime(batch: ViolationBatch): ViolationBatch {
-  const sorted = <Record extends RequestRecord>(records: readonly Record[] = []): readonly Record[] =>
-    records.toSorted((a, b) => order(a.time, b.time) || order(contentOf(a), contentOf(b)));
+/**
+ * Sorts the chosen records by their first requests, whatever files and roll-ups they came from. They swap places only
+ * with each other, so the other records stay where they are.
+ */
+export function inOrderOfTime(batch: ViolationBatch, isChosen: (record: RequestRecord) => boolean): ViolationBatch {
+  const sorted = <Record extends RequestRecord>(records: readonly Record[] = []): readonly Record[] => {
+    const chosen = records.filter(isChosen).sort((a, b) => order(a.time, b.time) || order(contentOf(a), contentOf(b)));
+
+    let next = 0;
+    return records.map((record) => (isChosen(record) ? (chosen[next++] ?? record) : record));
+  };
   return { ...batch, violations: sorted(batch.violations), patches: sorted(batch.patches) };
 }
 

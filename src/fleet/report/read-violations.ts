@@ -92,7 +92,7 @@ async function readPeriod(
     unreadable += read.unreadable;
     const batches = [...rollup.hours].flatMap(([hour, { batch }]) => (hour < firstHour ? [] : [batch]));
     hours += batches.length;
-    merger.add(totalOf(batches, options.isKept));
+    merger.add(totalOf(batches, options));
   }
   return hours + unreadable === 0 ? undefined : { batch: merger.result(), unreadable };
 }
@@ -101,10 +101,12 @@ async function readPeriod(
  * Adds up the hours of a day as its stored total does, so that the answer is the same with and without that. Whether a
  * record with a generated name concerns an object depends on its count, so `isKept` gets those only after the addition.
  */
-function totalOf(hours: readonly ViolationBatch[], isKept: ReadOptions['isKept']): ViolationBatch {
+function totalOf(hours: readonly ViolationBatch[], { isKept, isDetailed }: ReadOptions): ViolationBatch {
   const merger = createMerger(true, (record) => hasGeneratedName(record) || (isKept?.(record) ?? true));
   for (const batch of hours) merger.add(batch);
-  return inOrderOfTime(merger.result());
+
+  // A report names a workload after its first Pod. Its other rows keep the order of the files.
+  return inOrderOfTime(merger.result(), isDetailed ? () => true : hasGeneratedName);
 }
 
 /** A reader without the right to write tries once, and not for each day of each cluster. */

@@ -70,7 +70,16 @@ async function answersOf(store, since) {
       asked,
     );
   }
-  return { why, report: summaryOf(await read({})) };
+  return { why, report: withSortedTies(summaryOf(await read({}))) };
+}
+
+/** Rows with equal counts are in the order in which they were read. */
+function withSortedTies(summary) {
+  const textOf = (row) => JSON.stringify(row, Object.keys(row).sort());
+  const sorted = (rows) => rows.toSorted((a, b) => b.count - a.count || textOf(a).localeCompare(textOf(b)));
+  const hasCounts = (value) => Array.isArray(value) && value.some((row) => row.count !== undefined);
+
+  return JSON.parse(JSON.stringify(summary), (_, value) => (hasCounts(value) ? sorted(value) : value));
 }
 
 async function storeWith(files, afterEach = async (_store, _index) => {}) {
