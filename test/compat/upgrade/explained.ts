@@ -4,6 +4,9 @@ import { VERSION } from './release.ts';
 
 /** Each is `[differences, words of the first cell of their row]`. */
 const EXPLANATIONS = [
+  // From 0.8.0.
+  [/^policies[\w-]*\.yml: run-name: none -> /, '`run-name`'],
+
   // From 0.7.0.
   [
     /^policies\.yml: on\.workflow_dispatch\.inputs\.(?:action\.options\["\w+-policy"\]|for\.type|policy\.type): none/,
