@@ -139,7 +139,7 @@ export async function findRefusals(
     }
     count++;
 
-    // What the function itself denies is no effect of an outage. `check` without this flag lists it.
+    // An outage does not cause what the function itself denies. `check` without this flag lists it.
     const judges = usual.result === 'denied' ? [] : [afterSync, ...(today ? [today] : [])];
     const results = await Promise.all(judges.map((judge) => judge(subject)));
     const [lasting, present] = results.map(denialIn);

@@ -182,7 +182,7 @@ function isSearched(values: Symbolic): boolean {
 }
 
 /**
- * Translates `item in collection`. The result is a test for a key where the collection is no list, an `in` where the
+ * Translates `item in collection`. The result is a test for a key if the collection is not a list, an `in` where the
  * API server has the list, and otherwise a comparison with each item.
  */
 export function membership(item: Translated, collection: Translated, mayDiffer: Node): Translated {
