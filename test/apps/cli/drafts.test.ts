@@ -226,7 +226,7 @@ it('a draft covers recorded violators that are gone, but none that was fixed, de
     0,
     ['Pod unclear | all | all', 'Deployment preview | host-network | all', 'Job migrate,Pod hook-* | tags | all'],
   ]);
-  expect(err).toMatch(/no exception from pods: widgets.example.com shop\/custom.*all of pods: pods shop\/unclear/s);
+  expect(err).toMatch(/all of pods: pods shop\/unclear.*no exception from pods: widgets.example.com shop\/custom/s);
   expect((await draft('--context', 'prod', '--cluster', 'prod', '-n', 'blog')).scopes).toEqual([]);
 });
 
