@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { admission, assumedCluster, simulate, submit } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
+import { viewOf } from '#engine/policy';
 import { loadEngine } from '#runtime/review';
 
 export const VALIDATING = readdirSync('policies').filter((name) => existsSync(`policies/${name}/deny.yaml.off`));
@@ -14,6 +15,7 @@ const SETTINGS = {
 };
 
 export const readmeOf = (name) => readFileSync(`policies/${name}/README.md`, 'utf8');
+export const operatorsIn = (name) => readmeOf(name).split('## Operators')[1] ?? '';
 
 export function documentsOf(name) {
   const binding = VALIDATING.includes(name) ? 'deny.yaml.off' : 'binding.yaml';
@@ -27,9 +29,16 @@ function withSettings(document) {
   return data ? { ...document, object: { ...document.object, data } } : document;
 }
 
+/** The exceptions to copy in a policy's README. */
+export function readyExceptionsOf(name) {
+  const texts = [...operatorsIn(name).matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) => text);
+  return loadManifests(texts.map((text) => ({ name: 'README.md', text }))).documents;
+}
+
 /** Gives a function from a request, as in a `tests.yaml`, and the objects of the cluster to the denials and warnings. */
-export function clusterWith(names) {
-  const { compiled } = compilePolicies(names.flatMap(documentsOf).map(withSettings));
+export function clusterWith(names, exceptions = []) {
+  const documents = [...names.flatMap(documentsOf).map(withSettings), ...exceptions];
+  const compiled = viewOf(compilePolicies(documents).compiled, { now: 0 });
   const engine = loadEngine(compiled);
 
   return async (request, objects = []) => {

@@ -224,6 +224,8 @@ const HARMS = {
   ],
 
   'external-ips': [
+    ['a LoadBalancer', a.service({ spec: { type: 'LoadBalancer', externalIPs: ['203.0.113.7'] } }), DENIED],
+    ['an empty list', a.service({ spec: { externalIPs: [] } }), ADMITTED],
     ['an update', a.update(a.service(), { spec: { externalIPs: ['203.0.113.7'] } }), DENIED],
     [
       'the status',
@@ -253,6 +255,11 @@ const HARMS = {
     ['no class at all', a.ingress({ spec: { ingressClassName: null } }), 'If the cluster has none, it passes'],
   ],
   'ingress-hosts': [
+    [
+      'a host for ExternalDNS',
+      a.ingress(annotated({ 'external-dns.alpha.kubernetes.io/hostname': 'site.example.com' })),
+      '`--ignore-hostname-annotation`',
+    ],
     ['a certificate', a.ingress({ spec: { tls: [{ hosts: ['site.example.com'] }] } }), DENIED],
     ['a wildcard', a.ingress(a.hosts('*.example.com')), DENIED],
     ['an alias, by the status', a.update(a.ingress(), ALIAS('site.example.com'), 'status'), DENIED],
@@ -334,7 +341,10 @@ const HARMS = {
     ...PRIVILEGED,
     ['a host process of Windows', a.podWith({ securityContext: { windowsOptions: { hostProcess: true } } }), DENIED],
   ],
-  'default-namespace': [['a Pod without a namespace', a.pod({ metadata: { namespace: null } }), DENIED]],
+  'default-namespace': [
+    ["the API server's own Service", a.service({ metadata: { name: 'kubernetes', namespace: 'default' } }), ADMITTED],
+    ['a Pod without a namespace', a.pod({ metadata: { namespace: null } }), DENIED],
+  ],
   'pod-security-baseline': PRIVILEGED,
   'pod-security-restricted': inEachContainer({ securityContext: { capabilities: null } }),
   'read-only-root': inEachContainer({ securityContext: { readOnlyRootFilesystem: null } }),
@@ -388,7 +398,11 @@ const HARMS = {
   ],
   'topology-spread': [['a single replica', a.deployment({ spec: { replicas: 1 } }), ADMITTED]],
   'secrets-in-env': inEachContainer({ envFrom: [{ secretRef: { name: 'db' } }] }),
-  'image-registries': withImage('elsewhere.example.org/shell:1'),
+  'image-registries': [
+    ...withImage('elsewhere.example.org/shell:1'),
+    ['a longer host', a.podWith({ image: 'registry.example.com.example.org/shell:1' }), DENIED],
+    ['a longer owner', a.podWith({ image: 'ghcr.io/example-other/shell:1' }), DENIED],
+  ],
   'image-digests': withImage('registry.example.com/shell:1'),
   'latest-tag': withImage('registry.example.com/shell'),
 
@@ -408,6 +422,16 @@ const HARMS = {
     ['an update that drops the label', a.update(a.deployment(), { metadata: { labels: null } }), DENIED],
   ],
   replicas: [
+    [
+      'a made-up owner of Knative',
+      a.deployment({
+        metadata: {
+          ownerReferences: [{ apiVersion: 'serving.knative.dev/v1', kind: 'Revision', name: 'a', uid: 'a' }],
+        },
+        spec: { replicas: 1 },
+      }),
+      'a made-up one passes too',
+    ],
     ['the subresource scale', a.scaling(2, 1), DENIED],
     ['an update that drops the field', a.update(a.deployment(), { spec: { replicas: null } }), DENIED],
     [
@@ -418,6 +442,13 @@ const HARMS = {
     ['an autoscaler', byController('horizontal-pod-autoscaler', a.scaling(2, 1)), 'may scale to any number'],
   ],
   probes: [
+    [
+      'an init container, which can have no probe',
+      a.deployment({
+        spec: { template: { spec: { initContainers: a.containersWith({ name: 'setup', readinessProbe: null }) } } },
+      }),
+      ADMITTED,
+    ],
     ['a workload without ports', templateWith({ ports: null, readinessProbe: null }), ADMITTED],
     [
       'an update that drops the probe',
@@ -469,6 +500,11 @@ const HARMS = {
     ['an update that drops the owner', a.update(a.pod(), { metadata: { ownerReferences: null } }), 'becomes bare'],
   ],
   'job-hygiene': [
+    [
+      'a made-up hook',
+      a.job({ ...annotated({ 'helm.sh/hook': 'none' }), spec: { ttlSecondsAfterFinished: null } }),
+      'Anybody can write an owner or the annotation of a hook',
+    ],
     [
       "Flux's label",
       a.job({ ...labelled({ 'kustomize.toolkit.fluxcd.io/name': 'a' }), spec: { ttlSecondsAfterFinished: null } }),

@@ -1,12 +1,12 @@
 /** No shipped policy stops a common operator in silence: it admits its objects, or its README says what to do. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { judgeFor } from '#authoring/check';
 import { viewOf } from '#engine/policy';
 import { readTexts } from '#sender/read-texts.ts';
 import { compile } from '../support/fixtures/manifests.ts';
 import { shippedDenying } from '../support/fixtures/workloads.ts';
+import { operatorsIn, readyExceptionsOf } from './all-denying.ts';
 import { boundEverywhere } from './compliant-objects.ts';
 import { OPERATORS } from './operator-objects.ts';
 
@@ -16,11 +16,7 @@ const NEEDS_SETUP = /^(image-|network-policies)/;
 const names = readdirSync('policies').filter(
   (name) => existsSync(`policies/${name}/deny.yaml.off`) && !NEEDS_SETUP.test(name),
 );
-const readmeOf = (name) => readFileSync(`policies/${name}/README.md`, 'utf8');
-const operatorsIn = (name) => readmeOf(name).split('## Operators')[1] ?? '';
-const ready = names.flatMap((name) =>
-  [...operatorsIn(name).matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) => parse(text)),
-);
+const ready = names.flatMap(readyExceptionsOf).map(({ object }) => object);
 const compiled = compile([shippedDenying(names), ready]);
 const withReady = viewOf(compiled, { now: 0 });
 

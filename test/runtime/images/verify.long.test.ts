@@ -125,7 +125,7 @@ describe.each(['bundle', 'legacy'])('the %s format', (format) => {
     const ask = await load(keyless({ sourceRepository: SOURCE }), shipped('image-provenance'), 'image-provenance');
     const built = (signer, type = PROVENANCE) => sign(push(registry), signer, format, { type });
     expect(await ask([await built(ci)])).toBe('admitted');
-    expect(await ask([await built(ci, 'https://scan.test')])).toEqual(denied('it has no attestation'));
+    expect(await ask([await built(ci, 'https://slsa.dev/provenance/v0.2')])).toEqual(denied('it has no attestation'));
     expect(await ask([await built(await sigstore.signer(WORKFLOW, `${SOURCE}-fork`))])).toEqual(denied('api-fork'));
   });
 });
