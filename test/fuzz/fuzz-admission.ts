@@ -10,7 +10,7 @@ import type { AdmissionRequest, ExactVersion } from '#engine/kubernetes';
 import type { Outcome } from '#engine/policy';
 import { objectAt, parseJson, stringAt, stringifyJson } from '#engine/values';
 import { askOracle } from '../cluster/oracle/oracle.ts';
-import { type Case, loadCases, runCase } from '../conformance/admission.ts';
+import { type Case, type Difference, loadCases, runCase } from '../conformance/admission.ts';
 import { random } from '../support/random.ts';
 import { builtInTargets } from './built-in-kinds.ts';
 import { randomDefinition } from './custom-resources.ts';
@@ -128,6 +128,14 @@ function wrongAdmission(one: Case, phase: string, { verdict, decisions }: Outcom
     .map(({ policy, message }) => `admitted though policy ${policy} failed: ${message}`);
 }
 
+/** Drops the differences that are no fault of the engine. `answer` is the oracle's outcome, as JSON. */
+export function realDifferences(answer: string, differences: readonly Difference[]): readonly Difference[] {
+  if (answer.includes(ORACLE_ONLY)) return differences.filter(({ field }) => field.endsWith('.allowed'));
+
+  // Go's order of the fields of a patch is random, and so is that of its errors.
+  return differences.filter(({ expected, actual }) => letters(expected) !== letters(actual));
+}
+
 async function compareWithOracle(
   oracle: string,
   texts: readonly string[],
@@ -141,14 +149,11 @@ async function compareWithOracle(
     const { id } = JSON.parse(text);
     const outcome = parseJson(outcomes[index] ?? '{}') as { readonly [key: string]: Value };
     if (outcome.error !== undefined || outcome.unsupported !== undefined) continue;
-    if (outcomes[index]?.includes(ORACLE_ONLY)) continue;
     try {
       // The oracle returns the request as the API server would send it to a webhook.
       const sent = `${text.slice(0, -1)},"request":${stringifyJson(outcome.request ?? null)}}`;
-      // Go's order of the fields of a patch is random, and so is that of its errors.
-      const differences = runCase(caseOf(sent, outcomes[index] ?? '{}'), kubernetes).filter(
-        ({ expected, actual }) => letters(expected) !== letters(actual),
-      );
+      const answer = outcomes[index] ?? '{}';
+      const differences = realDifferences(answer, runCase(caseOf(sent, answer), kubernetes));
       if (differences.length > 0) open.push({ id, what: stringifyJson(differences), text });
     } catch (error) {
       open.push({ id, what: `throws ${String(error)}`, text });

@@ -147,7 +147,8 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
     // The API server's own code knows no exceptions, and its answer names no binding.
     const exceptions = oracle ? [] : randomExceptions(source, targets, objects);
     // The previous revision, a shadow, or a canary of other clusters.
-    const other = source.chance(0.3) ? compile([...randomPolicy(source, 'a', targets), PARAM]) : undefined;
+    const otherObjects = source.chance(0.3) ? randomPolicy(source, 'a', targets) : [];
+    const other = otherObjects.length > 0 ? compile([...otherObjects, PARAM]) : undefined;
     const judge = judgeOf(compile([...objects, PARAM, ...exceptions]), {
       kubernetes: kubernetes ?? source.pick(['1.30', '1.33', '1.36', '1.36', '1.37']),
       failClosed: source.chance(0.2),
@@ -161,7 +162,7 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
     for (let index = 0; index < (oracle ? 10 : REQUESTS); index++) {
       const request = inContext(source, requestFor(source, source.pick(targets)));
       const [own, sent] = [judge.decided(request, 'validate', FACTS), judge.sent(request, 'validate', FACTS)];
-      if (!own || !sent || isSpared(request)) continue;
+      if (!own || !sent || isSpared(request, [...objects, ...otherObjects])) continue;
       const isNeeded =
         own.isNeeded || (other !== undefined && judge.decided(request, 'validate', FACTS, other)?.isNeeded);
       const decided = { ...own, isNeeded };
@@ -233,8 +234,10 @@ function isValid({ kind, object, oldObject }) {
 }
 
 /** Webhooks leave this system traffic out of wildcards, also without a prefilter. */
-function isSpared({ resource }) {
-  return ['leases', 'events', 'nodes', 'certificatesigningrequests'].includes(resource.resource);
+export function isSpared({ resource }, objects) {
+  const rules = objects.flatMap(({ spec }) => spec.matchConstraints?.resourceRules ?? []);
+  const hasWildcard = rules.some(({ resources }) => resources.some((name) => name.startsWith('*')));
+  return hasWildcard && ['leases', 'events', 'nodes', 'certificatesigningrequests'].includes(resource.resource);
 }
 
 function caseText(objects, request) {

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, inject, it, onTestFinished } from 'vitest';
 import { DEFAULT_VERSION, minorOf } from '#engine/kubernetes';
-import { isList, objectAt } from '#engine/values';
 import { WITHOUT_VECTORS } from '../../support/outside-vectors.ts';
 import { programsOf, SHORT_FORM, startVersion } from '../harness/releases.ts';
-import { compareNative, type Difference, type Result, runsOn } from './compare-native.ts';
+import { compareNative, runsOn } from './compare-native.ts';
+import { EXPLAINED, explanationOf } from './explained.ts';
 import { defaultsCase, publishedCases, shippedCases } from './policy-cases.ts';
 
 const chosen = inject('kubernetes');
@@ -24,31 +24,6 @@ const PUBLISHED_OF_TEN = process.env['POSTERN_TEST_ALL'] ? 7 : 1;
 const FEWEST_PUBLISHED = 0.88;
 /** Policies for connections: these have no labels, and each policy sees only objects with its label. */
 const FOR_CONNECTIONS = ['pod-exec'];
-
-/** The differences that docs/reference/cel.md explains, by words that begin the passage there. */
-const EXPLAINED: Readonly<Record<string, (difference: Difference) => boolean>> = {
-  // of several bindings that deny, the response names one
-  '**Order**': ({ policies, native, postern }) =>
-    policies.length > 2 && withoutBinding(native) === withoutBinding(postern),
-  // the API server itself finds several faults in an object
-  '**Random order**': ({ native, postern }) =>
-    native.status === postern.status &&
-    faultsOf(native).length > 1 &&
-    faultsOf(native).join() === faultsOf(postern).join(),
-};
-
-function withoutBinding(result: Result): string {
-  return JSON.stringify(result).replace(/ with binding '[^']*'/g, '');
-}
-
-function faultsOf({ body }: Result): readonly string[] {
-  const causes = objectAt(body, 'details')?.['causes'];
-  return (isList(causes) ? causes : []).map((cause) => JSON.stringify(cause)).sort();
-}
-
-function explanationOf(difference: Difference): string | undefined {
-  return Object.keys(EXPLAINED).find((passage) => EXPLAINED[passage]?.(difference));
-}
 
 it.each(Object.keys(EXPLAINED))('docs/reference/cel.md has the passage %s', (passage) => {
   expect(readFileSync(new URL('../../../docs/reference/cel.md', import.meta.url), 'utf8')).toContain(passage);

@@ -41,17 +41,21 @@ function sparesEvents({ match }: Member): boolean {
   return (match.resourceRules ?? []).some(({ apiGroups, resources }) => String([apiGroups, resources]).includes('*'));
 }
 
-/** Absent if the request cannot be compared. */
-async function outcomeOf(client: Client, request: Request, namespace: string, members: readonly Member[]) {
+/** What a response shows of the policies. `undefined` if it is the denial of a policy that need not see the request. */
+export function outcomeIn({ status, text, warnings }, request: Request, members: readonly Member[]) {
   const spared = request.resource === 'events' ? members.filter(sparesEvents) : [];
-  if (spared.some(({ action }) => action === 'Deny')) return undefined;
-
-  const { status, text, warnings } = await send(client, request, namespace);
-  if (/denied (?:the )?request/.test(text)) return 'denied';
+  if (/denied (?:the )?request/.test(text)) {
+    const [, index] = /<(\d) [^>]+>/.exec(JSON.parse(text).message) ?? [];
+    return spared.includes(members[index]) ? undefined : 'denied';
+  }
   if (status >= 300) return `${status} ${JSON.parse(text).message}`;
   const said = [...warnings, ...Object.values(JSON.parse(text).metadata.annotations)].join();
   const seen = [...said.matchAll(/<(\d) [^>]+>/g)].filter(([, index]) => !spared.includes(members[index]));
   return seen.map(([one]) => one).sort();
+}
+
+async function outcomeOf(client: Client, request: Request, namespace: string, members: readonly Member[]) {
+  return outcomeIn(await send(client, request, namespace), request, members);
 }
 
 /** The API server takes up each kind of configuration in the order of creation, so the last set shows that all work. */
@@ -115,8 +119,9 @@ async function compareAll(client: Client, sets: readonly (readonly Member[])[]) 
       if (native === undefined) continue;
       if (native === 'denied') result.denied++;
       if (Array.isArray(native) && native.some((one) => !one.endsWith(` ${request.apiVersion}>`))) result.converted++;
-      if (!outcomes.every((one) => isDeepStrictEqual(one, native)))
-        rows.push(`${Object.values(request).join(' ')}: ${JSON.stringify(outcomes)}`);
+      // A spared policy can still deny, if the webhook is called for another one.
+      const isSame = (outcome) => isDeepStrictEqual(outcome ?? 'denied', native);
+      if (!outcomes.every(isSame)) rows.push(`${Object.values(request).join(' ')}: ${JSON.stringify(outcomes)}`);
     }
     if (rows.length > 0) result.differences.push([JSON.stringify(members), ...rows].join('\n'));
   });
