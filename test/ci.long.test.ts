@@ -1,14 +1,13 @@
 /** CI cannot pass by skipping, by crashing, or with a stale build. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { isFresh, STAMP, sourceDigest } from '../scripts/build/freshness.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 function folderWith(files) {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-ci-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('ci');
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text, { mode: 0o755 });

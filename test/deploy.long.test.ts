@@ -1,8 +1,5 @@
 /** The checks of `npm run deploy`, in dry runs with fixed replies. test/cluster/platforms/from-clone.cluster.ts runs the real tools. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { createSigningKey, readSigningKey, signedStore } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { findStoreFailure, httpGet } from '../scripts/deploy/network.ts';
@@ -10,6 +7,7 @@ import { requireOwnBucket } from '../scripts/deploy/project.ts';
 import { openShell } from '../scripts/deploy/shell.ts';
 import { deploy } from '../scripts/deploy/steps.ts';
 import { testIo } from './support/fake-io.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 vi.mock('../scripts/deploy/network.ts');
 
@@ -223,8 +221,7 @@ it.each([
   ['bundles/conditional-writes', [signer.publicKey], 'own'],
   ['photos/cat.png', [signer.publicKey], 'another project'],
 ])('the owner of a bucket with %s (%#)', async (key, publicKeys, owner) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-deploy-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('deploy');
   await signedStore(fileStore(folder), { trusted: [signer.publicKey], signer }).putIfAbsent(key, Buffer.from('{}'));
 
   expect(await requireOwnBucket(folder, publicKeys, {}).then(() => 'own', String)).toContain(owner);

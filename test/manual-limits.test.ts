@@ -2,15 +2,15 @@
  * An example that promises a limit admits what it names, and denies each attempt to get more. Those with `allow` are in
  * compiler/compile/allowed-values.test.ts.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { runSuite } from '#authoring/testing';
 import { testIo } from './support/fake-io.ts';
 import { exception, policy } from './support/fixtures/manifests.ts';
 import { shippedDenying } from './support/fixtures/workloads.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 /** The documents of the YAML blocks of a page that have this text. */
 function example(page, text) {
@@ -143,8 +143,7 @@ it.each([
     ],
   },
 ])('$promise', async ({ manifests, admits, denies }) => {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-limits-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('limits');
   const tests = [admits, ...denies].map((one, index) => ({
     name: `${index}`,
     ...one,

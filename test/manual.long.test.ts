@@ -1,14 +1,13 @@
 /** The guides whose examples need no cluster print what they show. `test/cluster/docs.cluster.ts` runs the others. */
 import { spawnSync } from 'node:child_process';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { type ExampleShell, patternOf, runExamples } from './support/documentation.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 async function newProject(): Promise<ExampleShell> {
-  const home = await mkdtemp(join(tmpdir(), 'postern-manual-'));
-  onTestFinished(() => rm(home, { recursive: true }));
+  const home = temporaryFolder('manual');
   await symlink(resolve('dist/postern.mjs'), join(home, 'postern'));
   const cwd = join(home, 'fleet');
   await mkdir(cwd);

@@ -1,10 +1,10 @@
 /** `npm run release:check` notices each step of docs/maintainers/releasing.md that was left out. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { releaseProblems, versionProblems } from '../scripts/release/checks.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -26,8 +26,7 @@ function git(root: string, ...args: readonly string[]): void {
 }
 
 function repositoryWith(changes: Files = {}): string {
-  const root = mkdtempSync(join(tmpdir(), 'postern-release-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder('release');
   for (const [name, text] of Object.entries({ ...READY, ...changes })) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), text);

@@ -1,13 +1,13 @@
 /** `npm run site`, with its installation, below a path as on GitHub Pages, in a real browser. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { linkedFiles } from '../scripts/site/linked-files.ts';
 import { browserPath, launchBrowser } from './apps/console/browser.ts';
 import { freePort } from './cluster/harness/cluster.ts';
+import { temporaryFolder } from './support/temporary-folder.ts';
 
 const BASE = '/postern/';
 const DESKTOP = { width: 1440, height: 900 };
@@ -35,8 +35,7 @@ function deadLinks(page) {
 }
 
 it('a link to a missing file stops the build, and names the page', () => {
-  const root = mkdtempSync(join(tmpdir(), 'postern-site-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder('site');
   writeFileSync(join(root, 'README.md'), '`[code](no-link.md)`, and [a guide](guide.md)');
   writeFileSync(join(root, 'guide.md'), '[a page](gone.md#top)');
 

@@ -19,7 +19,7 @@ const NODE = {
   // Only for a test that hangs. On a busy machine, the longest ones take two minutes.
   testTimeout: 300_000,
   hookTimeout: 300_000,
-  setupFiles: ['test/support/time-each-file.ts'],
+  setupFiles: ['test/support/time-each-file.ts', 'test/support/remove-folders.ts'],
   // With `CI`, a command that is slow on a busy machine would print lines of progress.
   env: { ...GO_SETTINGS, ...NO_METADATA_SERVICE, CI: '' },
   // Fewer garbage collections, and none that waits for a core of another worker.

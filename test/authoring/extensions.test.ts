@@ -1,10 +1,10 @@
 /** No file of a folder of policies is left out in silence because of its extension. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { readManifests } from '#authoring/files';
 import { testIo } from '../support/fake-io.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it.each([
   ['e.YAML', 'read'],
@@ -18,8 +18,7 @@ it.each([
   ['e.md', 'ignored'],
   ['e.js', 'ignored'],
 ])('`%s` is %s', async (name, expected) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-extensions-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('extensions');
   for (const file of ['a.yaml', name]) await writeFile(join(folder, file), 'apiVersion: v1\nkind: ConfigMap\n');
   const io = testIo();
   const read = (await readManifests([folder], io)).map((one) => basename(one.name));

@@ -8,11 +8,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { postern } from '#apps/cli/postern.ts';
 import { writeYaml } from '#compiler/manifest';
 import { storeAudit } from '#fleet/operations/audit/document.ts';
 import { nextHistory } from '#fleet/operations/audit/history.ts';
@@ -30,10 +28,12 @@ import { startCluster } from '../cluster/harness/cluster.ts';
 import { testIo } from '../support/fake-io.ts';
 import { build } from '../support/fixtures/manifests.ts';
 import { shippedDocuments, shippedForPods } from '../support/fixtures/shipped.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { barePod, NAMESPACES, startListServer, teamNamespace } from './audit-cluster.ts';
 import { sized } from './size.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'postern-bench-audit-'));
+const folder = temporaryFolder('bench-audit');
 const pem = await createSigningKey();
 const signer = await readSigningKey(pem);
 const store = signedStore(fileStore(join(folder, 'store')), { trusted: [signer.publicKey], signer });
@@ -153,8 +153,8 @@ async function report(formats: readonly string[]): Promise<void> {
     return all;
   };
   const command = (format: string) => async (): Promise<void> => {
-    const io = testIo();
-    if ((await postern(['report', '-C', folder, '-o', format], io)) !== 0) throw new Error(io.errors());
+    const { code, err } = await runPostern(['report', '-C', folder, '-o', format]);
+    if (code !== 0) throw new Error(err);
   };
   const cpuMs = async (run: () => Promise<unknown>): Promise<number> => {
     const before = process.cpuUsage();

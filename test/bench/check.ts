@@ -1,19 +1,19 @@
 /** `npm run bench -- check [--baseline <postern.mjs> --count 10000]`: `postern check` as a whole process, beside `kyverno apply`. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { writeYaml } from '#compiler/manifest';
 import type { JsonObject } from '#engine/values';
 import { NATIVE_POLICIES } from '../policies/native.ts';
 import { condaPrograms } from '../support/conda.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const { values } = parseArgs({
   options: { baseline: { type: 'string' }, count: { type: 'string', default: '10000' }, only: { type: 'string' } },
 });
 const count = Number(values.count);
-const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+const folder = temporaryFolder('bench');
 const builds = Object.entries({
   postern: 'dist/postern.mjs',
   ...(values.baseline ? { baseline: values.baseline } : {}),

@@ -4,19 +4,20 @@
  *
  * `--other` measures another build in the same run. `--project` keeps the project there for the next run.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { loadavg, tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { loadavg } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startLambdaHost } from '../hosts/lambda.ts';
 import { send } from '../hosts/send.ts';
 import { startWorkerHost } from '../hosts/worker.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { coldFixture } from './cold/fixture.ts';
 
 const text = { type: 'string' } as const;
 const { rounds = 7, other, project } = parseArgs({ options: { rounds: text, other: text, project: text } }).values;
 
-const scratch = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+const scratch = temporaryFolder('bench');
 const fixture = await coldFixture(resolve(project ?? join(scratch, 'project')));
 
 /** Milliseconds of all threads of a process. The first field of `schedstat` has nanoseconds. */

@@ -5,9 +5,8 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,6 +25,7 @@ import {
 import { fileStore } from '#runtime/store/fs.ts';
 import { build, policy, withParam } from '../support/fixtures/manifests.ts';
 import { review, TOKEN } from '../support/fixtures/served.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { cpuTime, median } from './measuring.ts';
 import { sized } from './size.ts';
 import { startTenantCluster } from './tenant-cluster.ts';
@@ -49,7 +49,7 @@ const { compiled, bundle } = await build([
 ]);
 
 const [namespaces = '5000', other] = process.argv.slice(2);
-const scratch = await mkdtemp(join(tmpdir(), 'postern-bench-facts-'));
+const scratch = temporaryFolder('bench-facts');
 const tls = await selfSigned(['127.0.0.1'], Date.now());
 const api = await startTenantCluster(Number(namespaces), tls);
 const stops = [api.close];

@@ -1,6 +1,5 @@
 /** Sets of shipped policies, the webhooks that a build makes of them, and objects that comply with them. */
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { WebhookConfiguration } from '#compiler/webhook';
 import type { JsonObject } from '#engine/values';
@@ -8,6 +7,7 @@ import { webhooksIn } from '#fleet/operations/gitops/webhooks-file.ts';
 import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
 import { freePort } from '../cluster/harness/cluster.ts';
 import { compliantTemplate } from '../support/fixtures/workloads.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { measured, serve } from './joined-project.ts';
 
 export const FEW_POLICIES = ['pod-security-restricted', 'image-registries', 'resource-limits', 'rbac-cluster-control'];
@@ -30,7 +30,7 @@ export interface FilterProject {
 
 /** Runs `postern add --deny` and `postern sync` of a build. */
 export async function filterProject(command: string, policies: readonly string[]): Promise<FilterProject> {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+  const folder = temporaryFolder('bench');
   const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8');
 
   await measured(command, folder, 'init', '.', '--url', `https://127.0.0.1:${await freePort()}`);

@@ -4,14 +4,14 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { BundleStore } from '#runtime/bundle';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** The highest values of a run. */
 interface Peaks {
@@ -37,7 +37,7 @@ export async function startLimitedWorker(
   store: BundleStore,
   publicKey: string,
 ): Promise<LimitedWorker> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-workerd-'));
+  const folder = temporaryFolder('workerd');
   const bucket = serveBucket(store).listen(0, '127.0.0.1');
   await once(bucket, 'listening');
   await writeFile(join(folder, 'index.mjs'), script);

@@ -2,14 +2,14 @@
  * `npm run bench -- runtime report [<postern.mjs of 0.7.0>]`: the built `report -o json` and `why` over rolled-up records of busy clusters.
  * Each patches a Pod of 30 workloads every four seconds, and denies one of 10 each minute. The other command gets a row for each denied Pod, as its function writes.
  */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { updateRollups } from '#fleet/report/store.ts';
 import { fileStore } from '#runtime/store/fs.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { putCluster, TOKEN } from '../support/fixtures/served.ts';
 import { deniedPod, patchedPod, recordedTraffic } from '../support/recorded-traffic.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { measured } from './joined-project.ts';
 import { sampled, sized } from './size.ts';
 
@@ -25,7 +25,7 @@ export async function report(other?: string): Promise<readonly object[]> {
 
   const rows: object[] = [];
   for (const run of sampled(runs)) {
-    const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+    const folder = temporaryFolder('bench');
     await writeFleet(folder, await rollupsOf(run.hours, run.command === own), run.clusters);
     for (const line of ['report -o json', ...(run.hours === week.hours ? ['why deploy/app-1 -n shop'] : [])])
       rows.push({

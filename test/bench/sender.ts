@@ -5,8 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compilePolicies } from '#compiler/compile';
@@ -26,6 +25,7 @@ import { listen } from '#runtime/serve/node';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { build } from '../support/fixtures/manifests.ts';
 import { shippedDocuments, shippedForPods } from '../support/fixtures/shipped.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { startListServer } from './audit-cluster.ts';
 import { sized } from './size.ts';
 
@@ -109,7 +109,7 @@ async function measure(pods: number, folder: string): Promise<void> {
   if (!(peak < LIMIT_MIB)) process.exitCode = 1;
 }
 
-const scratch = await mkdtemp(join(tmpdir(), 'postern-bench-sender-'));
+const scratch = temporaryFolder('bench-sender');
 try {
   const sizes = process.argv.slice(2);
   for (const pods of sizes.length > 0 ? sizes : ['3000', '30000']) await measure(Number(pods), scratch);

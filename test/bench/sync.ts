@@ -3,9 +3,10 @@
  * and for 100 with their own exceptions and params. Another build is measured in the same run, with the latter.
  * Put kubectl on the path, as the runners of CI have it.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { loadavg, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { rmSync } from 'node:fs';
+import { loadavg } from 'node:os';
+import { resolve } from 'node:path';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { measured, runSenders, serve, writeProject } from './joined-project.ts';
 import { writeOwnSettings } from './own-settings.ts';
 import { sized } from './size.ts';
@@ -18,7 +19,7 @@ const NEW_POLICY = 'latest-tag';
 /** Yields `[step, figures]`, and first `[]` once the fleet is connected. So several fleets can take turns. */
 async function* steps(command: string, fleet: 'equal' | 'different') {
   console.error(`${CLUSTERS} ${fleet} clusters with ${command}`);
-  const folder = mkdtempSync(join(tmpdir(), 'postern-bench-'));
+  const folder = temporaryFolder('bench');
   const postern = (...args: readonly string[]) => measured(command, folder, ...args);
   await writeProject(command, folder, CLUSTERS, NEW_POLICY);
   if (fleet === 'different') writeOwnSettings(folder);

@@ -1,9 +1,8 @@
 /** The webhooks that benchmarks put behind an API server, each in a process of its own. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CompiledPolicies } from '#engine/policy';
 import { selfSigned } from '#fleet/project/self-signed.ts';
@@ -11,6 +10,7 @@ import { type BundleStore, encodeBundle, publish } from '#runtime/bundle';
 import { startLambda, startNode, startWorker } from '../e2e/platforms.ts';
 import { namespace } from '../support/fixtures/manifests.ts';
 import { putCluster, putFacts, TOKEN } from '../support/fixtures/served.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export interface Webhook {
   readonly url: string;
@@ -25,7 +25,7 @@ const PATH = `/v1/clusters/bench/${TOKEN}`;
 
 /** A script of this folder that takes a certificate and its key, and prints its port. */
 export async function startScript(name: string): Promise<Webhook> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-bench-'));
+  const folder = temporaryFolder('bench');
   const { cert, key } = await selfSigned(['127.0.0.1'], Date.now());
   const files = [join(folder, 'tls.crt'), join(folder, 'tls.key')] as const;
   await writeFile(files[0], cert);

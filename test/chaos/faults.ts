@@ -2,8 +2,7 @@
  * Faults of stores while a cluster is served: a new bundle is published, then the store fails, then it works again. Reviews go on
  * all the time.
  */
-import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BundleStore, bundleKey, channelKey, clusterKey, encodeChannel, publish, toBytes } from '#runtime/bundle';
@@ -14,6 +13,7 @@ import { type R2BucketLike, r2Store } from '#runtime/store/r2.ts';
 import { s3Store } from '#runtime/store/s3.ts';
 import { bundleOf, outcome, putCluster, putDocument, review, TOKEN, VALIDATE } from '../support/fixtures/served.ts';
 import { type Fault as S3Fault, startS3Double } from '../support/s3-double.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** What a fault does to a store that works, and how it ends. */
 interface Harm {
@@ -84,7 +84,7 @@ async function folder(
   begin: (path: string, second: string, store: BundleStore) => unknown,
   end: (path: string, second: string, store: BundleStore) => unknown,
 ): Promise<Harm> {
-  const parent = await mkdtemp(join(tmpdir(), 'postern-chaos-'));
+  const parent = temporaryFolder('chaos');
   const path = join(parent, 'store');
   const store = fileStore(path);
   return {

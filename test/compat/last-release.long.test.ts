@@ -4,15 +4,14 @@
  */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { condaPrograms } from '../support/conda.ts';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
 import { startS3Double } from '../support/s3-double.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { unexplained } from './upgrade/explained.ts';
 import { applyEdits, filesIn, PROJECTS } from './upgrade/projects.ts';
 import { must, NEW, OLD, run, SEED, VERSION } from './upgrade/release.ts';
@@ -22,8 +21,7 @@ import { podWith, TRAITS } from './upgrade/workloads.ts';
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 
 function newFolder() {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'postern-judge-'));
-  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('judge');
   return folder;
 }
 
@@ -32,8 +30,8 @@ function write(folder, path, value) {
 }
 
 async function upgrade(project) {
-  const io = testIo('', { PATH: process.env.PATH });
-  expect(await postern(['init', '--upgrade', project], io), io.errors()).toBe(0);
+  const { code, err } = await runPostern(['init', '--upgrade', project], { env: { PATH: process.env.PATH } });
+  expect(code, err).toBe(0);
 }
 
 describe.skipIf(!OLD || !helm)(`after an upgrade from ${VERSION}`, () => {

@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { request } from 'node:https';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import fastJsonPatch from 'fast-json-patch';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NODE } from '../support/short-lived-node.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /**
  * A matcher. Objects may gain members; `<any>` must only be there; `{"<some>": […]}` is a list that may grow;
@@ -63,7 +63,7 @@ export async function testRelease(
   afterWrites,
   { prepare = async () => (same) => same, keepsUrl = false, afterInit, more } = {},
 ) {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'postern-compat-'));
+  const folder = temporaryFolder('compat');
   const at = (name) => join(folder, name);
   const read = (name) => fs.readFileSync(at(name), 'utf8');
   fs.cpSync(new URL(`fixtures/${release}`, import.meta.url), folder, { recursive: true });
@@ -176,7 +176,6 @@ export async function testRelease(
 
   afterAll(() => {
     running.server?.kill('SIGKILL');
-    fs.rmSync(folder, { recursive: true, maxRetries: 3 });
   });
 
   // The log is that of the reviews, and the last tests write to the store.

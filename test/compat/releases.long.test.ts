@@ -1,30 +1,29 @@
 /** What each release wrote, frozen in `fixtures/`, works with today's command and function. */
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastJsonPatch from 'fast-json-patch';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { withFormerNames } from '#apps/cli/arguments.ts';
 import { loadVerbs } from '#apps/cli/commands.ts';
-import { postern } from '#apps/cli/postern.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { loadProject, openProjectStore } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { createApp, createDecider } from '#runtime/serve';
 import { fileStore } from '#runtime/store/fs.ts';
 import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const VERBS = await loadVerbs();
 
 async function copyOf(release) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-compat-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('compat');
   await cp(new URL(`fixtures/${release}`, import.meta.url), folder, { recursive: true });
   const env = {};
   const run = async (...args) => {
-    const io = testIo('', env);
-    expect(await postern([...args, '--project', folder], io), io.errors() + io.output()).toBe(0);
-    return io.output();
+    const { code, out, err } = await runPostern([...args, '--project', folder], { env });
+    expect(code, err + out).toBe(0);
+    return out;
   };
   const read = (name) => readFile(join(folder, name), 'utf8');
   /** Makes a key, and trusts it beside the old ones. */

@@ -1,22 +1,21 @@
 /** The built command as a shell has it: pipes, signals, files. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { ONLY_NATIVE } from '../policies/native.ts';
 import { NODE } from '../support/short-lived-node.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const command = fileURLToPath(new URL('../../dist/postern.mjs', import.meta.url));
 const run = promisify(execFile);
 let folder = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-command-'));
+  folder = temporaryFolder('command');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('postern in a shell', () => {
   it('an interrupt ends a verb that waits for standard input', async () => {

@@ -1,14 +1,14 @@
 /** Runs the commands of docs/start/install.md with the npm of the PATH, and the examples of docs/reference/interfaces.md. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Miniflare } from 'miniflare';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { runIn } from '../fleet/scaffold/packaged.ts';
 import { commandBlocks } from '../support/documentation.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const LINES = commandBlocks('docs/start/install.md').flatMap(({ lines }) => lines);
 const [tarball, clone, gitUrl] = LINES.filter((line) => line.includes('npm install'));
@@ -28,16 +28,14 @@ const INSTALLED = `npm() {
 /** The tarball needs no registry. */
 const DOWNLOAD = 'cp "$PACKED"/*.tgz . && export npm_config_offline=true npm_config_cache="$PWD/cache"';
 
-const PACKED = await mkdtemp(join(tmpdir(), 'postern-packed-'));
+const PACKED = temporaryFolder('packed');
 /** As scripts/release/build.sh makes it. */
 const PACK = `npm pack --ignore-scripts --pack-destination "$0" && cd "$0" && tar xf *.tgz
 (cd package && npm pkg delete dependencies) && tar czf *.tgz package`;
 beforeAll(() => promisify(execFile)('bash', ['-ec', PACK, PACKED]));
-afterAll(() => rm(PACKED, { recursive: true }));
 
 async function newMachine() {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-install-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }), SLOW.timeout);
+  const folder = temporaryFolder('install');
   // `npm test` passes on the settings of this repository, which a user does not have.
   const inherited = Object.entries(process.env).filter(
     ([name]) => !/^npm_config_(ignore_scripts|.*prefix)$/i.test(name),

@@ -1,8 +1,7 @@
 /** The scripts of the job `release` against a local registry, and then docs/start/install.md with what they published. `gh` is a stand-in. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -12,6 +11,7 @@ import { bash, mustBash } from '../cluster/production/shell.ts';
 import { byCommand, startStandIns } from '../cluster/production/stand-ins.ts';
 import { condaPrograms } from '../support/conda.ts';
 import { commandBlocks } from '../support/documentation.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const [crane, helm, jq, linters] = [
   await condaPrograms('crane=0.21.6'),
@@ -91,7 +91,7 @@ describe.skipIf(!crane)('a release', { shuffle: false, timeout: 300_000 }, () =>
   });
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'postern-publish-'));
+    folder = temporaryFolder('publish');
     await mkdir(at('download'));
     const address = `127.0.0.1:${await freePort()}`;
     registry = spawn(join(crane, 'crane'), ['registry', 'serve', '--address', address]);
@@ -117,7 +117,6 @@ describe.skipIf(!crane)('a release', { shuffle: false, timeout: 300_000 }, () =>
   afterAll(async () => {
     registry?.kill();
     stopStandIns?.();
-    await rm(folder, { recursive: true, force: true });
   });
 
   it('a build stops at a folder that exists, and at a base image that does not', async () => {

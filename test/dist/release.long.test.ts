@@ -1,13 +1,12 @@
 import { execSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { releaseOf } from '../../scripts/build/release.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it('a build is named by its version and its own commit', () => {
-  const root = mkdtempSync(join(tmpdir(), 'postern-release-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder('release');
   const git = (line) => String(execSync(`git -c user.name=test -c user.email=test@example.com ${line}`, { cwd: root }));
   mkdirSync(join(root, 'vendored'));
   for (const folder of ['.', 'vendored']) writeFileSync(join(root, folder, 'package.json'), '{"version": "1.2.3"}');

@@ -1,9 +1,9 @@
 /** A clone as on Windows, as far as Linux can imitate one: line ends, spaces in paths, and the name of the platform. */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it('Git checks out LF, also where its default is CRLF', () => {
   const script = execFileSync('git', ['-c', 'core.autocrlf=true', 'cat-file', '--filters', ':deploy/ci/job.sh']);
@@ -12,8 +12,7 @@ it('Git checks out LF, also where its default is CRLF', () => {
 });
 
 it('a clone that has CRLF all the same builds with a Node in `Program Files`, and makes working projects', () => {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'postern-windows-'));
-  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('windows');
   const [clone, node] = [join(folder, 'My Projects'), join(folder, 'Program Files/node')];
 
   for (const path of String(execFileSync('git', ['ls-files', '-z', '--', '.', ':!test']))

@@ -1,6 +1,5 @@
 /** `npm run deploy` is killed at each of its steps. The clouds are models with state; the clone's files are real. */
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { findStoreFailure, httpGet } from '../../scripts/deploy/network.ts';
@@ -10,6 +9,7 @@ import { deploy } from '../../scripts/deploy/steps.ts';
 import { NotReady } from '../../scripts/deploy/waiting.ts';
 import { testIo } from '../support/fake-io.ts';
 import { inEnv, policy } from '../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 // It would call the bucket. from-clone.cluster.ts runs it after each write of a first publish.
 vi.mock('../../scripts/deploy/project.ts', async (original) => ({
@@ -24,7 +24,7 @@ vi.mock('node:timers/promises', () => ({ async setTimeout() {} }));
 
 const ENV = { AWS_REGION: 'eu-west-1', POSTERN_STORE_ACCESS_KEY_ID: 'a', POSTERN_STORE_SECRET_ACCESS_KEY: 'b' };
 const KEY_FILE = 'examples/.postern/signing-key.pem';
-const [root, clone] = [process.cwd(), fs.mkdtempSync(join(tmpdir(), 'postern-killed-'))];
+const [root, clone] = [process.cwd(), temporaryFolder('killed')];
 
 beforeAll(() => {
   for (const file of ['serverless.yml', 'wrangler.toml', 'wrangler.store.toml']) fs.cpSync(file, join(clone, file));
@@ -38,7 +38,6 @@ beforeAll(() => {
 });
 afterAll(() => {
   process.chdir(root);
-  fs.rmSync(clone, { recursive: true });
 });
 
 const flag = (command, name) => command[command.indexOf(name) + 1];

@@ -1,15 +1,15 @@
 /** The three ways of docs/deploy/local.md, started and called as a user does. */
 import { exec, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { postern } from '#apps/cli/postern.ts';
 import { patternOf } from '../support/documentation.ts';
 import { testIo } from '../support/fake-io.ts';
 import { validating, validation } from '../support/fixtures/policies.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const soon = (check) => vi.waitFor(check, { timeout: 120_000, interval: 100 });
 const shell = async (line) => (await promisify(exec)(line, { env: { PATH: process.env.PATH } })).stdout;
@@ -33,7 +33,7 @@ describe.each(['npm run dev --', 'npm run dev -- --lambda', 'dist/postern.mjs se
     const validate = () => shell(curls[0]);
 
     beforeAll(async () => {
-      folder = await mkdtemp(join(tmpdir(), 'postern-dev-'));
+      folder = temporaryFolder('dev');
       await cp('examples/policies', folder, { recursive: true });
 
       // The last two are settings of a real deployment, which must not count.
@@ -56,7 +56,6 @@ describe.each(['npm run dev --', 'npm run dev -- --lambda', 'dist/postern.mjs se
       // As Ctrl-C does.
       process.kill(-child.pid, 'SIGINT');
       await closed;
-      await rm(folder, { recursive: true });
     });
 
     it('prints curl lines for loopback that get a denial and a patch', async () => {
@@ -105,8 +104,7 @@ it.each([
 });
 
 it('`serve --webhooks` does not overwrite a file that it has not written', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-dev-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('dev');
   const file = join(folder, 'mine.yaml');
   await writeFile(file, 'mine');
 

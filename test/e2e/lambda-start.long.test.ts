@@ -1,6 +1,5 @@
 /** The start of a Lambda instance, and what it leaves of the first review's time. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundleKey, publish } from '#runtime/bundle';
@@ -10,6 +9,7 @@ import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
 import { send } from '../hosts/send.ts';
 import { build, object, policy, requestOf } from '../support/fixtures/manifests.ts';
 import { putCluster, review, TOKEN, VALIDATE } from '../support/fixtures/served.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { signed, TRUST } from './platforms.ts';
 
 const it = test.skipIf(!(await lambdaRuntime()));
@@ -73,8 +73,7 @@ it('a denial and its record need none of the classes for which Node loads its HT
 it('without credentials in its environment, the function loads the other sources of the SDK', async () => {
   const host = await startedHost();
   const { accessKeyId, secretAccessKey } = host.bucket.credentials;
-  const folder = await mkdtemp(join(tmpdir(), 'postern-credentials-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('credentials');
   const file = join(folder, 'credentials');
   await writeFile(file, `[default]\naws_access_key_id=${accessKeyId}\naws_secret_access_key=${secretAccessKey}\n`);
 

@@ -1,7 +1,6 @@
 /** The three platforms as a client sees them: somewhere to send requests, and the store behind it. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -12,6 +11,7 @@ import { startLambdaHost } from '../hosts/lambda.ts';
 import { type Answer, type Sent, send } from '../hosts/send.ts';
 import { startWorkerHost } from '../hosts/worker.ts';
 import type { S3Double } from '../support/s3-double.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export interface Platform {
   readonly store: BundleStore;
@@ -78,7 +78,7 @@ function platformOf(host): Platform {
 
 /** The built Node server as a process of its own, over TLS. Its store is a folder, unless the settings name another one. */
 export async function startNode(settings: Settings, built = join(dist, 'node')): Promise<Platform> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-node-'));
+  const folder = temporaryFolder('node');
   const { cert, key } = await selfSigned(['127.0.0.1'], Date.now());
   await writeFile(join(folder, 'tls.crt'), cert);
   await writeFile(join(folder, 'tls.key'), key);

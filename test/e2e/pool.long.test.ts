@@ -1,11 +1,12 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPool } from '#runtime/serve/node';
 import { readLimits, sizeFor } from '#runtime/serve/node/limits.ts';
 import { build, object, policy, requestOf } from '../support/fixtures/manifests.ts';
 import { review } from '../support/fixtures/served.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const [REAL, MORTAL] = ['../../dist/node/thread.mjs', 'mortal-thread.mjs'];
 /** Lengths of a string: too much work for the main thread, and too much to parse there. */
@@ -105,8 +106,7 @@ it.each([
   [{ 'cpu/cpu.cfs_quota_us': '-1\n', 'cpu/cpu.cfs_period_us': '100000\n' }, availableParallelism()],
   [{}, availableParallelism()],
 ])('reads the CPU limit of a container: %j', (files, cores) => {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-cgroup-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('cgroup');
   mkdirSync(join(folder, 'cpu'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   expect(readLimits(folder).cores).toBe(cores);

@@ -1,17 +1,16 @@
 /** A Worker, a Lambda function and a Node server that start while their store fails, with the reserve that `postern reserve` has written. */
-import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { clusterKey, digestOf, encodeCluster, readSigningKey, signedStore, toBytes } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { startLambdaHost } from '../hosts/lambda.ts';
 import { lambdaRuntime } from '../hosts/lambda-runtime.ts';
 import { send } from '../hosts/send.ts';
 import { startWorkerHost } from '../hosts/worker.ts';
-import { testIo } from '../support/fake-io.ts';
 import { review } from '../support/fixtures/served.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { startNode } from './platforms.ts';
 
 const PATH = '/v1/clusters/prod/secret/validate';
@@ -20,12 +19,12 @@ let folder = '';
 let publicKey = '';
 
 async function run(...args: readonly string[]): Promise<void> {
-  const io = testIo();
-  if ((await postern(args, io)) !== 0) throw new Error(io.errors());
+  const { code, err } = await runPostern(args);
+  if (code !== 0) throw new Error(err);
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-reserve-'));
+  folder = temporaryFolder('reserve');
   const project = join(folder, 'fleet');
   await run('init', project);
   await run('publish', '--project', project);
@@ -39,7 +38,6 @@ beforeAll(async () => {
     await run('reserve', join(folder, platform), '--project', project);
   }
 }, 60_000);
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** The policy that `postern init` writes warns of it. */
 const untagged = {

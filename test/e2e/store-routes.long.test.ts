@@ -1,7 +1,6 @@
 /** The function as the store of a cluster, on each platform, and the Node server as a cluster's local copy. */
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createSigningKey, factsKey, publish, readSigningKey } from '#runtime/bundle';
@@ -13,6 +12,7 @@ import { documentFor, forAnyKey, newSigner, signedBy } from '../runtime/serve/jo
 import { build, object, policy, requestOf } from '../support/fixtures/manifests.ts';
 import { putCluster, review, TOKEN, VALIDATE } from '../support/fixtures/served.ts';
 import { storeContract } from '../support/stores.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { type Platform, signed, startLambda, startNode, startWorker, TRUST } from './platforms.ts';
 
 async function startSignedNode(settings = {}) {
@@ -56,14 +56,8 @@ describe.each([
 });
 
 describe('a local copy', () => {
-  const temporaryFolder = async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'postern-copy-'));
-    onTestFinished(() => rm(folder, { recursive: true }));
-    return folder;
-  };
-
   it('follows the function and a rotation, reports violations, and decides while the function is down', async () => {
-    const folder = await temporaryFolder();
+    const folder = temporaryFolder('copy');
     const [first, second] = [await createSigningKey(), await createSigningKey()];
     const central = await startSignedNode();
     onTestFinished(() => central.stop());
@@ -131,7 +125,7 @@ describe('a local copy', () => {
     [{ POSTERN_STORE_CA: 'missing.crt' }, 'POSTERN_STORE_CA cannot be read'],
     [{ POSTERN_PUBLIC_KEYS: '' }, 'POSTERN_PUBLIC_KEYS must hold'],
   ])('does not start with %j', async (wrong, message) => {
-    const key = join(await temporaryFolder(), 'signing-key.pem');
+    const key = join(temporaryFolder('copy'), 'signing-key.pem');
     await writeFile(key, await createSigningKey());
     const variables = { ...TRUST, POSTERN_CLUSTERS: 'prod', POSTERN_CLUSTER_KEY: key, ...wrong };
     await expect(openTrustedStore('https://127.0.0.1:1', variables)).rejects.toThrow(message);

@@ -1,12 +1,12 @@
 /** Client certificates, and certificates that change while the server runs. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { listen, renewTls } from '#runtime/serve/node';
 import { withClientCa } from '#runtime/settings/server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { startNode } from './platforms.ts';
 
 const [own, client, other] = await Promise.all([1, 2, 3].map(() => selfSigned(['127.0.0.1'], Date.now())));
@@ -26,8 +26,7 @@ async function serve(tls) {
 }
 
 function fileOf(text) {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-tls-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('tls');
   writeFileSync(join(folder, 'ca.crt'), text);
   return join(folder, 'ca.crt');
 }

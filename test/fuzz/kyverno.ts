@@ -1,8 +1,7 @@
 /** Random policies and objects: Kyverno's own engine (`kyverno apply`) against the policies that `postern import` makes of them. */
 
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parseAllDocuments, stringify } from 'yaml';
@@ -12,6 +11,7 @@ import { settings } from '../importer/documents.ts';
 import { engineFor, normalised } from '../importer/imported-engine.ts';
 import { condaPrograms } from '../support/conda.ts';
 import { type Random, random } from '../support/random.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import type { Finding } from './finding.ts';
 import { randomObject, WIDGETS } from './kyverno-objects.ts';
 import { CONFIG_MAP, mutatingPolicy, validatingPolicy } from './kyverno-rules.ts';
@@ -164,7 +164,7 @@ export async function apply(
   oldLabels?: JsonObject,
   labelsByNamespace: Readonly<Record<string, JsonObject>> = {},
 ): Promise<Applied> {
-  const cwd = await mkdtemp(join(tmpdir(), 'postern-kyverno-'));
+  const cwd = temporaryFolder('kyverno');
   const file = async (name: string, content: readonly JsonObject[]): Promise<string> => {
     await writeFile(
       join(cwd, name),

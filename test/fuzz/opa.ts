@@ -1,12 +1,12 @@
 /** OPA as the judge of templates. It is called as Gatekeeper calls it, and cannot reach the network: see `NO_NETWORK`. */
 
 import { execFile } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { condaPrograms } from '../support/conda.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** `undefined` without micromamba. */
 export async function opaCommand(): Promise<string | undefined> {
@@ -36,7 +36,7 @@ interface TestResult {
 /** Each question is a test of `opa test`, so that an error in one leaves the others their answers. */
 export async function askOpa(opa: string, questions: readonly Question[]): Promise<readonly Answer[]> {
   if (questions.some(({ rules }) => NO_NETWORK.test(rules))) throw new Error('the rules would call another service');
-  const cwd = await mkdtemp(join(tmpdir(), 'postern-opa-'));
+  const cwd = temporaryFolder('opa');
   // The exit code says whether all rules compile, or all tests pass.
   const run = (...args: readonly string[]): Promise<{ readonly stdout: string; readonly stderr: string }> =>
     promisify(execFile)(opa, [...args, '--v0-compatible', '--format=json', '.'], { cwd, maxBuffer: 2 ** 28 }).catch(

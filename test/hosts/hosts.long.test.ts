@@ -1,16 +1,15 @@
 /** The hosts are as hard on a function as the platforms are. Small functions show that here, in place of postern. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { startLambdaHost } from './lambda.ts';
 import { lambdaRuntime } from './lambda-runtime.ts';
 import { send } from './send.ts';
 import { startWorkerHost } from './worker.ts';
 
 async function folderWith(source) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-host-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('host');
   await writeFile(join(folder, 'index.mjs'), source);
   return folder;
 }

@@ -1,12 +1,12 @@
 /** One isolate of the Worker, in a workerd process of its own, beside the store Worker. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile, cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { copyFile, cp, readdir, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { collectLogs } from './common.ts';
 
 const WORKERD: string = createRequire(resolve('node_modules/miniflare/package.json'))('workerd').default;
@@ -71,7 +71,7 @@ const config :Workerd.Config = (
 
 /** Resolves when the isolate listens. Rejects with the log if workerd ends before that. */
 export async function startIsolate(deployment, logs: object[]) {
-  const cwd = await mkdtemp(join(tmpdir(), 'postern-isolate-'));
+  const cwd = temporaryFolder('isolate');
   await cp(deployment.code, cwd, { recursive: true });
   const files = (await readdir(cwd)).filter((name) => name.endsWith('.mjs'));
   await copyFile('dist/worker-store/index.mjs', join(cwd, 'store.mjs'));

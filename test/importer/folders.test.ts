@@ -1,22 +1,19 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { writeFiles } from '#importer/write.ts';
 import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { clusterPolicy, constraint, mutator, NEEDS_TEAM, pod, TEMPLATE, yaml } from './documents.ts';
 
-async function run(...args: readonly string[]) {
-  const io = testIo();
-  return { code: await postern(args, io), out: io.output(), err: io.errors() };
-}
+const run = (...args: readonly string[]) => runPostern(args);
 
 async function folderWith(files: Readonly<Record<string, readonly object[]>>) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-import-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('import');
   for (const [name, objects] of Object.entries(files)) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, `${name}.yaml`), objects.map((one) => stringify(one)).join('---\n'));

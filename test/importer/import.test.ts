@@ -1,23 +1,18 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import type { Json, JsonObject } from '#engine/values';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let folder = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-migrate-'));
+  folder = temporaryFolder('migrate');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
-async function run(args: readonly string[], stdin: object | string = '') {
-  const io = testIo(typeof stdin === 'string' ? stdin : stringify(stdin));
-  const code = await postern(args, io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const run = (args: readonly string[], stdin: object | string = '') =>
+  runPostern(args, { stdin: typeof stdin === 'string' ? stdin : stringify(stdin) });
 
 function clusterPolicy(rule: object): JsonObject {
   const rules = [{ name: 'r', match: { any: [{ resources: { kinds: ['Pod'] } }] }, ...rule }] as unknown as Json;

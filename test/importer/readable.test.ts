@@ -1,11 +1,10 @@
 /** What a team reads after an import: the policies, their tests and the report. */
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { clusterPolicy, constraint, document, NEEDS_TEAM, pod, TEMPLATE, yaml } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 import { imported, messagesOf, regoDocuments } from './rego-documents.ts';
@@ -14,10 +13,7 @@ const denying = (body) => `violation[{"msg": "no"}] { ${body} }`;
 const variablesOf = (documents) =>
   Object.fromEntries(imported(documents).spec.variables.map(({ name, expression }) => [name, expression]));
 
-async function run(args, input = '') {
-  const io = testIo(input);
-  return { code: await postern(args, io), out: io.output(), err: io.errors() };
-}
+const run = (args, input = '') => runPostern(args, { stdin: input });
 const importOf = (items) => run(['import', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 
 it('the example of the guide prints what the guide shows', async () => {
@@ -217,8 +213,7 @@ describe('the report', () => {
 
 describe('a converted suite', () => {
   async function converted(files) {
-    const folder = await mkdtemp(join(tmpdir(), 'postern-suite-'));
-    onTestFinished(() => rm(folder, { recursive: true }));
+    const folder = temporaryFolder('suite');
     for (const [name, content] of Object.entries(files)) {
       await mkdir(dirname(join(folder, name)), { recursive: true });
       await writeFile(join(folder, name), typeof content === 'string' ? content : JSON.stringify(content));

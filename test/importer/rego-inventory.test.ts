@@ -1,11 +1,10 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { describe, expect, it } from 'vitest';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { WIDGETS } from '../fuzz/kyverno-objects.ts';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { clusterPolicy, document, pod, yaml } from './documents.ts';
 import { engineFor } from './imported-engine.ts';
 import { imported, messagesOf, regoDocuments } from './rego-documents.ts';
@@ -152,8 +151,7 @@ it.each([
 });
 
 it('a suite of gator becomes tests, with its inventory', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-gator-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('gator');
   const suite = yaml(`apiVersion: test.gatekeeper.sh/v1alpha1, kind: Suite, metadata: {name: s},
     tests: [{name: t, template: template.yaml, constraint: constraint.yaml, cases: [
       {name: without, object: pod.yaml, assertions: [{violations: 1}]},
@@ -162,8 +160,8 @@ it('a suite of gator becomes tests, with its inventory', async () => {
   for (const [name, object] of Object.entries({ template, constraint, suite, pod: pod(), settings: SETTINGS }))
     await writeFile(join(folder, `${name}.yaml`), stringifyJson(object));
   const out = join(folder, 'out');
-  expect(await postern(['import', folder, '--out', out], testIo(''))).toBe(0);
+  expect((await runPostern(['import', folder, '--out', out])).code).toBe(0);
   expect(await readFile(join(out, 'rules-p', 'tests.yaml'), 'utf8')).toMatch(/name: without.*name: with\n/s);
-  const io = testIo('');
-  expect(await postern(['test', out], io), io.output() + io.errors()).toBe(0);
+  const { code, out: stdout, err } = await runPostern(['test', out]);
+  expect(code, stdout + err).toBe(0);
 });

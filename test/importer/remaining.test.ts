@@ -1,21 +1,19 @@
 /** What Kyverno keeps doing after a move is written as its own policies. */
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { clusterPolicy, document, NEEDS_TEAM, yaml } from './documents.ts';
 
 async function run(...args) {
-  const io = testIo();
-  return { code: await postern(args, io), text: io.output() + io.errors() };
+  const { code, out, err } = await runPostern(args);
+  return { code, text: out + err };
 }
 
 async function imported(items, edit = String) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-remaining-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('remaining');
   const [input, out] = [join(folder, 'in.json'), join(folder, 'out')];
   await writeFile(input, edit(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })));
 

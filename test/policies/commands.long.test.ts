@@ -1,24 +1,18 @@
 /** `postern catalog` and `postern add`. */
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let folder = '';
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-library-'));
+  folder = temporaryFolder('library');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function run(...args: readonly string[]) {
-  const io = testIo();
-  const code = await postern(args, io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const run = (...args: readonly string[]) => runPostern(args);
 
 describe('postern catalog', () => {
   it('lists policies by category', async () => {

@@ -1,24 +1,22 @@
 /** `postern add --workloads`: a team denies at the Deployment. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../support/fake-io.ts';
+import { beforeEach, expect, it } from 'vitest';
 import { object, requestOf } from '../support/fixtures/manifests.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { VALIDATING } from './all-denying.ts';
 
 const SPLIT = VALIDATING.filter((name) => readFileSync(`policies/${name}/deny.yaml.off`, 'utf8').includes('Warn'));
 
 let folder = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'postern-workloads-'));
+  folder = temporaryFolder('workloads');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 async function run(args, input = '') {
-  const io = testIo(input);
-  return { code: await postern(args, io), text: io.output() + io.errors() };
+  const { code, out, err } = await runPostern(args, { stdin: input });
+  return { code, text: out + err };
 }
 const add = (...args) => run(['add', ...args, '--to', folder]);
 const bindingOf = (name) => readFileSync(join(folder, name, 'binding.yaml'), 'utf8');

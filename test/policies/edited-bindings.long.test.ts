@@ -1,25 +1,23 @@
 /** After `postern add --enforce --workloads`, a workload is denied exactly where its Pods are, whatever a team has edited. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { loadPolicies, viewOf } from '#engine/policy';
-import { testIo } from '../support/fake-io.ts';
 import { compile, object, requestOf } from '../support/fixtures/manifests.ts';
 import { decide, namespaces } from '../support/fixtures/policies.ts';
 import { random } from '../support/random.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const documentsOf = (path) => parseAllDocuments(readFileSync(path, 'utf8')).map((document) => document.toJS());
 
 /** A copy of a shipped policy that denies Pods. */
 async function copyOf(name) {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-edited-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('edited');
   const run = async (...args) => {
-    const io = testIo();
-    return { code: await postern(args, io), text: io.output() + io.errors() };
+    const { code, out, err } = await runPostern(args);
+    return { code, text: out + err };
   };
   await run('add', name, '--deny', '--to', folder);
 

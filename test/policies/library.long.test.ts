@@ -4,7 +4,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { readShippedPolicies } from '#authoring/catalog/shipped.ts';
 import { parseCheckControls, parseControls } from '#authoring/catalog/standards.ts';
 import { admission } from '#authoring/check/judge/checked-admission.ts';
@@ -16,6 +15,7 @@ import type { TestResult } from '#authoring/testing/test-suite.ts';
 import type { Outcome } from '#engine/policy';
 import type { Engine } from '#runtime/review';
 import { testIo } from '../support/fake-io.ts';
+import { runPostern } from '../support/run-postern.ts';
 import { load } from './load.ts';
 
 const root = fileURLToPath(new URL('../../policies', import.meta.url));
@@ -64,23 +64,21 @@ describe.each(library)('policies/$name', ({ name, kind, readme, ...facts }) => {
   });
 
   it('compiles without a warning', async () => {
-    const io = testIo();
-    expect(await postern(['compile', folder], io)).toBe(0);
-    expect(io.errors()).toBe('');
+    const { code, err } = await runPostern(['compile', folder]);
+    expect(code).toBe(0);
+    expect(err).toBe('');
   });
 
   it('passes its own tests, at least four', async () => {
-    const io = testIo();
-    await postern(['test', folder, '--output', 'json'], io);
-    const { results } = JSON.parse(io.output()) as { readonly results: readonly TestResult[] };
+    const { out } = await runPostern(['test', folder, '--output', 'json']);
+    const { results } = JSON.parse(out) as { readonly results: readonly TestResult[] };
     expect(results.filter(({ differences }) => differences.length > 0)).toEqual([]);
     expect(results.length).toBeGreaterThanOrEqual(4);
   });
 
   it('has tests that reach every branch', async () => {
-    const io = testIo();
-    await postern(['test', folder, '--coverage'], io);
-    expect(io.output()).toMatch(/coverage: 100%, (\d+) of \1 branches/);
+    const { out } = await runPostern(['test', folder, '--coverage']);
+    expect(out).toMatch(/coverage: 100%, (\d+) of \1 branches/);
   });
 
   if (!isMutating)
@@ -118,9 +116,8 @@ describe.each(library.filter(({ kind }) => kind === 'MutatingAdmissionPolicy'))(
 });
 
 it('docs/reference/policies.md is what `npm run docs` makes of the folders', async () => {
-  const io = testIo();
-  await postern(['catalog', '--output', 'markdown'], io);
-  expect(readFileSync(join(root, '../docs/reference/policies.md'), 'utf8')).toBe(io.output());
+  const { out } = await runPostern(['catalog', '--output', 'markdown']);
+  expect(readFileSync(join(root, '../docs/reference/policies.md'), 'utf8')).toBe(out);
 });
 
 async function mutated(engine: Engine, { request, cluster }: TestCase): Promise<Outcome> {

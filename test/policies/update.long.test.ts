@@ -1,23 +1,12 @@
 /** `postern add --update`, on copies of earlier releases that teams have edited. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { policyUpdates } from '#apps/cli/connect/policy-updates.ts';
-import { postern } from '#apps/cli/postern.ts';
 import { changesOf } from '#authoring/catalog/changes.ts';
 import { withTouchingEdits } from '#authoring/catalog/touching-edits.ts';
 import { compileSources, readManifests } from '#authoring/files';
@@ -27,6 +16,8 @@ import { compile, exception, object, policy, requestOf } from '../support/fixtur
 import { decide } from '../support/fixtures/policies.ts';
 import { missing } from '../support/missing.ts';
 import { random } from '../support/random.ts';
+import { runPostern } from '../support/run-postern.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const COMMITS = { '0.5.0': 'cac01ea', '0.6.0': '1cfc54b' };
 const RELEASES = Object.fromEntries(
@@ -39,15 +30,10 @@ const NAMES = readdirSync('policies');
 
 let folder = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'postern-update-'));
+  folder = temporaryFolder('update');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-async function run(args, env = { PATH: process.env.PATH }) {
-  const io = testIo('', env);
-  const code = await postern(args, io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const run = (args, env = { PATH: process.env.PATH }) => runPostern(args, { env });
 const update = (...args) => run(['add', '--update', '--to', folder, ...args]);
 
 const read = (path) => readFileSync(join(folder, path), 'utf8');

@@ -1,11 +1,11 @@
 /** An API server for a Pod, over TLS on loopback: discovery, pages and watches of a few resources, with the faults that a test asks for. */
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export const TLS = await selfSigned(['127.0.0.1'], Date.now());
 
@@ -21,7 +21,7 @@ export const status = (code, message = '') => ({ kind: 'Status', status: 'Failur
 
 /** It ends with the test. `folder` is that of the service account, and `env` leads a process to both. */
 export async function startApiServer() {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-pod-'));
+  const folder = temporaryFolder('pod');
   await writeFile(join(folder, 'ca.crt'), TLS.cert);
   await writeFile(join(folder, 'token'), 'first');
   const [objects, events, watches] = [new Map(), [], new Map()];
@@ -86,7 +86,6 @@ export async function startApiServer() {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(async () => {
     server.close().closeAllConnections();
-    await rm(folder, { recursive: true });
   });
 
   const api = {

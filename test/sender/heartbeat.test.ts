@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startHeartbeat } from '#sender/heartbeat.ts';
 import { createReadiness } from '#sender/readiness.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it.each([
   [['snapshot', 'probe', 'audit'], 130, true],
@@ -12,11 +12,10 @@ it.each([
   [['probe', 'audit'], 20, false],
   [['snapshot', 'audit'], 20, false],
 ])('when only %j end their turns for %i minutes, the heartbeat goes on: %s', (jobs, minutes, expected) => {
-  const folder = mkdtempSync(join(tmpdir(), 'postern-heartbeat-'));
+  const folder = temporaryFolder('heartbeat');
   vi.useFakeTimers();
   onTestFinished(() => {
     vi.useRealTimers();
-    rmSync(folder, { recursive: true });
   });
   const file = join(folder, 'heartbeat');
   const io = { env: { POSTERN_HEARTBEAT_FILE: file }, err: () => undefined };

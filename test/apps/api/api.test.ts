@@ -1,7 +1,5 @@
 /** The library API. test/dist/install.long.test.ts runs the examples of docs/reference/interfaces.md. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { Hono } from 'hono';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import * as library from '#apps/api';
@@ -17,6 +15,7 @@ import {
   policy,
   requestOf,
 } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const { compile, createWebhook, InputError, UndecidedError } = library;
 const yaml = (...manifests) =>
@@ -91,8 +90,7 @@ it("enforces a fleet's policies below a path of a Hono app", async () => {
   world.project.url += '/admission';
   world.app = new Hono().mount('/admission', world.app.fetch);
   await world.sync([policy('names')]);
-  const folder = mkdtempSync(join(tmpdir(), 'postern-library-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder('library');
   for (const key of await world.bucket.list(''))
     await fileStore(folder).putIfAbsent(key, (await world.bucket.get(key, { maxBytes: 1e6 })).bytes);
   const webhook = await createWebhook({ POSTERN_STORE: folder, POSTERN_PUBLIC_KEYS: world.project.publicKeys[0] });

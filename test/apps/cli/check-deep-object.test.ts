@@ -1,12 +1,11 @@
 /** `check --context` in a cluster where one looked-up object nests too deeply. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { expect, it } from 'vitest';
 import { MAX_NESTING } from '#engine/values';
-import { testIo } from '../../support/fake-io.ts';
 import { namespace, object, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
 const READS_SPECS = "resource.List('v1', 'services', request.namespace).items.all(one, one.spec != {})";
@@ -16,8 +15,7 @@ it.each([
   ['shop', 0],
   ['blog', 3],
 ])('an object in the namespace %s gives the exit code %d', async (where, code) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-deep-check-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('deep-check');
 
   const deep = { ...object('Service', 'deep', 'blog'), spec: DEEP };
   const objects = [namespace('shop'), namespace('blog'), deep, object('ConfigMap', 'settings', where)];
@@ -25,7 +23,10 @@ it.each([
   const policies = join(folder, 'policies.json');
   await writeFile(policies, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policy('specs', READS_SPECS) }));
 
-  const io = testIo('', { PATH });
-  const exitCode = await postern(['check', '--policies', policies, '--context', 'dev'], io);
-  expect(exitCode, io.output() + io.errors()).toBe(code);
+  const {
+    code: exitCode,
+    out,
+    err,
+  } = await runPostern(['check', '--policies', policies, '--context', 'dev'], { env: { PATH } });
+  expect(exitCode, out + err).toBe(code);
 });

@@ -1,12 +1,11 @@
 /** With the flags of an application's CI job, `check` judges what a repository deploys, and names what it cannot judge. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { describe, expect, it } from 'vitest';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const tools = [await condaPrograms('kubernetes-client=1.34.3'), await condaPrograms('kubernetes-helm=4.2.0')];
 
@@ -41,20 +40,22 @@ const onUpgrade = (text) => withTemplate(`{{- if .Release.IsUpgrade }}\n${text}\
 
 /** A flag that begins with `./` is a path in the repository. */
 async function check(files, { flags = [], mode = 'skip', policies = noHost() } = {}) {
-  const root = await mkdtemp(join(tmpdir(), 'postern-deployed-'));
-  onTestFinished(() => rm(root, { recursive: true }));
+  const root = temporaryFolder('deployed');
   for (const [name, text] of Object.entries({ '.git/config': '', ...files })) {
     await mkdir(dirname(join(root, name)), { recursive: true });
     await writeFile(join(root, name), text);
   }
 
-  const io = testIo(policies, { PATH: tools.join(':') });
   const given = flags.map((flag) => (flag.startsWith('./') ? join(root, flag) : flag));
-  const code = await postern(
-    ['check', root, '-f', '-', '--render', '-n', 'shop', '--missing-facts', mode, ...given],
-    io,
-  );
-  const [out, errors] = [io.output(), io.errors()].map((text) => text.replaceAll(`${root}/`, ''));
+  const {
+    code,
+    out: stdout,
+    err,
+  } = await runPostern(['check', root, '-f', '-', '--render', '-n', 'shop', '--missing-facts', mode, ...given], {
+    stdin: policies,
+    env: { PATH: tools.join(':') },
+  });
+  const [out, errors] = [stdout, err].map((text) => text.replaceAll(`${root}/`, ''));
   return { code, out, text: `${out}${errors}`.replace(/\s+/g, ' ') };
 }
 const says = (code, text) => ({ code, text: expect.stringContaining(text) });

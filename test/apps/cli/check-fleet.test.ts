@@ -1,9 +1,8 @@
 /** `check --all` and `--selector`. */
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { readArguments } from '#apps/cli/arguments.ts';
 import { TARGET_FLAGS } from '#apps/cli/check/targets.ts';
@@ -11,10 +10,11 @@ import { postern } from '#apps/cli/postern.ts';
 import { deployment, noLatest, replica } from '../../authoring/check/stored.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { exception, object, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'postern-fleet-check-'));
-afterAll(() => rm(folder, { recursive: true }));
+const folder = temporaryFolder('fleet-check');
 
 const objects = [deployment('shop', 'web', 'app:latest'), deployment('shop', 'fine'), object('ConfigMap', 'bad')];
 const replicas = ['a', 'b', 'c'].map((suffix) => replica('shop', 'fine', suffix));
@@ -54,11 +54,7 @@ await writeFile(
   JSON.stringify({ store: 'store', policies: ['policies.json'], clusters }),
 );
 
-async function check(...args) {
-  const io = testIo('', { PATH });
-  const code = await postern(['check', '-C', folder, ...args], io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const check = (...args) => runPostern(['check', '-C', folder, ...args], { env: { PATH } });
 
 it('judges each cluster by its own bindings and exceptions, and names the one that does not answer', async () => {
   const { code, out } = await check('--selector', 'env in (dev,prod,down)');

@@ -1,12 +1,11 @@
 /** What `check` says about files when a policy reads what only a cluster has. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { apply, jsonPatch, mutating, neverReinvoked, validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const rule = '{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}';
 const object = (kind, name, namespace, more = {}) => ({
@@ -43,18 +42,19 @@ const BY_RIGHT = denying("authorizer.group('').resource('secrets').namespace('pl
 const both = (first, second) => `${first}---${second.replace('{name: b}', '{name: other}')}`;
 
 async function check(policies, objects, { flags = [], ofCluster = [], old = [] } = {}) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-missing-facts-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('missing-facts');
   const lines = (some) => some.map((one) => (typeof one === 'string' ? one : JSON.stringify(one))).join('\n');
   await writeFile(join(folder, 'policies.yaml'), policies);
   await writeFile(join(folder, 'cluster.json'), lines(ofCluster));
   await writeFile(join(folder, 'old.json'), lines(old));
 
-  const io = testIo(lines(objects));
   const given = ofCluster.length > 0 ? ['--cluster-objects', join(folder, 'cluster.json')] : [];
   if (old.length > 0) given.push('--old', join(folder, 'old.json'));
-  const code = await postern(['check', '-', '-n', 'shop', '-f', join(folder, 'policies.yaml'), ...given, ...flags], io);
-  return { code, out: io.output(), text: `${io.output()}${io.errors()}`.replace(/\s+/g, ' ') };
+  const { code, out, err } = await runPostern(
+    ['check', '-', '-n', 'shop', '-f', join(folder, 'policies.yaml'), ...given, ...flags],
+    { stdin: lines(objects) },
+  );
+  return { code, out, text: `${out}${err}`.replace(/\s+/g, ' ') };
 }
 const SKIP = ['--missing-facts', 'skip'];
 const says = (code, text) => ({ code, text: expect.stringContaining(text) });

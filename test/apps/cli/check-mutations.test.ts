@@ -1,13 +1,12 @@
 /** What `check` shows of mutations, and of policies that do nothing. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { reportCopy } from '#authoring/check/results.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { apply, jsonPatch, mutating, neverReinvoked, validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const PODS = '{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}';
 const APP = { name: 'app', image: 'app:1', resources: { limits: { cpu: 0.5 } } };
@@ -22,13 +21,12 @@ const SIDECAR = mutation(
 );
 
 async function check(policies, objects, ...flags) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-mutations-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('mutations');
   await writeFile(join(folder, 'policies.yaml'), policies);
 
-  const io = testIo(objects.map((object) => JSON.stringify(object)).join('\n'));
-  const code = await postern(['check', '-', '-f', folder, ...flags], io);
-  return { code, out: io.output(), err: io.errors() };
+  return runPostern(['check', '-', '-f', folder, ...flags], {
+    stdin: objects.map((object) => JSON.stringify(object)).join('\n'),
+  });
 }
 
 it('the summary counts changed objects, and workloads whose Pods change', async () => {

@@ -1,13 +1,12 @@
 /** What `check` and `test` say about a prefilter: what an outage would refuse, and which patches it would lose. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { expect, it } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { compile, policy, rule } from '../../compiler/prefilter/judge.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { exception } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
 const apiVersion = 'admissionregistration.k8s.io/v1';
@@ -48,16 +47,12 @@ const pod = (name, labels = { app: name }) => ({
 const yaml = (objects) => objects.map((one) => JSON.stringify(one)).join('\n---\n');
 
 async function folderWith(objects) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-outage-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('outage');
   await writeFile(join(folder, 'policy.yaml'), yaml(objects));
   return folder;
 }
 
-async function run(args, objects = []) {
-  const io = testIo(yaml(objects));
-  return { code: await postern(args, io), out: io.output(), err: io.errors() };
-}
+const run = (args, objects = []) => runPostern(args, { stdin: yaml(objects) });
 
 it('--outage lists what complies only through a patch, and neither violators nor compliant objects', async () => {
   const folder = await folderWith([
@@ -98,8 +93,10 @@ it('--outage of a cluster also tries the webhooks that it has, which lack a new 
   const listing = join(PATH.split(':')[0], 'old', 'mutatingwebhookconfigurations,validatingwebhookconfigurations');
   await writeFile(listing, JSON.stringify({ items: documents.map(({ object }) => object) }));
   const check = async (context) => {
-    const io = testIo('', { PATH });
-    return [await postern(['check', '--context', context, '-f', folder, '--outage'], io), io.output()];
+    const { code, out } = await runPostern(['check', '--context', context, '-f', folder, '--outage'], {
+      env: { PATH },
+    });
+    return [code, out];
   };
   expect(await check('old')).toEqual([1, expect.stringMatching(/^Pod shop\/web.*\n.*\n {2}fix: run `postern sync`/)]);
   expect(await check('bare')).toEqual([0, expect.stringContaining('refuses 0 of 1')]);
@@ -163,8 +160,9 @@ it.each([
   const matchConditions = [{ name: 'on-call', expression: "'on-call' in request.userInfo.groups" }];
   const onCall = exception('on-call', { policies: ['team'], matchConditions, expires: '2099-01-01' });
   const folder = await folderWith([...policy('team', HAS_TEAM), ...mutation, onCall]);
-  const io = testIo('', { PATH: await fakeKubectl(await folderWith([]), { prod: { objects: [pod('web')] } }) });
 
-  await postern(['check', '--context', 'prod', '-f', folder, '--outage'], io);
-  expect(io.output()).toContain(cause);
+  const { out } = await runPostern(['check', '--context', 'prod', '-f', folder, '--outage'], {
+    env: { PATH: await fakeKubectl(await folderWith([]), { prod: { objects: [pod('web')] } }) },
+  });
+  expect(out).toContain(cause);
 });

@@ -1,16 +1,14 @@
 /** `check --context`: what a stored object does not say, and what it must not give away. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { expect, it } from 'vitest';
 import { deployment, noLatest, ownedBy, replica } from '../../authoring/check/stored.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { exception, namespace, object, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'postern-stored-'));
-afterAll(() => rm(folder, { recursive: true }));
+const folder = temporaryFolder('stored');
 
 const objects = [object('ConfigMap', 'settings', 'shop', { data: { key: 'hunter2' } })];
 const step = {
@@ -46,9 +44,7 @@ const LOCK = policy('lock', "request.userInfo.username == 'operator'");
 
 async function check(items, ...args) {
   await writeFile(join(folder, 'policies.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const io = testIo('', { PATH });
-  const code = await postern(['check', '-f', join(folder, 'policies.json'), ...args], io);
-  return { code, out: io.output(), err: io.errors() };
+  return runPostern(['check', '-f', join(folder, 'policies.json'), ...args], { env: { PATH } });
 }
 
 it.each([

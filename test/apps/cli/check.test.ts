@@ -1,9 +1,8 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const DEPLOYMENT = `apiVersion: apps/v1
@@ -22,20 +21,15 @@ spec: {containers: [{name: app, image: "app:1"}]}
 `;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-check-'));
+  folder = temporaryFolder('check');
   await writeFile(join(folder, 'web.yaml'), DEPLOYMENT);
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const POLICIES = [
   ...['policy.yaml', 'deny.yaml.off'].flatMap((file) => ['-f', `policies/privileged-containers/${file}`]),
   ...['-f', 'policies/latest-tag'],
 ];
-const check = async (args: readonly string[], stdin = '') => {
-  const io = testIo(stdin);
-  const code = await postern(['check', ...POLICIES, ...args], io);
-  return { code, out: io.output(), err: io.errors() };
-};
+const check = (args: readonly string[], stdin = '') => runPostern(['check', ...POLICIES, ...args], { stdin });
 
 it('names what would be denied, with its place, its Pods, and counts', async () => {
   const { code, out } = await check([join(folder, 'web.yaml')]);
@@ -109,9 +103,9 @@ it.each<readonly [string, readonly string[], string, number, string]>([
     'the API server has no StatefulSet of `apps/v1beta1`; write `apps/v1`',
   ],
 ])('says what it did not judge: %s', async (_, args, manifest, expected, message) => {
-  const io = testIo(manifest);
-  expect(await postern(['check', ...args, '-'], io)).toBe(expected);
-  expect(io.errors() + io.output()).toContain(message);
+  const { code, out, err } = await runPostern(['check', ...args, '-'], { stdin: manifest });
+  expect(code).toBe(expected);
+  expect(err + out).toContain(message);
 });
 
 it('reads lists from standard input, and skips what is not a Kubernetes object', async () => {
@@ -198,9 +192,9 @@ it.each<readonly [readonly string[], RegExp]>([
 
 it('diff shows what changes between two sets of policies', async () => {
   const diff = async (...args: readonly string[]) => {
-    const io = testIo();
     const over = ['--over', join(folder, 'web.yaml')];
-    return { code: await postern(['diff', ...args, ...over], io), out: io.output() };
+    const { code, out } = await runPostern(['diff', ...args, ...over]);
+    return { code, out };
   };
   const [quiet, loud] = ['policies/latest-tag', 'policies/privileged-containers'];
   expect(await diff(quiet, quiet)).toEqual({ code: 0, out: '0 of 2 objects change\n' });
@@ -213,10 +207,10 @@ it('diff shows what changes between two sets of policies', async () => {
 });
 
 it('--exclude can name the folder of the policies, which count all the same', async () => {
-  const io = testIo();
   const args = ['--policies', 'policies/latest-tag', '--exclude', 'policies', join(folder, 'web.yaml')];
-  expect(await postern(['check', ...args], io)).toBe(0);
-  expect(io.output()).toContain('latest-tag');
+  const { code, out } = await runPostern(['check', ...args]);
+  expect(code).toBe(0);
+  expect(out).toContain('latest-tag');
 });
 
 it('diff shows other mutations', async () => {
@@ -224,10 +218,10 @@ it('diff shows other mutations', async () => {
   const text = POLICY_FOR_PODS.replace('EXPRESSION', 'true');
   await writeFile(old, text);
   await writeFile(current, text.replace("value: 'apples'", "value: 'pears'"));
-  const io = testIo(STATEFUL_SET);
-  expect(await postern(['diff', old, current, '--over', '-'], io)).toBe(1);
-  expect(io.output()).toMatch(/^- \+ \/spec\/template\/metadata\/labels\/team "apples"$/m);
-  expect(io.output()).toMatch(/^\+ \+ \/spec\/template\/metadata\/labels\/team "pears"$/m);
+  const { code, out } = await runPostern(['diff', old, current, '--over', '-'], { stdin: STATEFUL_SET });
+  expect(code).toBe(1);
+  expect(out).toMatch(/^- \+ \/spec\/template\/metadata\/labels\/team "apples"$/m);
+  expect(out).toMatch(/^\+ \+ \/spec\/template\/metadata\/labels\/team "pears"$/m);
 });
 
 describe('upgrade-check', () => {
@@ -247,9 +241,7 @@ spec: {policyName: no-env, validationActions: [Deny]}
   const run = async (...args: readonly string[]) => {
     const path = join(folder, 'no-env.yaml.off');
     await writeFile(path, POLICY);
-    const io = testIo('', { PATH: `${folder}:${process.env['PATH']}` });
-    const code = await postern(['upgrade-check', path, ...args], io);
-    return { code, out: io.output(), err: io.errors() };
+    return runPostern(['upgrade-check', path, ...args], { env: { PATH: `${folder}:${process.env['PATH']}` } });
   };
   /** Puts a kubectl on the path that knows a cluster with one Pod. */
   const fakeCluster = async (version: string): Promise<void> => {

@@ -1,14 +1,13 @@
 /** The workflow and the Git hook of `postern init`: docs/guides/ci.md shows them, and their commands work in a fresh clone. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { HOOK_TEXT } from '#fleet/scaffold/ci/scripts.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 let clone = '';
@@ -42,16 +41,15 @@ function sh(
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-ci-'));
+  folder = temporaryFolder('ci');
   const project = join(folder, 'fleet');
-  await postern(['init', project, '--store', 's3://bundles'], testIo());
+  await runPostern(['init', project, '--store', 's3://bundles']);
   await sh('git init -q -b main && git add -A && git commit -qm first', project);
 });
 beforeEach(async () => {
   clone = await mkdtemp(join(folder, 'clone-'));
   await sh(`git clone -q fleet ${clone}`, folder);
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 it('docs/guides/ci.md shows what `postern init` writes', async () => {
   const page = await readFile(fileURLToPath(new URL('../../../docs/guides/ci.md', import.meta.url)), 'utf8');

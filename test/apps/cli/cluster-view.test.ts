@@ -1,17 +1,14 @@
 /** Commands that work without a cluster agree with the function on groups and exceptions. */
 
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { readCluster } from '#apps/console/cluster.ts';
 import { NO_FACTS } from '#engine/policy';
 import { unbounded } from '#engine/values';
 import { declareClusters, loadProject } from '#fleet/project';
 import { clusterKey, encodeBundle, encodeCluster, encodeViolations, publish, violationsKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
-import { testIo } from '../../support/fake-io.ts';
 import {
   add,
   compile,
@@ -23,15 +20,14 @@ import {
   requestOf,
   withParam,
 } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const at = (name) => join(folder, name);
 const save = (name, value) => writeFile(at(name), typeof value === 'string' ? value : JSON.stringify(value));
 const list = (...items) => ({ apiVersion: 'v1', kind: 'List', items: items.flat() });
-const run = async (args, now = '2027-01-01') => {
-  const io = { ...testIo(), now: () => Date.parse(now) };
-  return { code: await postern([...args, '--project', folder], io), out: io.output(), err: io.errors() };
-};
+const run = (args, now = '2027-01-01') => runPostern([...args, '--project', folder], { now: () => Date.parse(now) });
 const PODS = policy('no-pods', 'false', { resources: ['pods'], clusters: 'env=prod' });
 const spec = { containers: [{ name: 'a', image: 'a:1' }] };
 const deployment = (name) => ({
@@ -44,12 +40,11 @@ const check = async (cluster, file = 'web.json', now = undefined) =>
   (await run(['check', at(file), '--cluster', cluster], now)).code;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-view-'));
+  folder = temporaryFolder('view');
   await mkdir(at('policies'));
   await save('postern.yaml', 'store: store # here\nclusters: {dev: , prod: {labels: {env: prod}}}\n');
   await save('policies/all.json', list(PODS));
   for (const name of ['web', 'new']) await save(`${name}.json`, deployment(name));
-  return () => rm(folder, { recursive: true });
 });
 
 it('check takes a name or labels; without either, every binding counts', async () => {

@@ -1,11 +1,10 @@
 /** `--context` with the name of a cluster of the project. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { expect, it } from 'vitest';
 import { policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const ARN = 'arn:aws:eks:eu-west-1:111122223333:cluster/prod';
 
@@ -20,8 +19,7 @@ it.each([
   ['is silent if the kubeconfig has a context of that name', 'prod', [ARN, 'prod'], false],
   ['is silent for another name', 'constructor', [ARN], false],
 ])('a command that fails %s', async (_, given, contexts, isNamed) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-context-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('context');
   await writeFile(join(folder, 'kubectl'), kubectlWith(contexts), { mode: 0o755 });
   await writeFile(
     join(folder, 'postern.yaml'),
@@ -32,8 +30,10 @@ it.each([
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policy('maps') }),
   );
 
-  const io = testIo('', { PATH: `${folder}:${process.env.PATH}` });
-  const code = await postern(['check', '-C', folder, '-f', join(folder, 'policy.json'), '--context', given], io);
+  const { code, err } = await runPostern(
+    ['check', '-C', folder, '-f', join(folder, 'policy.json'), '--context', given],
+    { env: { PATH: `${folder}:${process.env.PATH}` } },
+  );
 
-  expect([code, io.errors().includes(`use --context ${ARN}`)], io.errors()).toEqual([2, isNamed]);
+  expect([code, err.includes(`use --context ${ARN}`)], err).toEqual([2, isNamed]);
 });

@@ -1,14 +1,13 @@
 /** Users choose the names in a draft. Whatever they are, it compiles, and no other object passes by it. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { draftsOfViolators } from '#authoring/check';
 import { goneViolators } from '#authoring/check/drafts/recorded-violators.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { compile, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const rule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'], resources: ['*'] };
 const COMPLIES =
@@ -17,17 +16,15 @@ const POLICY = policy('p'.repeat(250), COMPLIES, { spec: { matchConstraints: { r
 
 let folder = '';
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-exact-'));
+  folder = temporaryFolder('exact');
   await mkdir(join(folder, 'policies'));
   await writeFile(join(folder, 'policies/all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: POLICY }));
-  return () => rm(folder, { recursive: true });
 });
 
-async function check(items, ...flags) {
-  const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  const code = await postern(['check', '-', '-f', join(folder, 'policies'), ...flags], io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const check = (items, ...flags) =>
+  runPostern(['check', '-', '-f', join(folder, 'policies'), ...flags], {
+    stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  });
 
 /** Saves the draft for `seen`, and gives the objects of `asked` that pass then. */
 async function passingAfterDraft(seen, asked) {

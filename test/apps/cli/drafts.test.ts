@@ -1,27 +1,23 @@
 /** `check --draft-exceptions` excepts what fails today and nothing else, and `report` says what nothing needs any more. */
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { forNextRuns } from '#authoring/check/drafts/generated-violators.ts';
 import { buildRequest, kindsOf, podOf } from '#authoring/simulate';
 import { clusterKey, encodeBundle, encodeCluster, encodeViolations, publish, violationsKey } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
 import { judgeOf } from '../../compiler/prefilter/judge.ts';
 import { FOREIGN_POLICIES } from '../../policies/foreign-policies.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { compile, exception, policy } from '../../support/fixtures/manifests.ts';
 import { shippedDenying } from '../../support/fixtures/workloads.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const at = (name) => join(folder, name);
 const list = (...items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items: items.flat() });
-const run = async (...args) => {
-  const io = testIo('', { PATH: `${folder}:${process.env.PATH}` });
-  return { code: await postern([...args, '--project', folder], io), out: io.output(), err: io.errors() };
-};
+const run = (...args) => runPostern([...args, '--project', folder], { env: { PATH: `${folder}:${process.env.PATH}` } });
 const draft = async (...args) => {
   const { code, out, err } = await run('check', ...args, '--draft-exceptions', '2027-03-31');
   const scopes = parseAllDocuments(out).map((one) => {
@@ -52,11 +48,10 @@ const check = async (...objects) => {
 };
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-drafts-'));
+  folder = temporaryFolder('drafts');
   await mkdir(at('policies'));
   await writeFile(at('postern.yaml'), 'store: store\nclusters: {prod: {kubernetes: "1.36"}}\n');
   await writeFile(at('policies/all.json'), list(PODS));
-  return () => rm(folder, { recursive: true });
 });
 
 it('a draft has the checks and containers that fail, and lets no other pass', async () => {

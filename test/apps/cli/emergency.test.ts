@@ -1,15 +1,14 @@
 /** An error in one cluster's file stops no command for the others. */
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { createApp, createDecider } from '#runtime/serve';
 import { listen } from '#runtime/serve/node';
 import { fileStore } from '#runtime/store/fs.ts';
 import { TLS } from '../../sender/api-server.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const PROJECT = `store: store
 certificate: tls.crt
@@ -21,12 +20,12 @@ let [folder, out] = [];
 const read = (name) => readFile(join(folder, name), 'utf8');
 
 async function run(...args) {
-  const io = { ...testIo(), now: Date.now };
-  return { code: await postern([...args, '-C', folder], io), text: io.output() + io.errors() };
+  const { code, out, err } = await runPostern([...args, '-C', folder], { now: Date.now });
+  return { code, text: out + err };
 }
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-emergency-'));
+  folder = temporaryFolder('emergency');
   out = join(folder, 'out');
   for (const name of ['fleet', 'store']) await mkdir(join(folder, name));
   const app = createApp({ store: fileStore(join(folder, 'store')), decider: createDecider(), log: () => undefined });
@@ -41,7 +40,7 @@ beforeEach(async () => {
     expect(code, text).toBe(0);
   }
   await writeFile(join(folder, 'fleet/dev.yaml'), 'pod: {replica: 2}');
-  return () => Promise.all([server.stop(0), rm(folder, { recursive: true })]);
+  return () => server.stop(0);
 });
 
 it('a sync fails for that cluster alone, which keeps its folder, labels and token', async () => {
@@ -135,9 +134,10 @@ it('suspend does not guess the context of that cluster', async () => {
 
 it('when nothing is due, a refresh prints nothing for its job, and reads no file of a policy', async () => {
   await writeFile(join(folder, 'all.json'), '{');
-  const io = { ...testIo(), now: Date.now };
 
-  const code = await postern(['sync', '--refresh', '--dry-run', '--out', out, '-C', folder], io);
+  const { code, out: stdout } = await runPostern(['sync', '--refresh', '--dry-run', '--out', out, '-C', folder], {
+    now: Date.now,
+  });
 
-  expect({ code, output: io.output() }).toEqual({ code: 0, output: '' });
+  expect({ code, output: stdout }).toEqual({ code: 0, output: '' });
 });

@@ -1,21 +1,20 @@
-import { chmod, mkdir, mkdtemp, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { readManifests } from '#authoring/files/input.ts';
 import { writeWhole } from '#authoring/files/write-whole.ts';
 import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const at = (...names: readonly string[]): string => join(folder, ...names);
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-files-'));
+  folder = temporaryFolder('files');
   await mkdir(at('a'));
   await writeFile(at('a', 'one.yaml'), 'kind: One');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('the files of a folder', () => {
   const names = async (paths: readonly string[], ...exclude: readonly string[]) =>
@@ -50,17 +49,17 @@ describe('a file that is written', () => {
   });
 
   it('where a file is in place of a folder is an error with its path', async () => {
-    const io = testIo();
-    expect(await postern(['export', 'policies/latest-tag', '--out', at('a', 'one.yaml', 'b')], io)).toBe(2);
-    expect(io.errors()).toContain('a part of this path is a file');
+    const { code, err } = await runPostern(['export', 'policies/latest-tag', '--out', at('a', 'one.yaml', 'b')]);
+    expect(code).toBe(2);
+    expect(err).toContain('a part of this path is a file');
   });
 });
 
 it('`postern test` accepts policies without tests, but not a folder without policies', async () => {
-  const io = testIo();
   await writeFile(at('a', 'one.yaml'), await readFile('policies/latest-tag/policy.yaml'));
-  expect(await postern(['test', at('a')], io)).toBe(0);
-  expect(io.errors()).toContain('found no tests.yaml');
+  const { code, err } = await runPostern(['test', at('a')]);
+  expect(code).toBe(0);
+  expect(err).toContain('found no tests.yaml');
   await rm(at('a', 'one.yaml'));
-  expect(await postern(['test', at('a')], testIo())).toBe(2);
+  expect((await runPostern(['test', at('a')])).code).toBe(2);
 });

@@ -1,24 +1,19 @@
 /** The verbs for a fleet, in the folder that `postern init` makes. */
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 let project = '';
 const at = (...names: readonly string[]): string => join(project, ...names);
 
-const run = async (...args: readonly string[]) => {
-  const io = testIo();
-  const code = await postern([...args, '--project', project], io);
-  return { code, out: io.output(), err: io.errors() };
-};
-const init = (name: string, ...flags: readonly string[]): Promise<number> =>
-  postern(['init', join(folder, name), ...flags], testIo());
+const run = (...args: readonly string[]) => runPostern([...args, '--project', project]);
+const init = async (name: string, ...flags: readonly string[]): Promise<number> =>
+  (await runPostern(['init', join(folder, name), ...flags])).code;
 
 const policy = (name: string): string => `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -36,11 +31,10 @@ spec: {policyName: ${name}, validationActions: [Deny]}
 const write = (name: string): Promise<void> => writeFile(at('policies', `${name}.yaml`), policy(name));
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-fleet-'));
+  folder = temporaryFolder('fleet');
   project = join(folder, 'fleet');
   await init('fleet');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 it('publish warns before it publishes what was rolled back, but not for a shadow or for another change', async () => {
   const publish = (...flags) => run('publish', '--allow-any-loss', ...flags);
@@ -302,9 +296,9 @@ describe('a channel', () => {
 
   it('is a problem when it has expired', async () => {
     await run('publish', '--expires', '1m');
-    const io = { ...testIo(), now: () => Date.parse('2027-01-01') };
-    expect(await postern(['verify', '--project', project], io)).toBe(1);
-    expect(io.output()).toMatch(/^FAIL {2}channel stable: it expired at .*: publish it again$/m);
+    const { code, out } = await runPostern(['verify', '--project', project], { now: () => Date.parse('2027-01-01') });
+    expect(code).toBe(1);
+    expect(out).toMatch(/^FAIL {2}channel stable: it expired at .*: publish it again$/m);
   });
 });
 

@@ -1,25 +1,20 @@
 /** `check`, `import` and `add` with signed images in a registry on loopback. */
 
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { startTlsServer } from '../../runtime/faults.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { attestorOf, podOf } from '../../support/images/documents.ts';
 import { startRegistry } from '../../support/images/registry.ts';
 import { GITHUB, newKey, newSigstore, PROVENANCE, push, sign } from '../../support/images/signing.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { NODE } from '../../support/short-lived-node.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const [registry, sigstore, home] = [
-  await startRegistry(),
-  await newSigstore(),
-  await mkdtemp(join(tmpdir(), 'postern-')),
-];
-afterAll(() => Promise.all([registry.close(), rm(home, { recursive: true })]));
+const [registry, sigstore, home] = [await startRegistry(), await newSigstore(), temporaryFolder()];
+afterAll(() => registry.close());
 const [a, b, ci] = [
   newKey(),
   newKey(),
@@ -35,8 +30,8 @@ const images = {
 };
 
 async function run(args, input) {
-  const io = testIo(JSON.stringify(input));
-  return { code: await postern(args, io), text: io.output() + io.errors() };
+  const { code, out, err } = await runPostern(args, { stdin: JSON.stringify(input) });
+  return { code, text: out + err };
 }
 const check = (folder, { tagged }, ...flags) => run(['check', '-', '-f', folder, ...flags], podOf([tagged, 'nginx']));
 const saying = (code, text) => ({ code, text: expect.stringContaining(text) });
@@ -73,8 +68,10 @@ it('add --trusted-root takes the two lines that gh prints', async () => {
   const line = (uri) => JSON.stringify({ ...sigstore.root, certificateAuthorities: [{ ...authority, uri }] });
   const folder = join(home, 'roots');
   const add = async (...lines) => {
-    const io = testIo(`${lines.join('\r\n')}\r\n`);
-    return { code: await postern(['add', '--trusted-root', '-', '--to', folder], io), text: io.output() + io.errors() };
+    const { code, out, err } = await runPostern(['add', '--trusted-root', '-', '--to', folder], {
+      stdin: `${lines.join('\r\n')}\r\n`,
+    });
+    return { code, text: out + err };
   };
   const [ofSigstore, ofGitHub] = [line('https://fulcio.sigstore.dev'), line('fulcio.githubapp.com')];
   expect(await add(ofSigstore, ofGitHub)).toEqual(

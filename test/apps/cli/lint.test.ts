@@ -1,17 +1,15 @@
 /** `postern lint --fix`, and the files that verbs read. */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { partMatcher, pathMatcher } from '#authoring/files/glob.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-lint-'));
+  folder = temporaryFolder('lint');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 async function write(name: string, text: string): Promise<string> {
   const path = join(folder, name);
@@ -84,46 +82,40 @@ describe('--fix changes', () => {
     ],
   ])('%s', async (_, before, after) => {
     const path = await write('fix.yaml', policy(before));
-    const io = testIo();
-    await postern(['lint', path, '--fix'], io);
+    const { out } = await runPostern(['lint', path, '--fix']);
     expect(await readFile(path, 'utf8')).toBe(policy(after));
-    expect(io.output()).toContain('corrected 1 mistake\n');
+    expect(out).toContain('corrected 1 mistake\n');
   });
 
   it('several mistakes in a file, also those that only show when others are gone', async () => {
     const rule = 'apiGroups: [core], apiVersions: [v1], operations: CREATE, resources: [Pod]';
     const path = await write('fix.yaml', policy({ rule }));
-    const io = testIo();
-    expect(await postern(['lint', path, '--fix'], io)).toBe(0);
+    const { code, out } = await runPostern(['lint', path, '--fix']);
+    expect(code).toBe(0);
     expect(await readFile(path, 'utf8')).toBe(policy());
-    expect(io.output()).toBe(`corrected 3 mistakes\n2 objects in 1 file: nothing to report\n`);
+    expect(out).toBe(`corrected 3 mistakes\n2 objects in 1 file: nothing to report\n`);
   });
 
   it('nothing without the flag, and says what it would correct', async () => {
     const text = policy({ rule: RULE.replace('pods', 'Pod') });
     const path = await write('fix.yaml', text);
-    const io = testIo();
-    await postern(['lint', path], io);
+    const { out, err } = await runPostern(['lint', path]);
     expect(await readFile(path, 'utf8')).toBe(text);
-    expect(io.output()).toBe('--fix corrects 1 of them\n');
-    expect(io.errors()).toContain('warning[unknown-resource]: ');
+    expect(out).toBe('--fix corrects 1 of them\n');
+    expect(err).toContain('warning[unknown-resource]: ');
   });
 });
 
 it('there is nothing to report about the policies of postern', async () => {
-  const io = testIo();
-  expect(await postern(['lint', 'policies'], io)).toBe(0);
-  expect([io.errors(), io.output()]).toEqual([
-    '',
-    expect.stringMatching(/^\d+ objects in \d+ files: nothing to report\n$/),
-  ]);
+  const { code, out, err } = await runPostern(['lint', 'policies']);
+  expect(code).toBe(0);
+  expect([err, out]).toEqual(['', expect.stringMatching(/^\d+ objects in \d+ files: nothing to report\n$/)]);
 });
 
 it('an annotation of GitHub Actions has the place, the code and the help', async () => {
   const path = await write('fix.yaml', policy({ rule: RULE.replace('pods', 'Pod') }));
-  const io = testIo();
-  await postern(['lint', path, '-o', 'github'], io);
-  expect(io.output()).toBe(
+  const { out } = await runPostern(['lint', path, '-o', 'github']);
+  expect(out).toBe(
     `::warning file=${path},line=8,title=unknown-resource::rules name resources, not kinds: \`Pod\` never matches%0Awrite \`pods\`\n`,
   );
 });
@@ -137,11 +129,7 @@ describe('files', () => {
       policy().replaceAll('name: a}', 'name: b}').replace('policyName: a', 'policyName: b'),
     );
   });
-  const run = async (...args: readonly string[]) => {
-    const io = testIo();
-    const code = await postern(args, io);
-    return { code, out: io.output(), err: io.errors() };
-  };
+  const run = (...args: readonly string[]) => runPostern(args);
 
   it('a folder: what is not a Kubernetes object is left out, with a note', async () => {
     const { out, err } = await run('lint', join(folder, 'all'));

@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -18,6 +17,7 @@ import {
   StreamMessageWriter,
 } from 'vscode-languageserver/node';
 import { NODE } from '../../support/short-lived-node.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const TEXT = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -48,7 +48,7 @@ let ended: Promise<unknown>;
 const published: Promise<PublishDiagnosticsParams>[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-lsp-'));
+  folder = temporaryFolder('lsp');
   const file = join(folder, 'policy.yaml');
   await writeFile(file, '');
   uri = pathToFileURL(file).href;
@@ -65,7 +65,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await connection.sendNotification(ExitNotification.type);
   await ended;
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** The place after a text. */

@@ -1,13 +1,11 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { expect, it } from 'vitest';
 import { validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'postern-versions-'));
-afterAll(() => rm(folder, { recursive: true }));
+const folder = temporaryFolder('versions');
 const policy = join(folder, 'policy.yaml');
 const rule = '{apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [deployments]}';
 const DEPLOYMENT = `
@@ -21,8 +19,8 @@ spec:
 
 async function run(expression: string, ...args: readonly string[]) {
   await writeFile(policy, validating({ rule, spec: validation(expression) }));
-  const io = testIo(DEPLOYMENT);
-  return { code: await postern(args, io), out: io.output() };
+  const { code, out } = await runPostern(args, { stdin: DEPLOYMENT });
+  return { code, out };
 }
 
 it.each([

@@ -1,11 +1,10 @@
 /** A `tests.yaml` of a pull request can name any file of the runner. `sync` uses such a file, and quotes nothing of it. */
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { object, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const at = (path) => join(folder, path);
@@ -14,9 +13,8 @@ const write = async (path, content) => {
   await writeFile(at(path), typeof content === 'string' ? content : JSON.stringify(content));
 };
 const run = async (...args) => {
-  const io = testIo();
-  const code = await postern(args, io);
-  return { code, text: io.output() + io.errors() };
+  const { code, out, err } = await runPostern(args);
+  return { code, text: out + err };
 };
 const sync = () => run('sync', '--dry-run', '--project', at('fleet'));
 const list = (items) => ({ apiVersion: 'v1', kind: 'List', items });
@@ -33,11 +31,10 @@ const READS_PARAM = policy('reads', '', {
 });
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-outside-'));
+  folder = temporaryFolder('outside');
   await run('init', at('fleet'), '--url', 'https://127.0.0.1:1');
   await rm(at('fleet/policies'), { recursive: true });
   await write('fleet/policies/policy.json', list(policy('named')));
-  return () => rm(folder, { recursive: true });
 });
 
 it.each(['runner/a.yaml', 'fleet-other/a.yaml', 'fleet/.postern/a.yaml', 'fleet/key.pem'])(

@@ -1,13 +1,14 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadVerbs } from '#apps/cli/commands.ts';
 import { postern } from '#apps/cli/postern.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { review } from '../../support/fixtures/served.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const VERBS = await loadVerbs();
 
@@ -46,7 +47,7 @@ namespaces:
 `;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-cli-'));
+  folder = temporaryFolder('cli');
   await write('policy.yaml', POLICY);
   await write('namespace.yaml', ON_NAMESPACE);
   await write('broken.yaml', BROKEN);
@@ -56,16 +57,11 @@ beforeAll(async () => {
     'other.json',
     review({ object: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'other' } }, name: 'other' }),
   );
-  await postern(['compile', at('policy.yaml'), '--out', at('bundle.json.gz'), '-q'], testIo());
-  await postern(['compile', at('namespace.yaml'), '--out', at('namespace.json.gz'), '-q'], testIo());
+  await runPostern(['compile', at('policy.yaml'), '--out', at('bundle.json.gz'), '-q']);
+  await runPostern(['compile', at('namespace.yaml'), '--out', at('namespace.json.gz'), '-q']);
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const run = async (args: readonly string[], stdin = '') => {
-  const io = testIo(stdin);
-  const code = await postern(args, io);
-  return { code, out: io.output(), err: io.errors() };
-};
+const run = (args: readonly string[], stdin = '') => runPostern(args, { stdin });
 
 describe('help', () => {
   it.each(VERBS.map(({ name }) => name))('%s --help shows flags and examples', async (verb) => {
@@ -93,9 +89,9 @@ describe('help', () => {
     ['UTF-16, as `>` writes it in PowerShell', 'utf16le'],
   ])('reads %s', async (_, encoding) => {
     await write('windows.yaml', Buffer.from(`\ufeff${POLICY}`, encoding));
-    const io = testIo();
-    expect(await postern(['compile', at('windows.yaml')], io)).toBe(0);
-    expect(io.output()).toContain('1 policy, 1 binding');
+    const { code, out } = await runPostern(['compile', at('windows.yaml')]);
+    expect(code).toBe(0);
+    expect(out).toContain('1 policy, 1 binding');
   });
 
   it('reports the policies and the size of the bundle', async () => {

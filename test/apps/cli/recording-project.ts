@@ -1,15 +1,13 @@
 /** A new project with the real function in this process, for commands that read what that logs and records. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { publish } from '#runtime/bundle';
 import { createApp, createDecider, logLine } from '#runtime/serve';
 import { fileStore } from '#runtime/store/fs.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { build, requestOf } from '../../support/fixtures/manifests.ts';
 import { putCluster, review, TOKEN } from '../../support/fixtures/served.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 export const START = Date.parse('2027-01-08T09:00:00Z');
 
@@ -37,8 +35,7 @@ export const podOf = (kind, owner, metadata = { generateName: `${owner}-` }) => 
 
 /** Its clusters are `prod` and `dev`. The clock moves a minute with each request. */
 export async function recordingProject(manifests, env = {}) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-records-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('records');
   await writeFile(join(folder, 'postern.yaml'), 'store: store\nclusters: {prod: {kubernetes: "1.36"}, dev: {}}\n');
 
   let time = START;
@@ -73,9 +70,7 @@ export async function recordingProject(manifests, env = {}) {
       return join(folder, name);
     },
     async run(...args) {
-      const io = { ...testIo('', project.env), now };
-      const code = await postern([...args, '--project', folder], io);
-      return { code, out: io.output(), err: io.errors() };
+      return runPostern([...args, '--project', folder], { env: project.env, now });
     },
   };
 

@@ -1,9 +1,7 @@
 /** `postern report`, over files as the function writes them. */
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { beforeEach, expect, test } from 'vitest';
 import { compilePolicies } from '#compiler/compile';
 import { loadManifests } from '#compiler/manifest';
 import {
@@ -17,7 +15,8 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const POLICIES = ['latest-tag', 'replicas', 'unused'].map(
   (name) => `apiVersion: admissionregistration.k8s.io/v1
@@ -61,7 +60,7 @@ const batch = (...violations: readonly Violation[]): ViolationBatch => ({
 
 let folder = '';
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-report-'));
+  folder = temporaryFolder('report');
   await writeFile(join(folder, 'postern.yaml'), 'store: store\n');
   const store = fileStore(join(folder, 'store'));
   const { compiled } = compilePolicies(loadManifests([{ name: 'p', text: POLICIES.join('---\n') }]).documents);
@@ -77,12 +76,10 @@ beforeEach(async () => {
   await put('2026-11-29', 'b', batch(violation({ count: 4 }), violation({ name: 'api', message: '<b>' })));
   await put('2026-10-01', 'old', batch(violation({ count: 1000 })));
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function report(...flags: readonly string[]): Promise<string> {
-  const io = testIo();
-  const code = await postern(['report', '--project', folder, ...flags], io);
-  return code === 0 ? io.output() : `${code} ${io.errors()}`;
+  const { code, out, err } = await runPostern(['report', '--project', folder, ...flags]);
+  return code === 0 ? out : `${code} ${err}`;
 }
 
 test('counts by policy, who would be hit by Deny, and what never matched', async () => {
@@ -143,10 +140,10 @@ test('without any violations it says how to keep them', async () => {
 test('a damaged file is counted, and changes nothing else', async () => {
   const store = fileStore(join(folder, 'store'));
   await store.putIfAbsent(violationsKey('prod', Date.parse('2026-11-30T10:00:00Z'), 'odd'), toBytes('odd'));
-  const io = testIo();
-  expect(await postern(['report', '--project', folder], io)).toBe(0);
-  expect(io.output()).toContain('20 requests in 1 cluster');
-  expect(io.errors()).toBe('not counted, because it cannot be read: 1 file of the store\n');
+  const { code, out, err } = await runPostern(['report', '--project', folder]);
+  expect(code).toBe(0);
+  expect(out).toContain('20 requests in 1 cluster');
+  expect(err).toBe('not counted, because it cannot be read: 1 file of the store\n');
 });
 
 test.each([

@@ -1,14 +1,13 @@
 /** `check`, `lint` and `compile` at the root of a repository: nothing passes unseen, and nothing else gets in the way. */
-import { mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { describe, expect, it } from 'vitest';
 import { createPlayer } from '#apps/console/play.ts';
 import { REPORTS } from '#authoring/check';
 import { findTests } from '#authoring/files';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const tools = [await condaPrograms('kubernetes-client=1.34.3'), await condaPrograms('kubernetes-helm=4.2.0')];
 
@@ -36,8 +35,7 @@ const TEMPLATE = `template: {spec: {${CONTAINERS}}}`;
 const DEPLOYMENT = object('apps/v1', 'Deployment', `spec: {${TEMPLATE}}`);
 
 async function repository(files: Files): Promise<string> {
-  const root = await mkdtemp(join(tmpdir(), 'postern-repository-'));
-  onTestFinished(() => rm(root, { recursive: true, force: true }));
+  const root = temporaryFolder('repository');
   for (const [name, text] of Object.entries(files)) {
     await mkdir(dirname(join(root, name)), { recursive: true });
     await writeFile(join(root, name), text);
@@ -46,8 +44,8 @@ async function repository(files: Files): Promise<string> {
 }
 
 async function run(args: readonly string[], stdin = '', PATH = tools.join(':')) {
-  const io = testIo(stdin, { PATH });
-  return { code: await postern(args, io), out: io.output(), text: `${io.output()}${io.errors()}`.replace(/\s+/g, ' ') };
+  const { code, out, err } = await runPostern(args, { stdin, env: { PATH } });
+  return { code, out, text: `${out}${err}`.replace(/\s+/g, ' ') };
 }
 const check = async (files: Files, policies = NO_HOST, ...flags: string[]) =>
   run(['check', await repository(files), '-f', '-', ...flags], policies);

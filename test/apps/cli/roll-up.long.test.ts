@@ -4,12 +4,11 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { serve } from '@hono/node-server';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { s3Api } from '../../../scripts/dev/s3-api.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { patchedPod, recordedTraffic } from '../../support/recorded-traffic.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { recordingProject, START } from './recording-project.ts';
 
 /** A calm cluster: each minute a Pod of ten workloads is patched, by one of two instances. */
@@ -18,7 +17,7 @@ async function calmProject() {
   const POSTERN_SIGNING_KEY = await createSigningKey();
   const publicKeys = [(await readSigningKey(POSTERN_SIGNING_KEY)).publicKey];
   await project.write('postern.yaml', { store: 'store', publicKeys });
-  await postern(['verify', '--sign', '--project', project.folder], testIo('', { POSTERN_SIGNING_KEY }));
+  await runPostern(['verify', '--sign', '--project', project.folder], { env: { POSTERN_SIGNING_KEY } });
 
   const reviewsAt = (second, { int }) => (second % 60 === 0 ? [patchedPod(int(10))] : []);
   // The store of a folder waits for the disk after each write.

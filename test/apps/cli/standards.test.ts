@@ -1,19 +1,16 @@
 /** `catalog --standard` and `add --standard`. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { coverageOf, policiesFor, readShippedPolicies, STANDARDS } from '#authoring/catalog';
 import { testIo } from '../../support/fake-io.ts';
 import { exception, policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 const at = (name) => join(folder, name);
-const run = async (...args) => {
-  const io = testIo();
-  return { code: await postern(args, io), out: io.output(), err: io.errors() };
-};
+const run = (...args) => runPostern(args);
 const add = (...args) => run('add', '--to', at('policies'), ...args);
 const catalog = (...args) => run('catalog', '--project', folder, '--standard', ...args);
 const controls = async (...args) =>
@@ -21,9 +18,8 @@ const controls = async (...args) =>
 const library = await readShippedPolicies(testIo());
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-standards-'));
+  folder = temporaryFolder('standards');
   await writeFile(at('postern.yaml'), 'store: store\nclusters: {dev: , prod: {labels: {env: prod}}}\n');
-  return () => rm(folder, { recursive: true });
 });
 
 it.each(STANDARDS)(

@@ -1,14 +1,12 @@
 /** Standing violations in `postern report` and in the console, over a store with audits. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { explainWorkload } from '#apps/cli/pages/explain-workload.ts';
 import { violationCluster } from '#apps/cli/pages/violation-cluster.ts';
-import { postern } from '#apps/cli/postern.ts';
 import { openFleet, readCluster } from '#fleet/operations';
 import { loadProject } from '#fleet/project';
 import { auditKey, encodeViolations, toBytes, violationsKey } from '#runtime/bundle';
@@ -20,10 +18,11 @@ import { testIo } from '../../support/fake-io.ts';
 import { namespace, object, policy } from '../../support/fixtures/manifests.ts';
 import { putDocument } from '../../support/fixtures/served.ts';
 import { onPath } from '../../support/missing.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'postern-standing-'));
-afterAll(() => rm(folder, { recursive: true }));
+const folder = temporaryFolder('standing');
 
 const HOSTILE = '<b>"a\\b"</b>';
 const annotations = {
@@ -85,11 +84,7 @@ await writeFile(
   JSON.stringify({ apiVersion: 'v1', kind: 'List', items: policies.flat() }),
 );
 
-async function report(...flags) {
-  const io = testIo();
-  const code = await postern(['report', '-C', folder, ...flags], io);
-  return { code, out: io.output(), err: io.errors() };
-}
+const report = (...flags) => runPostern(['report', '-C', folder, ...flags]);
 
 it('counts standing violations beside requests, and names each cluster that they leave out', async () => {
   const { code, out } = await report();

@@ -1,27 +1,28 @@
 /** The exit code of `postern status` on a machine that reaches no cluster. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { expect, it } from 'vitest';
 import { fileStore } from '#runtime/store/fs.ts';
 import { createWorld } from '../../fleet/operations/world.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { fakeKubectl } from './fake-kubectl.ts';
 
 const world = await createWorld({ prod: {} }, testIo().now());
 await world.sync([policy('maps')]);
 
 async function status(settings: object, ...flags: readonly string[]) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-status-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('status');
   const store = fileStore(join(folder, 'store'));
   for (const key of await world.bucket.list('')) await store.putIfAbsent(key, (await world.bucket.get(key)).bytes);
   const project = { store: 'store', publicKeys: world.project.publicKeys, clusters: { prod: {} }, ...settings };
   await writeFile(join(folder, 'postern.yaml'), JSON.stringify(project));
-  const io = testIo('', { PATH: await fakeKubectl(folder, {}) });
-  return { code: await postern(['status', '-C', folder, ...flags], io), out: io.output() };
+  const { code, out } = await runPostern(['status', '-C', folder, ...flags], {
+    env: { PATH: await fakeKubectl(folder, {}) },
+  });
+  return { code, out };
 }
 
 it('is 3 for a cluster that `sync` reaches directly, and the reason has the fix', async () => {

@@ -1,11 +1,10 @@
 /** A test that fails because of a mutation's error shows that error and the policy's warnings, unless an exception spares the object. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { expect, it } from 'vitest';
 import { exception, mutation, object } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const PATCHED = { patched: { metadata: { annotations: { mark: 'x' } } } };
 const DENIED = /^expected an object, but the request was denied: .*no such key: data/;
@@ -23,8 +22,7 @@ it.each([
 ])(
   'with failurePolicy %s, and the expectation %j',
   async (failurePolicy, expectation, differences, exceptions = []) => {
-    const folder = await mkdtemp(join(tmpdir(), 'postern-errors-'));
-    onTestFinished(() => rm(folder, { recursive: true }));
+    const folder = temporaryFolder('errors');
     const items = [...mutation('mark', 'object.data.mode', { spec: { failurePolicy } }), ...exceptions];
     await writeFile(join(folder, 'policy.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     await writeFile(
@@ -32,11 +30,8 @@ it.each([
       JSON.stringify([{ name: 'a', object: object('ConfigMap', 'a'), expect: expectation }]),
     );
 
-    const io = testIo();
-    await postern(['test', folder, '-o', 'json'], io);
-    expect(JSON.parse(io.output()).results[0].differences).toEqual(
-      differences.map((text) => expect.stringMatching(text)),
-    );
-    expect(io.errors().includes('warning[absent-field]')).toBe(differences.length > 0);
+    const { out, err } = await runPostern(['test', folder, '-o', 'json']);
+    expect(JSON.parse(out).results[0].differences).toEqual(differences.map((text) => expect.stringMatching(text)));
+    expect(err.includes('warning[absent-field]')).toBe(differences.length > 0);
   },
 );

@@ -1,10 +1,9 @@
 /** `postern test`: coverage, expectations that it writes, drafts, and reports for other tools. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const POLICY = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -31,17 +30,12 @@ const deployment = (replicas: number, name = 'web'): string =>
 
 let folder = '';
 const at = (name: string): string => join(folder, name);
-const run = async (...args: readonly string[]) => {
-  const io = testIo();
-  const code = await postern(['test', ...args], io);
-  return { code, out: io.output(), err: io.errors() };
-};
+const run = (...args: readonly string[]) => runPostern(['test', ...args]);
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-testing-'));
+  folder = temporaryFolder('testing');
   await writeFile(at('policy.yaml'), POLICY);
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('--coverage', () => {
   beforeEach(() =>

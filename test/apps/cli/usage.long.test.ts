@@ -2,10 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { cliPage } from '../../../scripts/docs/cli-page.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 const shells = await condaPrograms('zsh=5.9', 'fish=4');
 
@@ -28,9 +27,9 @@ it.each([
   ['status -p', 'unknown flag `-p`; did you mean `--project`?'],
   ['completion csh', 'give one shell: bash, zsh, fish'],
 ])('postern %s: %s', async (line, message) => {
-  const io = testIo();
-  expect(await postern(line.split(' '), io)).toBe(2);
-  expect(io.errors()).toContain(message);
+  const { code, err } = await runPostern(line.split(' '));
+  expect(code).toBe(2);
+  expect(err).toContain(message);
 });
 
 it('docs/reference/cli.md is up to date; `npm run docs` writes it', async () => {
@@ -38,9 +37,8 @@ it('docs/reference/cli.md is up to date; `npm run docs` writes it', async () => 
 });
 
 async function inShell(shell, program, ...args) {
-  const io = testIo();
-  await postern(['completion', shell], io);
-  const env = { PATH: `${shells}:${process.env.PATH}`, HOME: process.env.HOME, TERM: 'xterm', SCRIPT: io.output() };
+  const { out } = await runPostern(['completion', shell]);
+  const env = { PATH: `${shells}:${process.env.PATH}`, HOME: process.env.HOME, TERM: 'xterm', SCRIPT: out };
   return execFileSync(shell, ['-c', program, ...args], { env, encoding: 'utf8', timeout: 30_000 });
 }
 

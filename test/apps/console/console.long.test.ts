@@ -1,7 +1,6 @@
 /** `postern console`: who may ask it, and what the page does. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -10,6 +9,7 @@ import type { Situation } from '#apps/console';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
 import { createPlayer } from '#apps/console/play.ts';
 import { type TestIo, testIo } from '../../support/fake-io.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { browserPath, launchBrowser } from './browser.ts';
 import { makeFleet } from './demo-fleet.ts';
 
@@ -19,7 +19,7 @@ let running: Promise<number>;
 let address = '';
 let settings = '';
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-console-'));
+  folder = temporaryFolder('console');
   await makeFleet(join(folder, 'fleet'), Date.now());
   settings = await readFile(join(folder, 'fleet/postern.yaml'), 'utf8');
   io = { ...testIo(), now: Date.now };
@@ -29,7 +29,6 @@ beforeAll(async () => {
 afterAll(async () => {
   io.interrupt();
   expect(await running).toBe(0);
-  await rm(folder, { recursive: true, force: true });
 });
 
 const ask = (path: string, token: string, body: unknown = []): Promise<Response> =>

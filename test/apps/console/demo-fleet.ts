@@ -1,7 +1,6 @@
 /** A project with two channels, three clusters and a week of violations: for tests of the console. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { postern } from '#apps/cli/postern.ts';
 import {
   clusterKey,
   encodeCluster,
@@ -12,7 +11,7 @@ import {
   violationsKey,
 } from '#runtime/bundle';
 import { fileStore } from '#runtime/store/fs.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -56,8 +55,8 @@ const PATCH = {
 /** Makes the project in a new folder. `now` is in milliseconds since the epoch. */
 export async function makeFleet(folder: string, now: number): Promise<void> {
   const run = async (...args: readonly string[]): Promise<void> => {
-    const io = { ...testIo(), now: () => now };
-    if ((await postern(args, io)) !== 0) throw new Error(`${args.join(' ')}: ${io.errors()}`);
+    const { code, err } = await runPostern(args, { now: () => now });
+    if (code !== 0) throw new Error(`${args.join(' ')}: ${err}`);
   };
   const policies = join(folder, 'policies');
   await run('init', folder);

@@ -1,9 +1,7 @@
 /** The playground without its page: what it answers, and what it saves. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import type { Decided } from '#apps/console/answer.ts';
 import { decodeFragment, encodeFragment } from '#apps/console/link.ts';
 import { FIRST_SITUATION } from '#apps/console/page/first-situation.ts';
@@ -11,8 +9,9 @@ import { createPlayer } from '#apps/console/play.ts';
 import type { Situation } from '#apps/console/situation.ts';
 import { diffLines } from '#authoring/output/diff-lines.ts';
 import type { Example } from '../../../src/apps/console/page/examples.tsx';
-import { testIo } from '../../support/fake-io.ts';
 import { validating, validation, widgets } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function play(changes: Partial<Situation>) {
   const player = createPlayer();
@@ -157,17 +156,12 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}
 
 /** Saves the answer beside the policies, as a user would, and runs `postern test`. */
 async function expectPassing(changes: Partial<Situation>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-play-'));
-  try {
-    const { player } = await play(changes);
-    await writeFile(join(folder, 'cluster.yaml'), changes.cluster ?? FIRST_SITUATION.cluster);
-    await writeFile(join(folder, 'tests.yaml'), player.test() ?? '');
-    const io = testIo();
-    const code = await postern(['test', folder], io);
-    expect([code, io.output(), io.errors()]).toEqual([0, '1 passed, 0 failed\n', '']);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  const folder = temporaryFolder('play');
+  const { player } = await play(changes);
+  await writeFile(join(folder, 'cluster.yaml'), changes.cluster ?? FIRST_SITUATION.cluster);
+  await writeFile(join(folder, 'tests.yaml'), player.test() ?? '');
+  const { code, out, err } = await runPostern(['test', folder]);
+  expect([code, out, err]).toEqual([0, '1 passed, 0 failed\n', '']);
 }
 
 /** Made by the build, of the policies in this repository. */

@@ -1,12 +1,11 @@
 /** Which denials of the shipped policies stand while the shipped mutations are skipped. */
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const MUTATIONS = [
   'default-resource-requests',
@@ -48,8 +47,7 @@ it.each([
   ['image-digests', 'NotChecked', ['image-pinning'], {}, {}],
   ['image-registries', 'NotChecked', ['image-mirror'], {}, {}],
 ])('%s gives %s (%#)', async (name, action, mutations, container, spec) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-reach-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('reach');
   const policies = [
     ...documentsOf(name, ['policy.yaml', 'params.yaml', 'deny.yaml.off']),
     ...mutations.flatMap(skippedMutation),
@@ -58,10 +56,12 @@ it.each([
 
   const containers = [{ name: 'app', image: 'app:1', ...container }];
   const metadata = { name: 'web', annotations: { 'example.com/inject-proxy': 'true' } };
-  const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers, ...spec } }));
-  await postern(['check', '-', '-n', 'shop', '-f', folder, '--missing-facts', 'skip', '-o', 'json'], io);
+  const { out } = await runPostern(
+    ['check', '-', '-n', 'shop', '-f', folder, '--missing-facts', 'skip', '-o', 'json'],
+    { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers, ...spec } }) },
+  );
 
-  const [{ findings }] = JSON.parse(io.output());
+  const [{ findings }] = JSON.parse(out);
   expect(findings.map(({ policy }) => policy)).toEqual(expect.arrayContaining(mutations));
   const ofPolicy = findings.filter(({ policy }) => policy === name);
   expect(new Set(ofPolicy.map((finding) => finding.action)), JSON.stringify(ofPolicy)).toEqual(new Set([action]));

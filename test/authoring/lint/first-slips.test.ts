@@ -1,9 +1,8 @@
 /** The mistakes of a first policy, and what is said about them. */
 import { describe, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { lintAll } from '#authoring/lint';
-import { testIo } from '../../support/fake-io.ts';
 import { jsonPatch, mutating, validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 const rule = (resource, operation = 'CREATE') =>
   `{apiGroups: ["", apps], apiVersions: [v1], operations: ["${operation}"], resources: ["${resource}"]}`;
@@ -98,7 +97,7 @@ it.each([
   ['eval -f policies/latest-tag', 2, /`postern check - -f policies\/latest-tag`/],
   ['version', 0, /^unbuilt\n$/],
 ])('`postern %s` exits with %i and says %s', async (line, code, text) => {
-  const io = testIo('apiVersion: v1\nkind: Pod\n');
-  expect(await postern(line.split(' '), io)).toBe(code);
-  expect(io.output() + io.errors()).toMatch(text);
+  const { code: exitCode, out, err } = await runPostern(line.split(' '), { stdin: 'apiVersion: v1\nkind: Pod\n' });
+  expect(exitCode).toBe(code);
+  expect(out + err).toMatch(text);
 });

@@ -1,17 +1,16 @@
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { compile, judgeOf, policy } from '../../compiler/prefilter/judge.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 async function lint(expression, ...flags) {
-  const io = testIo(
-    policy('p', ['true', expression])
+  const { code, out, err } = await runPostern(['lint', '-', ...flags], {
+    stdin: policy('p', ['true', expression])
       .map((one) => stringify(one, { lineWidth: 0 }))
       .join('---\n'),
-  );
-  expect(await postern(['lint', '-', ...flags], io)).toBe(0);
-  return io.output() + io.errors();
+  });
+  expect(code).toBe(0);
+  return out + err;
 }
 
 it('names the bindings that find no room, as `sync` does, and keeps the reason of one that needs a fact', async () => {
@@ -19,11 +18,10 @@ it('names the bindings that find no room, as `sync` does, and keeps the reason o
   const objects = [0, 1, 2, 3, 4, 5].flatMap((index) =>
     policy(`p${index}`, `${long(index)}${index === 5 ? ' || has(namespaceObject.metadata)' : ''}`),
   );
-  const io = testIo(objects.map((one) => stringify(one, { lineWidth: 0 })).join('---\n'));
-  await postern(['lint', '-', '--prefilter', '-o', 'json'], io);
-  const messages = JSON.parse(io.output()).diagnostics.flatMap(({ code, message }) =>
-    code === 'not-filtered' ? message : [],
-  );
+  const { out } = await runPostern(['lint', '-', '--prefilter', '-o', 'json'], {
+    stdin: objects.map((one) => stringify(one, { lineWidth: 0 })).join('---\n'),
+  });
+  const messages = JSON.parse(out).diagnostics.flatMap(({ code, message }) => (code === 'not-filtered' ? message : []));
   expect(messages).toEqual([
     'the binding `p4` is not filtered, because the webhook configuration has no room left',
     'the binding `p5` is not filtered, because it reads `namespaceObject`',

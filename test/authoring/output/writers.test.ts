@@ -7,12 +7,12 @@ import fc from 'fast-check';
 import { marked } from 'marked';
 import { expect, it } from 'vitest';
 import { validateXML } from 'xmllint-wasm';
-import { postern } from '#apps/cli/postern.ts';
 import { COMPARISON_REPORTS, type Judged, REPORTS, withoutObject } from '#authoring/check';
 import { textReporter } from '#authoring/check/reports/text-report.ts';
 import { skipped } from '#authoring/check/results.ts';
 import { oneLine, paint, withoutControls } from '#authoring/output';
 import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 const userText = fc.string({
   minLength: 1,
@@ -101,9 +101,8 @@ it('text stays text in every writer', { timeout: 120_000 }, async () => {
 });
 
 it('no command passes an escape sequence on, but its own colours', async () => {
-  const io = testIo('kind: "\u001b[2J');
-  await postern(['lint', '-'], io);
-  expect(io.errors()).toContain('"\\u001b[2J');
+  const { err } = await runPostern(['lint', '-'], { stdin: 'kind: "\u001b[2J' });
+  expect(err).toContain('"\\u001b[2J');
   const coloured = { ...testIo(), colours: true };
   withoutControls(coloured).out(paint(coloured, 'red', '\u001b[2J'));
   expect(coloured.output()).toBe('\u001b[31m\\u001b[2J\u001b[39m');

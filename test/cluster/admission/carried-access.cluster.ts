@@ -1,12 +1,10 @@
 /** A real API server with a provider's authorizer calls exactly the webhook whose URL has its answer. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { webhookConfigurations } from '#compiler/webhook';
 import { CARRIED_CHECKS } from '../../compiler/webhook/carried-checks.ts';
 import { startFront } from '../../hosts/common.ts';
 import { compile, policy } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { startApiServer, startProvider } from '../equal/api-server.ts';
 import { GROUP } from '../equal/policies.ts';
 import { soon } from '../harness/soon.ts';
@@ -15,8 +13,7 @@ const RULE = { apiGroups: [GROUP], apiVersions: ['v1'], operations: ['CREATE'], 
 
 it('each form of check gets one call with the right answer, whatever the object has in place of a field', async () => {
   const onEnd = (stop) => onTestFinished(async () => void (await stop()));
-  const folder = await mkdtemp(join(tmpdir(), 'postern-access-'));
-  onEnd(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('access');
   const { api, kubectl } = await startApiServer(await startProvider(folder, onEnd), onEnd);
 
   const called = [];

@@ -1,13 +1,13 @@
 /** What `check` says about a manifest whose object exists, against `kubectl apply` on a real API server. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { kindsOf, storedObject } from '#authoring/simulate';
 import { appliedOver } from '#authoring/simulate/apply.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { jsonPatch, mutating, neverReinvoked, validating, validation } from '../../support/fixtures/policies.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 
 const rule = (operations) =>
@@ -54,13 +54,13 @@ const dryRun = (object) =>
   kubectl('apply', object, '--dry-run=server').catch((error) => void expect(String(error)).toContain('denied request'));
 
 async function exitCodeOfCheck(manifests, flag, existing) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-apply-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('apply');
   await writeFile(join(folder, 'policies.yaml'), POLICIES);
   await writeFile(join(folder, 'existing.json'), JSON.stringify(existing));
 
-  const io = testIo(manifests.map((manifest) => JSON.stringify(manifest)).join('\n'));
-  return postern(['check', '-', '-f', join(folder, 'policies.yaml'), flag, join(folder, 'existing.json')], io);
+  const stdin = manifests.map((manifest) => JSON.stringify(manifest)).join('\n');
+  const args = ['check', '-', '-f', join(folder, 'policies.yaml'), flag, join(folder, 'existing.json')];
+  return (await runPostern(args, { stdin })).code;
 }
 
 const SOON = { timeout: 60_000, interval: 200 };

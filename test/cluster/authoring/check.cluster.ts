@@ -6,6 +6,7 @@ import { dependentsOf, kindsOf, resourceOfObject, simulate, storedObject } from 
 import { loadManifests } from '#compiler/manifest';
 import { type JsonObject, objectAt, objectsAt, stringAt } from '#engine/values';
 import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { type Cluster, startCluster } from '../harness/cluster.ts';
 import { programsOf } from '../harness/releases.ts';
 
@@ -121,9 +122,10 @@ describe('an API server with all its APIs', () => {
     await cluster.kubectl(['wait', '--for=condition=Established', 'crd/reports.openreports.io']);
     const pod = (index: number) =>
       `---\n{apiVersion: v1, kind: Pod, metadata: {name: p${index}}, spec: {containers: [{name: a, image: a}]}}\n`;
-    const io = testIo(Array.from({ length: 500 }, (_, index) => pod(index)).join(''));
-    await postern(['check', '-', '-n', 'default', '-f', 'policies', '-o', 'openreports'], io);
-    await cluster.kubectl(['apply', '-f', '-'], io.output());
+    const { out } = await runPostern(['check', '-', '-n', 'default', '-f', 'policies', '-o', 'openreports'], {
+      stdin: Array.from({ length: 500 }, (_, index) => pod(index)).join(''),
+    });
+    await cluster.kubectl(['apply', '-f', '-'], out);
     const reports = objectsAt(await get('/apis/openreports.io/v1alpha1/reports'), 'items');
     expect(reports.length).toBeGreaterThan(1);
     expect(

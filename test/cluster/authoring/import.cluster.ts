@@ -1,16 +1,15 @@
 /** `postern import --context` reads a real API server, and that server runs the result without postern. */
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import type { JsonObject } from '#engine/values';
 import { clusterPolicy, deployment, document, NEEDS_TEAM, pod } from '../../importer/documents.ts';
 import { regoDocuments } from '../../importer/rego-documents.ts';
 import { SUBRESOURCE_RULES } from '../../importer/subresources.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { object, policy, withParam } from '../../support/fixtures/manifests.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import type { ClusterAccess } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
@@ -34,12 +33,13 @@ async function install(object: JsonObject, plural: string) {
 }
 
 async function imported() {
-  const io = testIo('', {
-    KUBECONFIG: cluster.kubeconfig,
-    KUBECACHEDIR: `${cluster.kubeconfig}.cache`,
-    PATH: `${inject('programs')}${delimiter}${process.env['PATH']}`,
+  return runPostern(['import', '--context', 'prod'], {
+    env: {
+      KUBECONFIG: cluster.kubeconfig,
+      KUBECACHEDIR: `${cluster.kubeconfig}.cache`,
+      PATH: `${inject('programs')}${delimiter}${process.env['PATH']}`,
+    },
   });
-  return { code: await postern(['import', '--context', 'prod'], io), out: io.output(), err: io.errors() };
 }
 
 /** Lets the API server run the output of an import until the test ends. */
@@ -61,11 +61,10 @@ it('native policies come with their bindings and params', async () => {
   await cluster.kubectl(['delete', '-f', '-'], all);
   expect([code, err]).toEqual([0, expect.stringContaining('The native policies go on deciding')]);
   expect(out).not.toMatch(/resourceVersion|last-applied|status:/);
-  const folder = await mkdtemp(join(tmpdir(), 'postern-import-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('import');
   await writeFile(join(folder, 'policies.yaml'), out);
-  const check = (name) =>
-    postern(['check', '-f', folder, '-'], testIo(JSON.stringify(object('ConfigMap', name, 'shop'))));
+  const check = async (name) =>
+    (await runPostern(['check', '-f', folder, '-'], { stdin: JSON.stringify(object('ConfigMap', name, 'shop')) })).code;
   expect([await check('x'), await check('y')]).toEqual([1, 0]);
 });
 
@@ -122,9 +121,11 @@ it('the API server runs imported Rego', async () => {
     count(missing) > 0
   }`;
   const items = regoDocuments(rules, { kinds: ['/ConfigMap'], parameters: { labels: ['team', 'app'] } });
-  const io = testIo(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  expect(await postern(['import', '-'], io)).toBe(0);
-  await runNatively(io.output());
+  const { code, out } = await runPostern(['import', '-'], {
+    stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+  });
+  expect(code).toBe(0);
+  await runNatively(out);
   const create = (labels: JsonObject) =>
     apply(
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'default', labels } },
@@ -135,9 +136,9 @@ it('the API server runs imported Rego', async () => {
 });
 
 async function enforce(documents) {
-  const io = testIo(listOf(documents));
-  expect(await postern(['import', '-'], io)).toBe(0);
-  await runNatively(io.output());
+  const { code, out } = await runPostern(['import', '-'], { stdin: listOf(documents) });
+  expect(code).toBe(0);
+  await runNatively(out);
 }
 
 it('rules for subresources deny what Kyverno denies', { timeout: 300_000 }, async () => {

@@ -1,10 +1,9 @@
 /** `gs://` and `azblob://` against emulators: the contract, a fault at each call, and the vendors' login libraries. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { fetchBundle } from '#fleet/operations';
@@ -16,6 +15,7 @@ import { restStore } from '#runtime/store/rest/store.ts';
 import { build, policy } from '../../support/fixtures/manifests.ts';
 import { NO_METADATA_SERVICE } from '../../support/no-metadata-service.ts';
 import { storeContract } from '../../support/stores.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { soon } from '../harness/soon.ts';
 import { startNetwork, TEST_PORT } from '../node/network.ts';
 import { AZURE_ACCOUNT, startAzurite, startGcs } from './emulators.ts';
@@ -67,7 +67,7 @@ describe.each(CLOUDS)('$name', ({ name, start, address, protocolAt, variables })
   let stores = 0;
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'postern-cloud-'));
+    folder = temporaryFolder('cloud');
     const tls = await selfSigned(['127.0.0.1'], Date.now());
     await writeFile(join(folder, 'tls.crt'), tls.cert);
     await writeFile(join(folder, 'tls.key'), tls.key);
@@ -82,7 +82,6 @@ describe.each(CLOUDS)('$name', ({ name, start, address, protocolAt, variables })
     return async () => {
       emulator.stop();
       for (const listener of [server, forNamespace]) listener.close();
-      await rm(folder, { recursive: true, force: true });
     };
   });
 

@@ -1,8 +1,8 @@
 /** The audit log of an API server, which has the failures of bindings with the action `Audit`. */
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { soon } from '../harness/soon.ts';
 
 const POLICY = {
@@ -23,7 +23,7 @@ const POLICY = {
  * failure, and `failedOpen` has `mutating` or `validating` for each call that the API server has ignored for an error.
  */
 export async function createAuditLog(onEnd) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-audit-'));
+  const folder = temporaryFolder('audit');
   const [policy, log] = ['policy.json', 'audit.log'].map((name) => join(folder, name));
   await writeFile(policy, JSON.stringify(POLICY));
   const file = openSync(log, 'a+');

@@ -4,11 +4,9 @@
  * `POSTERN_TEST_SEED` chooses the policies and the stories; with an odd one the cluster is managed.
  * `POSTERN_TEST_REQUESTS=20000` makes a long run, with more stories side by side.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { listOf } from '../harness/project.ts';
 import { soon } from '../harness/soon.ts';
 import { tools } from '../production/world.ts';
@@ -101,9 +99,8 @@ it.skipIf(!tools || !(await lambdaRuntime())).each(CASES)(
 );
 
 async function startClusters(isManaged, platform, seed) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-equal-'));
+  const folder = temporaryFolder('equal');
   const onEnd = (stop) => onTestFinished(async () => void (await stop()));
-  onEnd(() => rm(folder, { recursive: true, force: true }));
 
   const flags = isManaged ? await startProvider(folder, onEnd) : {};
   const policies = policiesOf(seed);

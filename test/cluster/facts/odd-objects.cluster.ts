@@ -2,9 +2,9 @@
  * No object that a user can store breaks a source or the sender. A user of one namespace stores deep, huge and odd objects
  * of each watched kind, and the requests of another namespace stay right. `POSTERN_TEST_SEED` chooses other objects.
  */
+
 import { spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { narrowScopeOf } from '#fleet/operations/bundles/narrow-scope.ts';
@@ -26,6 +26,7 @@ import { connect } from '../../compiler/webhook/api-client.ts';
 import { build, namespace, object, policy, requestOf, withParam } from '../../support/fixtures/manifests.ts';
 import { review, TOKEN } from '../../support/fixtures/served.ts';
 import { random } from '../../support/random.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { definitionOf, GROUP } from '../equal/policies.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
@@ -122,12 +123,10 @@ async function storeOddObjects(api, prefix, hugeCount) {
 }
 
 it('deep, huge and odd objects leave the other namespaces right, and the sender within its memory', async () => {
-  const [cluster, folder] = await Promise.all([
-    startCluster(inject('programs')),
-    mkdtemp(join(tmpdir(), 'postern-odd-')),
-  ]);
+  const cluster = await startCluster(inject('programs'));
+  const folder = temporaryFolder('odd');
   const api = connect({ url: cluster.url, token: 'admin' });
-  onTestFinished(() => Promise.all([api.close(), cluster.stop(), rm(folder, { recursive: true })]));
+  onTestFinished(() => Promise.all([api.close(), cluster.stop()]));
 
   // The function, in this process.
   const { compiled, bundle } = await build(POLICIES);

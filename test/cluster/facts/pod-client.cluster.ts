@@ -1,8 +1,7 @@
 /** What a sender reads with its service account and its generated roles is what kubectl reads, also after a mishap. */
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
@@ -16,6 +15,7 @@ import { MIRROR_TIMES } from '#snapshots/mirror.ts';
 import { documentOf } from '../../snapshots/mirrored.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { namespace, object } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { type Cluster, startCluster } from '../harness/cluster.ts';
 import { listOf } from '../harness/project.ts';
 
@@ -85,7 +85,7 @@ beforeAll(async () => {
   const maps = Array.from({ length: 30 }, (_, at) => map(`map-${at}`));
   await cluster.kubectl(['create', '--validate=strict', '-f', '-'], listOf([namespace('postern'), sender, maps]));
   await cluster.kubectl(['label', 'configmap', 'map-2', 'a=b']);
-  folder = await mkdtemp(join(tmpdir(), 'postern-account-'));
+  folder = temporaryFolder('account');
   await writeFile(join(folder, 'token'), await cluster.kubectl(['create', 'token', '-n', 'postern', 'postern-sender']));
   await writeFile(join(folder, 'ca.crt'), cluster.certificate);
   relay = await startRelay(Number(new URL(cluster.url).port));
@@ -100,7 +100,6 @@ beforeAll(async () => {
 afterAll(async () => {
   relay?.close();
   await cluster?.stop();
-  await rm(folder, { recursive: true, force: true });
 });
 
 it('discovery, the version and the probe', async () => {

@@ -1,11 +1,11 @@
 /** A cluster that is connected by hand: from `postern init` to `postern disconnect`, with a real cluster. */
 
 import { execFile, spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { type ClusterAccess, freePort } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
@@ -18,12 +18,11 @@ const stops: (() => unknown)[] = [];
 
 beforeAll(async () => {
   cluster = await borrowCluster();
-  parent = await mkdtemp(join(tmpdir(), 'postern-fleet-'));
+  parent = temporaryFolder('fleet');
 });
 afterAll(async () => {
   for (const stop of stops) stop();
   await cluster?.stop();
-  await rm(parent, { recursive: true, force: true });
 });
 
 interface Result {

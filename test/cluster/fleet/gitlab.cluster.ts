@@ -1,12 +1,11 @@
 /** The pipeline for GitLab, beside a job of the team. Each test goes on from the one before. */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { startS3Double } from '../../support/s3-double.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { runnerPath, startGitLab, TOKEN } from '../production/gitlab.ts';
 import { bash, mustBash } from '../production/shell.ts';
 
@@ -84,7 +83,7 @@ const failsWith = (text) => ({ code: 1, out: expect.stringContaining(text) });
 
 describe.skipIf(!PATH)('a project on GitLab', { shuffle: false }, () => {
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'postern-gitlab-'));
+    folder = temporaryFolder('gitlab');
     s3 = await startS3Double();
     gitlab = await startGitLab(folder, s3.credentials);
 
@@ -102,13 +101,13 @@ describe.skipIf(!PATH)('a project on GitLab', { shuffle: false }, () => {
       `git init -q --bare ../team/fleet.git; git init -qb main; git remote add origin ${gitlab.url}/team/fleet.git`,
     );
 
-    const io = testIo('', { PATH });
-    await postern(['init', at('clone/admission'), '--gitops', `--store=s3://${s3.bucket}`], io);
-    printed = io.output();
+    const { out } = await runPostern(['init', at('clone/admission'), '--gitops', `--store=s3://${s3.bucket}`], {
+      env: { PATH },
+    });
+    printed = out;
   });
   afterAll(async () => {
     await Promise.all([gitlab?.stop(), s3?.close()]);
-    await rm(folder, { recursive: true, force: true });
   });
 
   it("`init` leaves the team's pipeline as it is, and names the line to add", async () => {

@@ -1,13 +1,13 @@
 /** A real API server with its etcd on the loopback interface, with empty data. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomInt } from 'node:crypto';
-import { cp, mkdtemp, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { connect } from '../../compiler/webhook/api-client.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 export interface ClusterAccess {
   readonly url: string;
@@ -45,7 +45,7 @@ export async function startCluster(
   programs: string,
   serverFlags: Readonly<Record<string, string>> = {},
 ): Promise<Cluster> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-cluster-'));
+  const folder = temporaryFolder('cluster');
   const file = (name: string): string => join(folder, name);
   const [port, client, peer] = await Promise.all([freePort(), freePort(), freePort()]);
   const url = `https://127.0.0.1:${port}`;

@@ -1,23 +1,22 @@
 /** A project in a temporary folder, and a shell in which `postern` and `kubectl` reach real clusters. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, inject, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { freePort } from './cluster.ts';
 
 export const listOf = (items) => JSON.stringify({ apiVersion: 'v1', kind: 'List', items: items.flat() });
 
 /** `clusters` are by the name of their context; `programs` are further folders for the path. All ends with the test. */
 export async function openShell(clusters, ...programs) {
-  const home = await mkdtemp(join(tmpdir(), 'postern-project-'));
+  const home = temporaryFolder('project');
   const stops = [];
   onTestFinished(async () => {
     await Promise.all(stops.map((stop) => stop()));
-    await rm(home, { recursive: true, force: true });
     for (const cluster of Object.values(clusters))
       await cluster.kubectl(['delete', 'validatingwebhookconfigurations,mutatingwebhookconfigurations', '--all']);
   });

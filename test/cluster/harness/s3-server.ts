@@ -1,9 +1,9 @@
 /** A real S3 server over a folder. */
 import { spawn } from 'node:child_process';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { freePort } from './cluster.ts';
 
 export interface S3Server {
@@ -16,7 +16,7 @@ export interface S3Server {
 
 /** Starts the server of a folder of programs (`clusterPrograms`), with one empty bucket. */
 export async function startS3Server(programs: string): Promise<S3Server> {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-s3-'));
+  const folder = temporaryFolder('s3');
   const bucket = 'policies';
   await mkdir(join(folder, bucket));
   const port = await freePort();

@@ -1,15 +1,15 @@
 /** A cluster with one real node: kubelet, containerd and runc. As in a managed cluster, the control plane outlasts a reboot of the node. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { debianPackages } from '../../support/debian.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { programsOf } from '../harness/releases.ts';
 import { createCgroups, ownCgroups, removeCgroups } from './cgroups.ts';
 import { writeImages } from './images.ts';
@@ -35,7 +35,7 @@ export async function nodePrograms() {
 
 /** Nothing of Kubernetes runs before `boot`. Call `stop` also when that fails. Scripts have kubectl, helm and postern. */
 export async function createNode({ kubernetes, helm, nodejs, debian }) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-kubelet-'));
+  const folder = temporaryFolder('kubelet');
   const write = async (path, content) => {
     await mkdir(dirname(join(folder, path)), { recursive: true });
     await writeFile(join(folder, path), typeof content === 'string' ? content : JSON.stringify(content));

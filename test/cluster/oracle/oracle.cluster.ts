@@ -1,15 +1,14 @@
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { fuzzCel } from '../../fuzz/cel.ts';
 import { fuzzAdmission } from '../../fuzz/fuzz-admission.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { recordVectors, writeDifferences } from '../record/vectors.ts';
 import { oracleProgram } from './oracle.ts';
 
 const oracle = await oracleProgram();
-const folder = await mkdtemp(join(tmpdir(), 'postern-oracle-'));
-afterAll(() => rm(folder, { recursive: true }));
+const folder = temporaryFolder('oracle');
 
 it.skipIf(!oracle)('random expressions and policies have the outcomes of the oracle', async () => {
   expect(await fuzzCel(1, 500, oracle, undefined, () => undefined)).toEqual([]);

@@ -1,18 +1,17 @@
 /** "Client certificates" of docs/deploy/in-cluster.md, with the files of that page and two real API servers. */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, inject, it, onTestFinished } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { mutation, policy } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort, startCluster } from '../harness/cluster.ts';
 import { listOf, openShell } from '../harness/project.ts';
 
 it('only an API server with the certificate gets verdicts', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-client-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('client');
   const host = `127.0.0.1:${await freePort()}`;
   const [, section] = (await readFile('docs/deploy/in-cluster.md', 'utf8')).split('## Client certificates');
   const [admission, kubeconfig] = [...section.matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) =>

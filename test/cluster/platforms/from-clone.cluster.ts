@@ -4,9 +4,8 @@
  */
 
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,6 +20,7 @@ import { startLambdaHost } from '../../hosts/lambda.ts';
 import { unpackArchive } from '../../hosts/lambda-archive.ts';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { commandBlocks } from '../../support/documentation.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { freePort } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
@@ -34,9 +34,9 @@ const DENIAL = /The pods "web" is invalid: .* denied request: the host network i
 
 /** A built clone, a cluster, and the commands of a page: `npm run deploy`, and the six single steps. */
 async function openClone(page, variables) {
-  const root = await mkdtemp(join(tmpdir(), 'postern-clone-'));
+  const root = temporaryFolder('clone');
   const cluster = await borrowCluster();
-  onTestFinished(() => Promise.all([cluster.stop(), rm(root, { recursive: true })]));
+  onTestFinished(() => cluster.stop());
 
   const PATH = [python, inject('programs'), process.env.PATH].filter(Boolean).join(':');
   const env = {
@@ -132,11 +132,11 @@ const WITH_REFUSALS = Boolean(process.env.POSTERN_TEST_ALL);
 const KEYS = 'cat examples/.postern/signing-key.pem';
 
 it('npm run deploy leads to a denial and a patch on Workers', async () => {
-  const bucket = await mkdtemp(join(tmpdir(), 'postern-r2-'));
+  const bucket = temporaryFolder('r2');
   // The Worker's own bucket takes over once it runs.
   const store = { ...fileStore(bucket) };
   const account = await startCloudflare(store, tls);
-  onTestFinished(() => Promise.all([account.stop(), rm(bucket, { recursive: true })]));
+  onTestFinished(() => account.stop());
   const { root, run, deployLines } = await openClone('docs/deploy/cloudflare.md', account.variables);
   const [deploy, violate] = deployLines;
 

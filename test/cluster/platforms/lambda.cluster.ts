@@ -7,8 +7,7 @@
  * Docker, so the archive runs on the host of test/hosts. osls is that of this repository: the steps with npm are left out.
  */
 import { createHash } from 'node:crypto';
-import { appendFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, inject, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -21,6 +20,7 @@ import { eventByCaller } from '../../hosts/lambda-events.ts';
 import { lambdaRuntime } from '../../hosts/lambda-runtime.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
 import { interpolate, runs } from '../production/expressions.ts';
@@ -124,7 +124,7 @@ async function startDeployed() {
 
 beforeAll(async () => {
   if (!python) return;
-  parent = await mkdtemp(join(tmpdir(), 'postern-lambda-'));
+  parent = temporaryFolder('lambda');
   const tls = await selfSigned(['127.0.0.1'], Date.now());
   await writeFile(at('tls.crt'), tls.cert);
   [cluster, account, lambda] = await Promise.all([
@@ -135,7 +135,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all([lambda?.stop(), account?.stop(), cluster?.stop()]);
-  if (parent) await rm(parent, { recursive: true, force: true });
 });
 
 it('the printed steps make the bucket and the function', async () => {

@@ -2,18 +2,18 @@
  * The example of docs/deploy/aws.md, with the real OpenTofu and AWS provider against moto. Its roles then go into the gateway that checks
  * the calls of the production test. Each test goes on from the one before.
  */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { ACCOUNT, allows, resolved, roleIn } from '../../fleet/scaffold/iam.ts';
 import { packageLambda, runIn } from '../../fleet/scaffold/packaged.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { NODE } from '../../support/short-lived-node.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { awsPrograms, REGION, startAccount } from './aws-account.ts';
 
 const [conda, python] = await Promise.all([
@@ -51,8 +51,9 @@ function role(suffix) {
 
 describe.skipIf(!conda || !python)('the Terraform module (needs micromamba and Python)', { shuffle: false }, () => {
   beforeAll(async () => {
-    [folder, account] = await Promise.all([mkdtemp(join(tmpdir(), 'postern-terraform-')), startAccount(python)]);
-    await postern(['init', at('admission'), '--gitops', '--name=staging', `--store=s3://${BUCKET}/fleet`], testIo());
+    folder = temporaryFolder('terraform');
+    account = await startAccount(python);
+    await runPostern(['init', at('admission'), '--gitops', '--name=staging', `--store=s3://${BUCKET}/fleet`]);
     const [, example] = /```hcl\n(.*?)```/s.exec(await readFile('docs/deploy/aws.md', 'utf8'));
     const module = example.replace('"main"', '"trunk"\nname = "staging"\nprefix = "fleet/"');
     await writeFile(at('main.tf'), `provider "aws" {\ns3_use_path_style = true\n}\n${module}`);
@@ -69,7 +70,6 @@ describe.skipIf(!conda || !python)('the Terraform module (needs micromamba and P
   });
   afterAll(async () => {
     account?.stop();
-    await rm(folder, { recursive: true, force: true });
   });
 
   it('a second plan is empty', async () => {

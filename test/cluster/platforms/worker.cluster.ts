@@ -1,8 +1,7 @@
 /** The same with a Cloudflare Worker: `wrangler dev` runs it in workerd, with a local R2 bucket, offline. */
 
 import { execFile, spawn } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +9,7 @@ import { promisify } from 'node:util';
 import { Miniflare } from 'miniflare';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
 import { selfSigned } from '#fleet/project/self-signed.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { borrowCluster } from '../harness/borrow.ts';
 import { type ClusterAccess, freePort } from '../harness/cluster.ts';
 import { soon } from '../harness/soon.ts';
@@ -24,12 +24,11 @@ let stop = (): unknown => undefined;
 
 beforeAll(async () => {
   cluster = await borrowCluster();
-  parent = await mkdtemp(join(tmpdir(), 'postern-worker-'));
+  parent = temporaryFolder('worker');
 });
 afterAll(async () => {
   stop();
   await cluster?.stop();
-  await rm(parent, { recursive: true, force: true });
 });
 
 /** What `wrangler r2 object put --local` does, without a start of wrangler for each object. The contents are in Latin-1. */

@@ -1,12 +1,12 @@
 /** Makes the same requests to a real API server twice for each set of policies: without a prefilter, and with one. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { configurationsOf, planRouting } from '#compiler/webhook';
 import { compile } from '../../compiler/prefilter/judge.ts';
 import { connect } from '../../compiler/webhook/api-client.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { comparable } from '../admission/compare-native.ts';
 import { startPostern } from '../harness/postern-server.ts';
 import { startVersion } from '../harness/releases.ts';
@@ -18,7 +18,7 @@ export const MARKERS = 'markers';
 
 /** An API server that logs audit annotations, and patches outside the namespace `large`. */
 export async function startJudge(version) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-audit-'));
+  const folder = temporaryFolder('audit');
   const [rules, log] = ['policy.json', 'audit.log'].map((name) => join(folder, name));
   const policy = {
     omitStages: ['RequestReceived'],

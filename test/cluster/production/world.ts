@@ -1,8 +1,7 @@
 /** All that a team has: an AWS account, a repository with its Flux files and workloads, clusters that apply them, and a laptop. */
 
 import { spawnSync } from 'node:child_process';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { vi } from 'vitest';
@@ -13,6 +12,7 @@ import { condaPrograms } from '../../support/conda.ts';
 import { GO_SETTINGS } from '../../support/go-settings.ts';
 import { missing } from '../../support/missing.ts';
 import { imageOf, releasedPackage } from '../../support/released-package.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { startCluster } from '../harness/cluster.ts';
 import { clusterPrograms, SERVER_PROGRAMS } from '../harness/programs.ts';
 import { kubeconfigOf } from '../harness/project.ts';
@@ -56,7 +56,7 @@ const yamlOf = (objects) => objects.map((one) => stringify(one)).join('---\n');
 
 /** `clusters` has the team's files for Flux under these names; `addCluster` starts each. */
 export async function startWorld(names) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-production-'));
+  const folder = temporaryFolder('production');
   const programs = await clusterPrograms(console.log, [...SERVER_PROGRAMS, 'versitygw', 'flux']);
   const at = (...path) => join(folder, ...path);
   const write = async (path, text) => {

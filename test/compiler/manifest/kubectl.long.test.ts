@@ -1,14 +1,14 @@
 /** Random files, written in all the ways that people write them, give the objects that real kubectl reads from them. */
 import { spawnSync } from 'node:child_process';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { isSkipped, openRepository } from '#authoring/check';
 import { type Json, parseJson, stringAt, stringifyJson, valueAt } from '#engine/values';
 import { condaPrograms } from '../../support/conda.ts';
 import { testIo } from '../../support/fake-io.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const programs = await condaPrograms('kubernetes-client=1.34.3');
 
@@ -115,8 +115,7 @@ const file = fc.record({
 it.skipIf(!programs)(
   'reads what kubectl reads',
   async () => {
-    const root = await mkdtemp(join(tmpdir(), 'postern-kubectl-'));
-    onTestFinished(() => rm(root, { recursive: true, force: true }));
+    const root = temporaryFolder('kubectl');
     const files = fc.sample(file, { seed: Number(process.env['SEED'] ?? 1), numRuns: 1500 });
     for (const [index, { text, name, saved }] of files.entries()) {
       const path = join(root, `f${index}`, name);

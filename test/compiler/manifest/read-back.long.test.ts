@@ -1,10 +1,9 @@
 /** Random objects with odd strings and keys go through each YAML writer. kubectl, kustomize and Helm must get them back. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { isMap, parseDocument } from 'yaml';
 import { withoutControls } from '#authoring/output';
 import { editExpectation } from '#authoring/testing/edit-expectation.ts';
@@ -15,11 +14,11 @@ import { webhooksText } from '#fleet/operations/gitops/webhooks-file.ts';
 import { objectsIn } from '#fleet/operations/objects/manifest-text.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { testIo } from '../../support/fake-io.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const kubectl = await condaPrograms('kubernetes-client=1.34.3');
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
-const root = mkdtempSync(join(tmpdir(), 'postern-read-back-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
+const root = temporaryFolder('read-back');
 
 const WORDS = [
   ...'y N yes No oN True ~ null NULL .inf -.Inf .nan = << --- ... %YAML !!str &a *a ::1 a:b a: http://a/b?c'.split(' '),

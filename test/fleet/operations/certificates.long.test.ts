@@ -1,8 +1,7 @@
 /** The renewal of the function's certificate, and what `doctor` says of it, with a real TLS server that follows its files. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { beforeEach, expect, it } from 'vitest';
@@ -13,6 +12,7 @@ import { DISK } from '#fleet/operations/fleet.ts';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { build, policy } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { createWorld } from './world.ts';
 
 const DAY_MS = 86_400_000;
@@ -67,11 +67,11 @@ beforeEach(async () => {
   server = createServer((socket) => socket.on('error', () => undefined)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   follows = true;
-  world.project.folder = await mkdtemp(join(tmpdir(), 'postern-tls-'));
+  world.project.folder = temporaryFolder('tls');
   Object.assign(world.project, { url: `https://127.0.0.1:${server.address().port}`, certificate: pathOf('tls.crt') });
   await install(['127.0.0.1', 'postern.postern.svc'], 100);
   await sync();
-  return () => rm(world.project.folder, { recursive: true }).then(() => server.close());
+  return () => server.close();
 });
 
 it.each([false, true])('one command renews it, and no step leaves a gap; the key is lost: %s', async (isLost) => {

@@ -1,12 +1,12 @@
 /** Connect, rotate and disconnect, by what the function accepts afterwards. */
-import { mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { writeFiles } from '#apps/cli/connect/write-files.ts';
 import { connectCluster, disconnectCluster, rotateToken } from '#fleet/operations';
 import { testIo } from '../../support/fake-io.ts';
 import { mutation, policy } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { createWorld, fileOf } from './world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -31,8 +31,7 @@ it('two runs write the same file, so the first one can still be applied', async 
 });
 
 it('only the user can read the file, and there is none while the function is down', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-connect-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('connect');
   expect(await writeFiles(await world.connect('prod'), join(folder, 'a'), testIo())).toBe(0);
   expect((await stat(join(folder, 'a'))).mode & 0o777).toBe(0o600);
   world.app = undefined;

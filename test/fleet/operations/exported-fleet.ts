@@ -1,7 +1,6 @@
 /** A fleet with one cluster, `prod`, whose commands reach no cluster. Files go through Git, and the sender reports through the function. */
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -17,6 +16,7 @@ import { functionStore } from '#runtime/store/function.ts';
 import { createAuditor, createProber, sendProbe, snapshotSender } from '#sender';
 import { cachedStore } from '#sender/cached-store.ts';
 import { build } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { createWorld } from './world.ts';
 
@@ -30,7 +30,7 @@ function objectsIn(text) {
 
 export async function exportedFleet(declared = {}, atEnd = onTestFinished) {
   const world = await createWorld(declared);
-  const folder = await mkdtemp(join(tmpdir(), 'postern-exported-'));
+  const folder = temporaryFolder('exported');
   atEnd(() => rm(folder, { recursive: true }));
   const { project } = world;
   const out = join(folder, 'out');

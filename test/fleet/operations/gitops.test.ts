@@ -1,7 +1,6 @@
 /** A fleet whose commands reach no cluster: files go through Git, and senders report back through the store. */
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -33,6 +32,7 @@ import {
   policy,
   withParam,
 } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NO_ACCESS } from './fake-cluster.ts';
 import { createWorld } from './world.ts';
 
@@ -43,14 +43,13 @@ beforeEach(async () => {
   world = await createWorld({ prod: { kubernetes: '1.36', sender: true } });
   prod = world.cluster('prod');
   Object.assign(world.project, {
-    folder: await mkdtemp(join(tmpdir(), 'postern-gitops-')),
+    folder: temporaryFolder('gitops'),
     store: 's3://bundles',
     image: 'postern:1',
     // `doctor` resolves this name and calls it.
     url: 'http://127.0.0.1',
   });
   out = join(world.project.folder, 'clusters');
-  return () => rm(world.project.folder, { recursive: true });
 });
 
 const MAPS = policy('maps');

@@ -1,16 +1,15 @@
 /** The fleet of a project on disk, with a kubectl that only prints a kubeconfig. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { openFleet } from '#fleet/operations';
 import { loadProject } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { testIo } from '../../support/fake-io.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function fleetWith(cluster) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-fleet-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('fleet');
   await writeFile(join(folder, 'postern.yaml'), 'store: .\n');
   await writeFile(join(folder, 'kubectl'), `#!/bin/sh\necho '${JSON.stringify({ clusters: [{ cluster }] })}'`, {
     mode: 0o755,
@@ -43,8 +42,7 @@ it.each([
   ['s3://b', keyOf('AWS', 'mine'), keyOf('AWS', 'mine')],
   ['s3://b', keyOf('AWS', R2_TOKEN), {}],
 ])('with the store %s and %j, kubectl gets %j', async (store, given, expected) => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-fleet-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('fleet');
   const { publicKey } = await readSigningKey(await createSigningKey());
   await writeFile(join(folder, 'postern.yaml'), JSON.stringify({ store, publicKeys: [publicKey] }));
   await writeFile(join(folder, 'kubectl'), `#!/bin/sh\n/usr/bin/env > ${folder}/seen; echo {}`, { mode: 0o755 });

@@ -19,6 +19,7 @@ import { startApiServer, status, TLS } from '../../sender/api-server.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { build, namespace, policy } from '../../support/fixtures/manifests.ts';
 import { putDocument } from '../../support/fixtures/served.ts';
+import { runPostern } from '../../support/run-postern.ts';
 
 const soon = (check) => expect.poll(check, { timeout: 60_000, interval: 50 });
 const SCOPE = { namespaces: true, access: false, params: [] };
@@ -194,12 +195,11 @@ it('it and the server pass the shipped policies', async () => {
   const image = `registry.example.com/postern@sha256:${'a'.repeat(64)}`;
   const server = (await readFile('deploy/server.yaml', 'utf8')).replace('<registry>/postern:<version>', image);
   const sender = manifestsOf({ project: { ...PROJECT, image } }).map((one) => JSON.stringify(one));
-  const io = testIo([server, ...sender].join('\n---\n'));
-  await postern(['check', '--policies=policies', '--exclude=test', '--output=json', '-'], io);
-  const findings = JSON.parse(io.output()).flatMap(({ object, findings }) =>
-    findings.map(({ policy }) => [object, policy]),
-  );
-  expect([JSON.parse(io.output()).length > 8, findings]).toEqual([true, []]);
+  const { out } = await runPostern(['check', '--policies=policies', '--exclude=test', '--output=json', '-'], {
+    stdin: [server, ...sender].join('\n---\n'),
+  });
+  const findings = JSON.parse(out).flatMap(({ object, findings }) => findings.map(({ policy }) => [object, policy]));
+  expect([JSON.parse(out).length > 8, findings]).toEqual([true, []]);
 });
 
 it.each([

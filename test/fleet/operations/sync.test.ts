@@ -1,6 +1,5 @@
 /** `postern sync`, by what the store and the clusters have afterwards. */
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -19,6 +18,7 @@ import {
   policy,
   withParam,
 } from '../../support/fixtures/manifests.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { createWorld, fileOf } from './world.ts';
 
 let world: Awaited<ReturnType<typeof createWorld>>;
@@ -217,9 +217,8 @@ it('an exception holds in its cluster, and ends on time without any command', as
 describe('--out', () => {
   let out = '';
   beforeEach(async () => {
-    world.project.folder = await mkdtemp(join(tmpdir(), 'postern-out-'));
+    world.project.folder = temporaryFolder('out');
     out = join(world.project.folder, 'clusters');
-    return () => rm(world.project.folder, { recursive: true });
   });
   const textOf = (...path) => readFile(join(...path), 'utf8');
   const tokenOf = async (name) =>

@@ -1,10 +1,9 @@
 /** Which checkouts have a published commit, with real Git. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { checkoutOf } from '#fleet/project';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** `edit <file> <second>` commits at that time. */
 const SHELL = `at() { export GIT_COMMITTER_DATE="$((1800000000 + $1)) +0000"; }
@@ -14,8 +13,7 @@ squash() { git merge -q --squash topic; at 9; git commit -qm squash; }`;
 const TOPIC = 'git checkout -qb topic; edit p 3; edit q 4';
 
 function open() {
-  const root = mkdtempSync(join(tmpdir(), 'postern-git-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder('git');
   const env = {
     PATH: process.env['PATH'],
     HOME: root,

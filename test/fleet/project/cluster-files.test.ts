@@ -1,9 +1,9 @@
 /** Clusters that are declared in files of their own. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { loadProject, refuseBroken, trustOf } from '#fleet/project';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const PROJECT = `store: store
 clusterFolder: fleet
@@ -12,8 +12,7 @@ clusters: {local: {sender: false}}
 `;
 
 async function clustersOf(files) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-clusters-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('clusters');
   for (const [name, text] of Object.entries({ 'postern.yaml': PROJECT, ...files })) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), text);
@@ -73,8 +72,7 @@ it.each([
 });
 
 it("the function's certificate is the same in a checkout with CRLF", async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-clusters-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('clusters');
   await writeFile(join(folder, 'tls.crt'), 'a\r\nb\r\n');
   expect(await trustOf({ certificate: join(folder, 'tls.crt') })).toEqual({ certificate: 'a\nb\n' });
 });

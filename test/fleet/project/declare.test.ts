@@ -1,13 +1,13 @@
 /** What `postern join` writes into a project, and reads from it. */
 import { execFileSync } from 'node:child_process';
 import { createPublicKey } from 'node:crypto';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { declareFields, loadProject, manifestSourceOf, refuseBroken } from '#fleet/project';
 import { createSigningKey, readSigningKey } from '#runtime/bundle';
 import { testIo } from '../../support/fake-io.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const pem = await createSigningKey();
 const credential = { token: `sha256-${'0'.repeat(64)}`, key: (await readSigningKey(pem)).publicKey };
@@ -15,8 +15,7 @@ const FIELDS = { kubernetes: '1.30', credentials: [credential] };
 const WITH_FOLDER = { 'postern.yaml': 'store: s\nclusterFolder: fleet\n', 'fleet/README.md': '' };
 
 async function folderWith(files) {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-declare-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('declare');
   for (const [name, text] of Object.entries(files)) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), text);

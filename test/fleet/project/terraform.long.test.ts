@@ -1,12 +1,12 @@
 /** The Terraform of docs/guides/gitops.md, run by OpenTofu, makes a cluster file that fits its secrets. */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { tokenDigest } from '#fleet/operations';
 import { loadProject } from '#fleet/project';
 import { readSigningKey } from '#runtime/bundle';
 import { condaPrograms } from '../../support/conda.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { runIn } from '../scaffold/packaged.ts';
 
 const tofu = await condaPrograms('opentofu=1.11.5', 'terraform-provider-tls=4.3.0', 'terraform-provider-random=3.9.0');
@@ -25,8 +25,7 @@ output "made" {
 `;
 
 it.skipIf(!tofu)('its file has the public halves of its token and key', { timeout: 120_000 }, async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-terraform-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('terraform');
   const [, example] = /^```hcl\n(.*?)^```/ms.exec(await readFile('docs/guides/gitops.md', 'utf8'));
   await writeFile(join(folder, 'main.tf'), example + REST);
   for (const args of [

@@ -1,8 +1,5 @@
 /** A report from roll-ups equals one from the files, and reads each file once. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { summaryOf } from '#fleet/report';
 import { deleteOldViolations, readViolations } from '#fleet/report/store.ts';
 import { encodeViolations, gzip, StoreError, toBytes, violationsKey, violationsText } from '#runtime/bundle';
@@ -10,6 +7,7 @@ import { fileStore } from '#runtime/store/fs.ts';
 import { memoryStore } from '#runtime/store/memory.ts';
 import { putCluster, TOKEN } from '../../support/fixtures/served.ts';
 import { random } from '../../support/random.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const at = (hours) => Date.parse('2026-12-01T00:00:00Z') + hours * 3_600_000;
 const FIRST_DAY = 'violations/prod/rollups/2026-12-01.json.gz';
@@ -106,8 +104,7 @@ it('needs no right to write', async () => {
 });
 
 it('what is pruned does not live on in a roll-up', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-rollup-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('rollup');
   const { put, report } = await open(fileStore(folder));
   for (const hour of [1, 25, 40]) await put(hour);
   expect((await report(0, 100)).reviews).toBe(3);

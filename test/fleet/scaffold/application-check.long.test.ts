@@ -2,17 +2,17 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { interpolate } from '../../cluster/production/expressions.ts';
 import { runnerPath, startGitLab } from '../../cluster/production/gitlab.ts';
 import { condaPrograms } from '../../support/conda.ts';
 import { validating, validation } from '../../support/fixtures/policies.ts';
 import { pythonPrograms } from '../../support/python.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const helm = await condaPrograms('kubernetes-helm=4.2.0');
 const kubectl = await condaPrograms('kubernetes-client=1.34.3');
@@ -122,12 +122,11 @@ async function createApplication(files = {}) {
 }
 
 beforeAll(async () => {
-  home = await mkdtemp(join(tmpdir(), 'postern-application-'));
+  home = temporaryFolder('application');
   await createFleet('github/policies', '.', 'github');
   // The runner downloads an Action as an archive of its whole repository.
   await succeed('mkdir ../download; git archive HEAD | tar -xC ../download', 'github/policies');
 }, 60_000);
-afterAll(() => rm(home, { recursive: true }));
 
 describe.skipIf(!helm)('the Action', { timeout: 60_000 }, () => {
   async function runAction(changes = {}, files = {}) {

@@ -1,20 +1,18 @@
 /** The store, the platform and the CI system of a new project. */
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { loadProject } from '#fleet/project';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let root = '';
 beforeEach(() => {
-  root = fs.mkdtempSync(join(tmpdir(), 'postern-choices-'));
+  root = temporaryFolder('choices');
   shell('git init -qb main');
 });
-afterEach(() => fs.rmSync(root, { recursive: true }));
 
 const { PATH } = process.env;
 const PRIVATE = '--url=https://postern.internal';
@@ -24,14 +22,10 @@ const shell = (line, env) =>
     execFileSync('bash', ['--norc', '-ec', line], { cwd: root, env: { PATH, TMPDIR: root, ...env }, stdio: 'pipe' }),
   );
 
-async function init(flags, folder = 'admission') {
-  const io = testIo('', { PATH, CLOUDSDK_CORE_PROJECT: 'shop', CLOUDSDK_RUN_REGION: 'europe-west1' });
-  return {
-    code: await postern(['init', join(root, folder), ...flags.split(' ')], io),
-    out: io.output(),
-    err: io.errors(),
-  };
-}
+const init = (flags, folder = 'admission') =>
+  runPostern(['init', join(root, folder), ...flags.split(' ')], {
+    env: { PATH, CLOUDSDK_CORE_PROJECT: 'shop', CLOUDSDK_RUN_REGION: 'europe-west1' },
+  });
 
 it.each([
   ['--store=gs://bundles --ci=gitlab', 'service.yaml'],

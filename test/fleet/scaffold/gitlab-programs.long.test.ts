@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { projectScript } from '#fleet/scaffold/ci/scripts.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const KUBECTL = '#!/bin/bash\n';
 
@@ -19,8 +19,7 @@ apt-get() { [[ $1 == update ]] || { echo "install \${*: -1}"; echo '#!/bin/bash'
 node() { echo "$2 has:" $(for program in kubectl aws; do type -P $program > /dev/null && echo $program; done); }`;
 
 function runJob(job, { kubeconfig, has = [], ...variables }) {
-  const cwd = fs.mkdtempSync(join(tmpdir(), 'postern-programs-'));
-  onTestFinished(() => fs.rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder('programs');
   const write = (path, text) => fs.writeFileSync(join(cwd, path), text, { mode: 0o755 });
 
   fs.cpSync('deploy/ci', join(cwd, 'postern/ci'), { recursive: true });

@@ -1,19 +1,18 @@
 /** Which image a project has, from a release and from a clone. */
 import { execFileSync } from 'node:child_process';
-import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
+import { expect, it } from 'vitest';
 import { loadProject } from '#fleet/project';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { createProject, upgradeProject } from '#fleet/scaffold';
 import { fakeKubectl } from '../../apps/cli/fake-kubectl.ts';
 import { testIo } from '../../support/fake-io.ts';
 import { imageOf, releasedPackage } from '../../support/released-package.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const parent = await mkdtemp(join(tmpdir(), 'postern-image-'));
-afterAll(() => rm(parent, { recursive: true }));
+const parent = temporaryFolder('image');
 const [OLD, NEW] = [imageOf(1), imageOf(2)];
 const SOURCES = {
   old: await releasedPackage(join(parent, 'old'), OLD),
@@ -104,7 +103,9 @@ it.each([
   ['old', false],
 ])('in a project of the %s build, join warns that there will be no sender: %s', async (source, warns) => {
   const { folder } = await newProject(source, '', { isGitOps: true });
-  const io = testIo('', { PATH: await fakeKubectl(folder, { prod: {} }) });
-  expect(await postern(['join', 'prod', '-o', 'yaml', '--project', folder], io), io.errors()).toBe(0);
-  expect(io.errors().includes('the cluster gets no sender')).toBe(warns);
+  const { code, err } = await runPostern(['join', 'prod', '-o', 'yaml', '--project', folder], {
+    env: { PATH: await fakeKubectl(folder, { prod: {} }) },
+  });
+  expect(code, err).toBe(0);
+  expect(err.includes('the cluster gets no sender')).toBe(warns);
 });

@@ -1,25 +1,22 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { postern } from '#apps/cli/postern.ts';
 import { isAddable, loadProject } from '#fleet/project';
 import { seal, unseal } from '#runtime/bundle';
 import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
 import { NODE } from '../../support/short-lived-node.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-init-'));
+  folder = temporaryFolder('init');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function init(flags = [], env = {}) {
-  const io = testIo('', env);
-  return { code: await postern(['init', folder, ...flags], io), out: io.output(), err: io.errors() };
-}
+const init = (flags = [], env = {}) => runPostern(['init', folder, ...flags], { env });
 const read = (name) => readFile(join(folder, name), 'utf8');
 const PLATFORMS = [
   [[]],
@@ -30,8 +27,8 @@ const PLATFORMS = [
 
 it('`lint` passes at the root of a new project, which has JSON Schemas too', async () => {
   await init();
-  const io = testIo();
-  expect(await postern(['lint', folder], io), io.errors()).toBe(0);
+  const { code, err } = await runPostern(['lint', folder]);
+  expect(code, err).toBe(0);
 });
 
 it('declares each context under a valid name of its own', async () => {
@@ -122,10 +119,9 @@ describe.each(['s3://bundles/fleet', 'r2://abc/bundles'])('--gitops with %s', (s
     ['a repository', 'git init -q'],
   ])('takes at most ten steps from %s, and makes no unsealing key', async (_, line) => {
     inProject(line);
-    const io = testIo();
-    await postern(['init', join(folder, 'teams/admission'), ...flags], io);
+    const { out } = await runPostern(['init', join(folder, 'teams/admission'), ...flags]);
     // A step is a command, or a comment that no command follows. `init` is one too.
-    const steps = io.output().match(/^ {2}(?:[^#\n].*|#.*(?=\n {2}#))$/gm);
+    const steps = out.match(/^ {2}(?:[^#\n].*|#.*(?=\n {2}#))$/gm);
     expect(1 + steps.length).toBeLessThanOrEqual(10);
     expect(steps).toContain('  postern join shop --context me@Shop');
     expect(await readdir(join(folder, 'teams/admission/.postern'))).not.toContain('unsealing-key.pem');
@@ -137,12 +133,11 @@ describe.each(['s3://bundles/fleet', 'r2://abc/bundles'])('--gitops with %s', (s
   it('writes the workflow into the root of the repository, where an upgrade finds it', async () => {
     inProject('git init -q');
     const project = join(folder, 'teams/admission');
-    await postern(['init', project, ...flags], testIo());
+    await runPostern(['init', project, ...flags]);
     const { on, defaults } = parse(await read('.github/workflows/policies.yml'));
     expect([on.push.paths, defaults.run['working-directory']]).toEqual([['teams/admission/**'], 'teams/admission']);
-    const io = testIo();
-    await postern(['init', '--upgrade', project], io);
-    expect(io.output()).toMatch(/^\S+ is of this version now.*\n$/);
+    const { out } = await runPostern(['init', '--upgrade', project]);
+    expect(out).toMatch(/^\S+ is of this version now.*\n$/);
   });
 });
 
@@ -175,9 +170,8 @@ it('two projects on Cloudflare share no name, also after an interrupted run and 
     await make(project);
     await rm(join(folder, project, 'postern.yaml'));
     await make(project);
-    const io = testIo();
-    await postern(['init', '--upgrade', join(folder, project)], io);
-    expect(io.output()).toMatch(/^\S+ is of this version now.*\n$/);
+    const { out } = await runPostern(['init', '--upgrade', join(folder, project)]);
+    expect(out).toMatch(/^\S+ is of this version now.*\n$/);
     const text = await read(`.github/workflows/${file}`);
     const { jobs, concurrency } = parse(text);
     const { metadata, spec } = parse(await read(`${project}/postern/argo-cd.yaml`));
@@ -217,13 +211,12 @@ it.each([
   ['elsewhere in the repository', 'eu/staging', ['--gitops']],
 ])('the store of a project %s is refused before anything is written', async (_, path, flags) => {
   inProject('git init -q');
-  await postern(['init', join(folder, 'production'), '--store=s3://bundles', ...flags], testIo());
+  await runPostern(['init', join(folder, 'production'), '--store=s3://bundles', ...flags]);
   const before = await readdir(folder);
 
-  const io = testIo();
-  const code = await postern(['init', join(folder, path), '--store=s3://bundles/', ...flags], io);
+  const { code, err } = await runPostern(['init', join(folder, path), '--store=s3://bundles/', ...flags]);
 
-  expect([code, io.errors()]).toEqual([2, expect.stringContaining('production` has the store s3://bundles')]);
+  expect([code, err]).toEqual([2, expect.stringContaining('production` has the store s3://bundles')]);
   expect(await readdir(folder)).toEqual(before);
 });
 
@@ -294,7 +287,7 @@ it.each([
 ])('after `%s`, `publish` warns of an ignored policy: %s', async (line, warns) => {
   await init();
   inProject(line);
-  const io = testIo('', { PATH: process.env.PATH });
-  expect(await postern(['publish', '-C', folder], io), io.errors()).toBe(0);
-  expect(io.errors().includes('latest-tag/policy.yaml: warning: Git ignores')).toBe(warns);
+  const { code, err } = await runPostern(['publish', '-C', folder], { env: { PATH: process.env.PATH } });
+  expect(code, err).toBe(0);
+  expect(err.includes('latest-tag/policy.yaml: warning: Git ignores')).toBe(warns);
 });

@@ -3,15 +3,14 @@
  * programs.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { workflowText } from '#fleet/scaffold/ci/github.ts';
 import { pipelineText } from '#fleet/scaffold/ci/gitlab.ts';
 import { projectScript } from '#fleet/scaffold/ci/scripts.ts';
 import { interpolate } from '../../cluster/production/expressions.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const VALUES = { address: { scheme: 's3', account: '' }, out: 'out', branch: 'own', defaultBranch: 'main' };
 const DEPLOYMENT = { commands: [], needsAlarmJob: true };
@@ -26,8 +25,7 @@ const PROGRAMS = `node() { shift; (IFS='|'; echo "$*"); }; bash() { echo "$2"; }
 
 /** The cluster `prod` waits. `context` replaces parts of what GitHub's expressions read, such as `inputs`. */
 export function runJob(job, { programs = '', env = {}, step = jobs[job].steps.at(-1), ...context } = {}) {
-  const cwd = mkdtempSync(join(tmpdir(), 'postern-job-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder('job');
   cpSync('deploy/ci', join(cwd, 'postern/ci'), { recursive: true });
   writeFileSync(join(cwd, 'postern/ci/project.sh'), projectScript(VALUES));
   mkdirSync(join(cwd, 'out/prod'), { recursive: true });

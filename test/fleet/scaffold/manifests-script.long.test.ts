@@ -1,9 +1,8 @@
 /** deploy/ci/manifests.sh, in a shallow clone whose project is a subfolder. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const START = `git init -q --bare -b main origin; git clone -q origin human 2> /dev/null; cd human
   mkdir project; echo approved > project/code; git add .; git commit -qm first; git push -q origin HEAD:main; cd ..
@@ -15,8 +14,7 @@ const START = `git init -q --bare -b main origin; git clone -q origin human 2> /
   human() { (cd "$top/human"; eval "$2"; git add -A; git commit -qm human; git push -q origin "HEAD:refs/heads/$1"); }`;
 
 function run(script) {
-  const cwd = mkdtempSync(join(tmpdir(), 'postern-manifests-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryFolder('manifests');
   const env = {
     PATH: process.env.PATH,
     HOME: cwd,

@@ -3,18 +3,18 @@
  * clouds, they refuse to create what exists, and know a new account or role only after a while. They check no flag.
  */
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { bash } from '../../cluster/production/shell.ts';
 import { startStandIns } from '../../cluster/production/stand-ins.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const UNKNOWN_SECONDS = 90;
 
 /** `handlersFor` gets the cloud, and returns the stand-ins. */
 async function openPage(page, handlersFor) {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'postern-pasted-'));
+  const folder = temporaryFolder('pasted');
   const cloud = {
     seconds: 0,
     /** By name, the time of creation. */
@@ -38,7 +38,6 @@ async function openPage(page, handlersFor) {
   });
   onTestFinished(() => {
     stop();
-    fs.rmSync(folder, { recursive: true });
   });
 
   const [section] = fs.readFileSync(`docs/deploy/${page}.md`, 'utf8').split('\n## Set up\n')[1].split('\n## ');

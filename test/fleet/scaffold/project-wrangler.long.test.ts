@@ -1,17 +1,16 @@
 /** The wrangler that `postern init` gives to a project is newer than postern's own, and needs a newer Node. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { selfSigned } from '#fleet/project/self-signed.ts';
 import { fileStore } from '#runtime/store/fs.ts';
 import { startCloudflare } from '../../cluster/platforms/cloudflare-account.ts';
 import { cachedFolder } from '../../hosts/cached-folder.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { runIn } from './packaged.ts';
 
 // The same packages as for Lambda's runtime, so that both share one installation.
@@ -28,15 +27,15 @@ async function installWrangler(version) {
 }
 
 it.skipIf(!programs)("a project's wrangler deploys both Workers, on Node 24", { timeout: 600_000 }, async () => {
-  const project = await mkdtemp(join(tmpdir(), 'postern-wrangler-'));
+  const project = temporaryFolder('wrangler');
   const account = await startCloudflare(
     fileStore(join(project, 'bucket')),
     await selfSigned(['127.0.0.1'], Date.now()),
   );
-  onTestFinished(() => Promise.all([account.stop(), rm(project, { recursive: true })]));
+  onTestFinished(() => account.stop());
   account.hasAnalyticsEngine = true;
 
-  await postern(['init', project, '--store', `r2://${'0123456789abcdef'.repeat(2)}/bundles`], testIo());
+  await runPostern(['init', project, '--store', `r2://${'0123456789abcdef'.repeat(2)}/bundles`]);
   const { devDependencies } = JSON.parse(await readFile(join(project, 'package.json'), 'utf8'));
   const wrangler = [join(programs, 'node'), await installWrangler(devDependencies.wrangler)];
   const variables = {

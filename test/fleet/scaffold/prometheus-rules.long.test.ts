@@ -1,11 +1,11 @@
 /** Needs `promtool` on the PATH (Debian's package `prometheus` has it; that of conda-forge does not). */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { onPath } from '../../support/missing.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { runIn } from './packaged.ts';
 
 const OURS = 'name="validation.policy.admission.k8s.io"';
@@ -88,8 +88,7 @@ const BY_NAME = [OPEN, REJECTED].flatMap((counter) =>
 );
 
 it.skipIf(!onPath('promtool'))('alerts fire for outages, and for nothing else', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-rules-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('rules');
   const rules = resolve('deploy/prometheus-rules.yaml');
   const tests = CASES.map(([series, values, alert]) => ({
     interval: '1m',

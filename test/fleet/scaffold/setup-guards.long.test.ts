@@ -1,25 +1,25 @@
 /** What deploy/setup/aws.sh checks before it changes something, with stand-ins for AWS and GitHub. */
+
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { createSigningKey } from '#runtime/bundle';
 import { awsCli, emptyAccount } from '../../cluster/production/aws-cli.ts';
 import { createGitHub } from '../../cluster/production/github.ts';
 import { bash, mustBash } from '../../cluster/production/shell.ts';
 import { startStandIns } from '../../cluster/production/stand-ins.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const jq = await condaPrograms('jq=1.8.2');
 const it = test.skipIf(!jq);
 
 /** A repository whose default branch is `trunk`, with the project `production`. */
 async function start() {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-setup-'));
+  const folder = temporaryFolder('setup');
   const clone = join(folder, 'clone');
   const [github, account] = [await createGitHub(folder, 'trunk'), emptyAccount('https://postern.test/')];
   const stop = await startStandIns(join(folder, 'bin'), jq, {
@@ -34,13 +34,11 @@ async function start() {
   });
   onTestFinished(async () => {
     stop();
-    await rm(folder, { recursive: true });
   });
   const env = { HOME: folder, PATH: `${join(folder, 'bin')}:${process.env.PATH}`, AWS_REGION: 'eu-west-1' };
   await mkdir(clone);
   await mustBash(`git init -q -b trunk; git remote add origin ${github.url}`, clone, env);
-  const init = (name, bucket) =>
-    postern(['init', join(clone, name), '--gitops', `--store=s3://${bucket}`], testIo('', env));
+  const init = (name, bucket) => runPostern(['init', join(clone, name), '--gitops', `--store=s3://${bucket}`], { env });
   await init('production', 'one');
   const { settings, variables, secrets } = github;
   return {

@@ -1,17 +1,16 @@
 /** deploy/setup/cloudflare.sh, with stand-ins for wrangler, Cloudflare's API and GitHub. `production.cluster.ts` runs the script for AWS. */
 import { createHash } from 'node:crypto';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { postern } from '#apps/cli/postern.ts';
 import { loadProject } from '#fleet/project';
 import { createGitHub } from '../../cluster/production/github.ts';
 import { bash } from '../../cluster/production/shell.ts';
 import { byCommand, startStandIns } from '../../cluster/production/stand-ins.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { imageOf } from '../../support/released-package.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const jq = await condaPrograms('jq=1.8.2');
 const it = test.skipIf(!jq);
@@ -27,9 +26,9 @@ const GROUPS = [
 ].map((name) => ({ name, id: name }));
 
 async function newProject() {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-setup-'));
+  const folder = temporaryFolder('setup');
   const project = join(folder, 'fleet');
-  await postern(['init', project, '--gitops', '--store', 'r2://abc.eu/bundles'], testIo());
+  await runPostern(['init', project, '--gitops', '--store', 'r2://abc.eu/bundles']);
   const github = await createGitHub(folder);
   const cloud = { made: [], tokens: [], images: [], failing: undefined };
   const make = ({ args }) => void cloud.made.push(args.slice(1).join(' '));
@@ -72,7 +71,6 @@ async function newProject() {
   });
   onTestFinished(async () => {
     stop();
-    await rm(folder, { recursive: true });
   });
   const env = { HOME: folder, PATH: `${join(folder, 'bin')}:${jq}:${process.env.PATH}` };
   // Each stand-in reads its input to the end, so the token is the answer of `read` itself.

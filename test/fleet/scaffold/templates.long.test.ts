@@ -1,21 +1,20 @@
 /** What `postern init` writes, as the tools of the platforms read it. */
 
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unzipSync } from 'fflate';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { sendFacts } from '#fleet/operations';
 import { prefixesFor } from '#runtime/bundle';
 import { FOLDERS, retiredKey } from '#runtime/bundle/keys.ts';
 import { createAuditor, sendProbe } from '#sender';
 import { TERRAFORM_POLICIES, terraformPolicies } from '../../../scripts/docs/terraform-policies.ts';
 import { condaPrograms } from '../../support/conda.ts';
-import { testIo } from '../../support/fake-io.ts';
 import { policy } from '../../support/fixtures/manifests.ts';
 import { onPath } from '../../support/missing.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { createWorld } from '../operations/world.ts';
 import { ACCOUNT, allows, roleIn } from './iam.ts';
 import { runJob } from './job.ts';
@@ -25,7 +24,7 @@ const linters = await condaPrograms('actionlint=1.7.12', 'shellcheck=0.11.0');
 const zizmor = await condaPrograms('zizmor=1.23.1');
 // From the PATH: the builds of conda-forge (1.46.0, 1.47.1) do not start.
 const hasCfnLint = onPath('cfn-lint');
-const parent = await mkdtemp(join(tmpdir(), 'postern-templates-'));
+const parent = temporaryFolder('templates');
 const at = (path) => join(parent, path);
 const read = (path) => readFile(at(path), 'utf8');
 const FLAGS = {
@@ -44,16 +43,14 @@ const printed = {};
 
 beforeAll(async () => {
   for (const [name, flags] of Object.entries(FLAGS)) {
-    const io = testIo();
-    await postern(['init', at(name), ...flags], io);
-    printed[name] = io.output();
+    const { out } = await runPostern(['init', at(name), ...flags]);
+    printed[name] = out;
   }
-  await postern(['init', at('gitlab'), '--store=s3://bundles', '--ci=gitlab'], testIo());
+  await runPostern(['init', at('gitlab'), '--store=s3://bundles', '--ci=gitlab']);
   await mkdir(at('shared/.git'), { recursive: true });
   for (const name of ['production', 'staging'])
-    await postern(['init', at(`shared/${name}`), '--store', `s3://${name}`, '--gitops'], testIo());
+    await runPostern(['init', at(`shared/${name}`), '--store', `s3://${name}`, '--gitops']);
 }, 60_000);
-afterAll(() => rm(parent, { recursive: true, force: true }));
 
 it.skipIf(!linters).each([...Object.keys(FLAGS), 'shared'])('actionlint accepts the workflow for %s', async (name) => {
   // This version is older than `queue`, which GitHub has had since May 2026.

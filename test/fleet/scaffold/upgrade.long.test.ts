@@ -1,20 +1,18 @@
 /** How `init --upgrade` merges the templates with the edits of a team. */
 import { execSync } from 'node:child_process';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseDocument } from 'yaml';
-import { postern } from '#apps/cli/postern.ts';
 import { olderTemplates } from '#fleet/scaffold/upgrade/older-templates.ts';
 import { targetOf } from '#fleet/scaffold/values.ts';
-import { testIo } from '../../support/fake-io.ts';
+import { runPostern } from '../../support/run-postern.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 beforeEach(() => {
-  folder = fs.mkdtempSync(join(tmpdir(), 'postern-upgrade-'));
+  folder = temporaryFolder('upgrade');
 });
-afterEach(() => fs.rmSync(folder, { recursive: true }));
 
 const read = (name) => fs.readFileSync(join(folder, name), 'utf8');
 const shell = (line, input) => String(execSync(line, { cwd: folder, input }));
@@ -24,10 +22,7 @@ function edit(name, from, to) {
   fs.writeFileSync(join(folder, name), read(name).replace(from, to));
 }
 
-async function init(flags, PATH = process.env.PATH) {
-  const io = testIo('', { PATH });
-  return { code: await postern(['init', folder, ...flags], io), out: io.output(), err: io.errors() };
-}
+const init = (flags, PATH = process.env.PATH) => runPostern(['init', folder, ...flags], { env: { PATH } });
 const upgrade = (path) => init(['--upgrade'], path);
 
 const NOTHING_TO_DO = { code: 0, out: expect.stringMatching(/^\S+ is of this version now.*\n$/), err: '' };
@@ -180,14 +175,14 @@ describe('a project of 0.5.0', () => {
 
 it('a workflow of 0.5.0 that was moved to the root, and signs in to the clusters itself, keeps that step', async () => {
   const [WORKFLOW, project] = ['.github/workflows/policies.yml', join(folder, 'fleet')];
-  await postern(['init', project, '--store=s3://bundles'], testIo());
+  await runPostern(['init', project, '--store=s3://bundles']);
   shell('git init -qb main; mv fleet/.github .; rm fleet/postern/templates.json fleet/postern/ci/job.sh');
   const values = { ...targetOf('s3://bundles'), ci: 'github', defaultBranch: 'main', publicKeys: '' };
   fs.writeFileSync(join(folder, WORKFLOW), (await olderTemplates('.', { tool: 'osls' }, values))[WORKFLOW]);
   edit(WORKFLOW, 'shell: bash\n', '$&    working-directory: fleet\n');
   edit(WORKFLOW, /name: Write the kubeconfig.*?GITHUB_ENV"/gs, 'run: sign in');
 
-  await postern(['init', '--upgrade', project], testIo('', { PATH: process.env.PATH }));
+  await runPostern(['init', '--upgrade', project], { env: { PATH: process.env.PATH } });
 
   const { jobs } = parse(read(WORKFLOW));
   for (const name of ['plan', 'sync', 'doctor'])

@@ -3,14 +3,14 @@
  * those of 0.7.0. No bundle is too new for them, so where senders report, the cluster `one` is at times on 0.6.0.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { bundleKey, channelKey, clusterKey, probeKey } from '#runtime/bundle';
 import { putDocument } from '../../support/fixtures/served.ts';
 import { missing } from '../../support/missing.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NAMES } from './commits.ts';
 
 /** The exports of `#runtime/bundle` at a commit. */
@@ -18,7 +18,7 @@ async function readerAt(commit) {
   if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0)
     return missing(`the commit ${commit}: fetch the whole history`);
 
-  const folder = mkdtempSync(join(tmpdir(), 'postern-reader-'));
+  const folder = temporaryFolder('reader');
   execFileSync('sh', ['-c', `git archive ${commit} package.json src/engine src/runtime | tar -xC "$0"`, folder]);
   const { outputFiles } = await build({
     entryPoints: [join(folder, 'src/runtime/bundle/index.ts')],

@@ -1,10 +1,9 @@
 /** Requests through a proxy. `cluster/node/kubelet.cluster.ts` has the Pods and the command behind tinyproxy. */
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { presentedChain } from '#fleet/operations/certificates/chain.ts';
@@ -14,6 +13,7 @@ import { proxyFor } from '#runtime/http-client/proxy-settings.ts';
 import { registryFetch } from '#runtime/http-client/registry-fetch.ts';
 import { fetchTrusting, sendRequest } from '#runtime/serve/node';
 import { s3Store } from '#runtime/store/s3.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it.each([
   ['', 'a.test', true],
@@ -75,8 +75,7 @@ it('requests share a tunnel, log in at the proxy, and have a User-Agent', async 
 
 it("the proxy's authority counts beside the project's certificate, but only through the proxy", async () => {
   const { url } = await start(200);
-  const folder = await mkdtemp(join(tmpdir(), 'postern-proxy-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('proxy');
   const { cert } = await selfSigned(['127.0.0.1'], Date.now());
   const send = (to = url) => sendRequest(to, { ...TRUSTING, certificate: cert });
   await expect(send()).rejects.toThrow('self-signed');

@@ -1,19 +1,19 @@
 /** The real cosign. Its defaults call public services, so each is set to a server on loopback, which is also its proxy. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { condaPrograms } from '../../support/conda.ts';
 import { newSigstore } from '../../support/images/signing.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** `undefined` without micromamba. `strays` lists what it asked of that server. */
 export async function openCosign() {
   const bin = await condaPrograms('cosign=3.0.4');
   if (!bin) return undefined;
-  const home = await mkdtemp(join(tmpdir(), 'postern-cosign-'));
+  const home = temporaryFolder('cosign');
   const strays = [];
   const refuse = ({ url, socket }) => strays.push(url) && socket.destroy();
   const sink = createServer(refuse).on('connect', refuse);

@@ -1,12 +1,11 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { readSecretFiles } from '#runtime/settings/secret-files.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('reads a Secret as the kubelet mounts it, and leaves variables that are set', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'postern-secret-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = temporaryFolder('secret');
   await mkdir(join(folder, '..data'));
   for (const name of ['AWS_REGION', 'AWS_SECRET_ACCESS_KEY']) {
     await writeFile(join(folder, '..data', name), 'of the file\n');

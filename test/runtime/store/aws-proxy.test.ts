@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { s3Store } from '#runtime/store/s3.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const ROLE = 'role_arn = arn:aws:iam::111111111111:role/ci';
 const PROFILES = `
@@ -42,7 +42,7 @@ it.each([
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   const host = `127.0.0.1:${proxy.address().port}`;
 
-  const home = await mkdtemp(join(tmpdir(), 'postern-aws-'));
+  const home = temporaryFolder('aws');
   const tokenFile = join(home, `.aws/sso/cache/${createHash('sha1').update('work').digest('hex')}.json`);
   const token = { accessToken: 'a', refreshToken: 'b', clientId: 'c', clientSecret: 'd' };
   await mkdir(join(tokenFile, '..'), { recursive: true });
@@ -62,7 +62,6 @@ it.each([
   onTestFinished(async () => {
     vi.unstubAllEnvs();
     proxy.close();
-    await rm(home, { recursive: true });
   });
 
   const store = s3Store({ bucket: 'bucket', client: { region: 'us-east-1' }, sleep: async () => undefined });

@@ -1,17 +1,16 @@
-import { link, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { link, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { fileStore } from '#runtime/store/fs.ts';
 import { storeContract } from '../../support/stores.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let folder = '';
 let count = 0;
 const fresh = (): string => join(folder, String(++count));
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'postern-store-'));
+  folder = temporaryFolder('store');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 storeContract('fs', () => fileStore(fresh()));
 
