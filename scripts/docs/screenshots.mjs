@@ -34,6 +34,9 @@ for (const colorScheme of ['light', 'dark']) {
   await fleet.getByText('What to do next').waitFor();
   await save(fleet, 'console', colorScheme);
   if (colorScheme === 'dark') continue;
+  await fleet.getByRole('button', { name: 'Policies' }).click();
+  await fleet.getByText('What it does').waitFor();
+  await save(fleet, 'policies', colorScheme);
   await fleet.getByRole('button', { name: 'Workloads' }).click();
   await fleet.getByRole('button', { name: 'Explain' }).first().waitFor();
   await save(fleet, 'workloads', colorScheme);
@@ -41,7 +44,7 @@ for (const colorScheme of ['light', 'dark']) {
   const page = await open(colorScheme);
   await page.goto(`${server.url}console.html#${server.token}`);
   await page.getByRole('button', { name: 'Violations' }).click();
-  await page.getByText('shop/web').waitFor();
+  await page.getByRole('button', { name: 'Try' }).first().waitFor();
   await save(page, 'violations', colorScheme);
 }
 await browser.close();

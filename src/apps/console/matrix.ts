@@ -1,4 +1,4 @@
-/** The rows of the views Fleet and Policies. Clusters that look the same share a row, so that those which differ stand out. */
+/** The rows of the view Fleet. Clusters that look the same share a row, so that those which differ stand out. */
 import { groupsOf } from '#engine/values';
 import type { MatrixRow } from '#fleet/operations';
 import type { Standing, StandingRow } from '#fleet/report';

@@ -1,6 +1,9 @@
 /** Violations by workload and by day. The function keeps names and no objects, so a Pod's workload is read from its name. */
 import type { ObjectViolation } from '#fleet/report';
 
+/** Whether a cluster has the object of a violation now. It is `unreadable` if kubectl fails there. */
+export type ObjectPresence = 'stored' | 'absent' | 'unreadable';
+
 export interface Finding {
   /** The newest violation. */
   readonly latest: ObjectViolation;

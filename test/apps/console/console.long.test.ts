@@ -13,6 +13,27 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { browserPath, launchBrowser } from './browser.ts';
 import { makeFleet } from './demo-fleet.ts';
 
+const web = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'web', namespace: 'shop' },
+  spec: { replicas: 3 },
+};
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'web-7d9f8-x2x4z', generateName: 'web-7d9f8-', namespace: 'shop' },
+};
+/** A kubectl whose only cluster has a Deployment and its Pod. Clusters are connected by their name here. */
+const script = `#!/bin/sh
+case "$*" in
+  --context=prod-eu*deployments.apps*metadata.name=web*) echo '${JSON.stringify({ items: [web] })}' ;;
+  --context=prod-eu*pods*) echo '${JSON.stringify({ items: [{ ...pod, metadata: { name: 'other' } }, pod] })}' ;;
+  --context=prod-eu*) echo '{"items": []}' ;;
+  *) echo 'no such context' >&2; exit 1 ;;
+esac
+`;
+
 let folder = '';
 let io: TestIo;
 let running: Promise<number>;
@@ -23,6 +44,8 @@ beforeAll(async () => {
   await makeFleet(join(folder, 'fleet'), Date.now());
   settings = await readFile(join(folder, 'fleet/postern.yaml'), 'utf8');
   io = { ...testIo(), now: Date.now };
+  await writeFile(join(folder, 'kubectl'), script, { mode: 0o755 });
+  Object.assign(io.env, { PATH: `${folder}:${process.env['PATH']}` });
   running = postern(['console', '--project', join(folder, 'fleet')], io);
   address = await vi.waitUntil(() => io.output().trim() || undefined, { timeout: 30_000 });
 });
@@ -38,7 +61,7 @@ const ask = (path: string, token: string, body: unknown = []): Promise<Response>
     body: JSON.stringify(body),
   });
 
-it.each(['api/run', 'api/situation', 'api/fleet', 'api/audits', 'api/workload'])(
+it.each(['api/run', 'api/situation', 'api/object', 'api/fleet', 'api/audits', 'api/workload'])(
   '%s needs the token of the address',
   async (path) => {
     expect((await ask(path, 'guessed', ['status'])).status).toBe(403);
@@ -69,31 +92,6 @@ it('runs no other verbs', async () => {
 });
 
 describe('the request of a violation', () => {
-  const web = {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: { name: 'web', namespace: 'shop' },
-    spec: { replicas: 3 },
-  };
-  const pod = {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'web-7d9f8-x2x4z', generateName: 'web-7d9f8-', namespace: 'shop' },
-  };
-  /** A kubectl whose only cluster has a Deployment and its Pod. Clusters are connected by their name here. */
-  const script = `#!/bin/sh
-case "$*" in
-  --context=prod-eu*deployments.apps*metadata.name=web*) echo '${JSON.stringify({ items: [web] })}' ;;
-  --context=prod-eu*pods*) echo '${JSON.stringify({ items: [{ ...pod, metadata: { name: 'other' } }, pod] })}' ;;
-  --context=prod-eu*) echo '{"items": []}' ;;
-  *) echo 'no such context' >&2; exit 1 ;;
-esac
-`;
-  beforeAll(async () => {
-    await writeFile(join(folder, 'kubectl'), script, { mode: 0o755 });
-    Object.assign(io.env, { PATH: `${folder}:${process.env['PATH']}` });
-  });
-
   const shop = {
     cluster: 'prod-eu',
     resource: 'deployments.apps',
@@ -118,12 +116,6 @@ esac
     ],
     ['says why the cluster cannot be read', { ...shop, cluster: 'dev' }, 'CREATE', 'no such context'],
     ['never gives flags to kubectl', { ...shop, resource: '--kubeconfig=x' }, 'CREATE', 'no valid name'],
-    [
-      'is a review for a subresource',
-      { ...shop, resource: 'pods/exec', operation: 'CONNECT' },
-      undefined,
-      'kind: PodExecOptions',
-    ],
   ])('%s', async (_, violation, operation, text) => {
     const response = await ask('api/situation', new URL(address).hash.slice(1), violation);
     const situation = (await response.json()) as Situation;
@@ -135,6 +127,18 @@ esac
     // Only an object that was fetched gets a verdict.
     expect(answer.kind).toBe(/^(replicas|name):/.test(text) ? 'decided' : 'faulty');
     expect(situation.view).toBe(violation.cluster);
+  });
+
+  it.each([
+    [{}, 'stored'],
+    [{ resource: 'pods', name: 'web-7d9f8-*' }, 'stored'],
+    [{ name: 'old' }, 'absent'],
+    [{ resource: 'pods', name: '' }, 'absent'],
+    [{ resource: 'pods/exec', operation: 'CONNECT' }, 'absent'],
+    [{ cluster: 'dev' }, 'unreadable'],
+  ])('with %j, its object is %s', async (changes, presence) => {
+    const response = await ask('api/object', new URL(address).hash.slice(1), { ...shop, ...changes });
+    expect(await response.json()).toEqual({ presence });
   });
 });
 
@@ -161,16 +165,16 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
     expect(await page.getByRole('rowheader').allTextContents()).toEqual(['dev', 'prod-eu', 'prod-us']);
     expect(await page.locator('.good').count()).toBe(0);
     await click('Policies');
-    await page.getByRole('columnheader', { name: 'ingress-tls' }).waitFor();
+    await page.getByRole('rowheader', { name: 'ingress-tls' }).waitFor();
+    await page.getByText('3 clusters may not enforce these policies').waitFor();
     expect(await page.locator('.good').count()).toBe(0);
   });
 
   it('fits a width of 390 pixels', async () => {
     const phone = await browser.newPage({ viewport: { width: 390, height: 844 } });
     await phone.goto(address);
-    // The matrix of policies scrolls by design.
     const tooWide = () =>
-      [document.documentElement, ...document.querySelectorAll('.card:not(.matrix), .top')]
+      [document.documentElement, ...document.querySelectorAll('.card, .top')]
         .filter((one) => one.scrollWidth > one.clientWidth)
         .map((one) => one.className);
 
@@ -231,16 +235,18 @@ describe.skipIf(!browserPath)('the page', { shuffle: false }, () => {
       .toEqual([expect.stringMatching(/^21patched.*Deployment\/cart in shop/)]);
   });
 
-  it('filters violations down to one object, and opens it in the playground', async () => {
+  it('offers Try only for an object that its cluster has, and opens that in the playground', async () => {
+    await click('Fleet');
     await click('Violations');
-    await page.getByLabel('Policy').selectOption('ingress-tls');
-    await page.getByLabel('Cluster').selectOption('dev');
-    await page.getByRole('searchbox').fill('certificate');
+    await page.getByRole('region', { name: 'By cluster' }).getByRole('button', { name: 'prod-eu' }).click();
+    const workloads = page.getByRole('region', { name: 'Violations by workload' }).locator('tbody');
+    const withTry = workloads.filter({ has: page.getByRole('button', { name: 'Try' }) });
+    await expect.poll(() => withTry.locator('th').allTextContents(), { timeout: 30_000 }).toEqual(['shop/web']);
+    expect(await workloads.count()).toBe(4);
+
     const opened = page.context().waitForEvent('page');
-    await page.getByRole('button', { name: 'Try' }).first().click();
+    await click('Try');
     const playground = await opened;
-    await playground.getByText('kind: Ingress').waitFor();
-    await playground.getByText('The object could not be fetched').waitFor();
-    expect(await playground.locator('.verdict', { hasText: /denied/i }).count()).toBe(0);
+    await playground.getByText('The object as it is in the cluster now').waitFor();
   });
 });

@@ -1,6 +1,7 @@
 /** The views of a large fleet. */
 import { expect, it, onTestFinished } from 'vitest';
 import { headlineOf, nextSteps } from '#apps/console/overview.ts';
+import { summarizePolicies } from '#apps/console/policy-summaries.ts';
 import { servePages } from '#apps/console/server.ts';
 import { byDay, byWorkload } from '#apps/console/workloads.ts';
 import { testIo } from '../../support/fake-io.ts';
@@ -54,6 +55,11 @@ it('says what to do next, the most urgent first', () => {
   ]);
 });
 
+it('a policy has no count of violators where no cluster has an audit', async () => {
+  const summaries = summarizePolicies(clusters, await api.audits());
+  expect(new Set(summaries.map(({ violators }) => violators))).toEqual(new Set([undefined]));
+});
+
 const seen = {
   cluster: 'dev',
   resource: 'pods',
@@ -97,6 +103,11 @@ it('sums up over days and clusters', () => {
   ]);
 });
 
+async function rowTexts(table) {
+  const texts = await table.locator('tbody tr').allInnerTexts();
+  return texts.map((text) => text.replace(/\s+/g, ' ').trim());
+}
+
 /** Runs in the page. Addresses and digests may wrap. */
 function brokenWords() {
   const broken = [];
@@ -127,15 +138,33 @@ it.skipIf(!browserPath)('at 1400 px every table fits, and no word is broken', { 
     await page.getByRole('button', { name }).click();
     await page.getByText(text).waitFor();
     expect(await page.evaluate(brokenWords)).toEqual([]);
-    expect(await page.locator('table').evaluate((table) => table.offsetWidth)).toBeLessThan(1400 - 32);
+    expect(
+      await page
+        .locator('table')
+        .last()
+        .evaluate((table) => table.offsetWidth),
+    ).toBeLessThan(1400 - 32);
   }
+
+  // The policy with the most warnings comes after those that deny.
+  expect(await rowTexts(page.getByRole('region', { name: 'By policy' }))).toEqual([
+    'registries 2160 0',
+    'ingress-tls 900 0',
+    'latest-tag 0 3420',
+    'replicas 0 1080',
+  ]);
+  await page.getByRole('button', { name: 'latest-tag' }).click();
+  await expect
+    .poll(() => rowTexts(page.getByRole('region', { name: 'By namespace' })))
+    .toEqual(['shop 0 2160', 'billing 0 1260']);
+
   await page.getByRole('button', { name: 'Fleet' }).click();
   await page.getByLabel('Filter clusters').fill('env=prod');
   expect(await page.getByRole('rowheader').allTextContents()).toEqual(['prod-eu-central', 'prod-us-east']);
 });
 
 it.skipIf(!browserPath)(
-  '52 policies and 100 clusters fit one screen at 1440 px, and a cell leads to its workloads',
+  'for 52 policies and 100 clusters, each policy says in words what it does where, and leads to its workloads',
   async () => {
     const [browser, server] = await Promise.all([launchBrowser(), servePages(testIo(), 0, hundredClustersApi())]);
     onTestFinished(() => Promise.all([browser.close(), server.stop()]));
@@ -156,20 +185,25 @@ it.skipIf(!browserPath)(
     expect(await rowOf('store-4').textContent()).toMatch(/sender silent for 2\d min/);
     expect(await rowOf('store-5').locator('td').last().textContent()).toBe(' audit missing');
 
-    await page.getByRole('button', { name: 'Policies' }).click();
-    await page.locator('.matrix').waitFor();
-    const hidden = (one) => [one.scrollWidth - one.clientWidth, one.scrollHeight - one.clientHeight];
-    expect(await page.locator('.matrix').evaluate(hidden)).toEqual([0, 0]);
-    expect(await page.locator('th.policy').count()).toBe(52);
-
     const grouped = await page.getByRole('rowheader').count();
-    await page.getByRole('button', { name: 'dev-1 and 9 more' }).click();
-    expect(await page.getByRole('rowheader').count()).toBe(grouped + 9);
-    await rowOf('dev-1')
-      .getByRole('button', { name: /^latest-tag/ })
-      .click();
-    await page.getByText('Only dev-1').waitFor();
+    await page.getByRole('button', { name: /^dev-1 and \d+ more/ }).click();
+    expect(await page.getByRole('rowheader').count()).toBeGreaterThan(grouped);
+
+    await page.getByRole('button', { name: 'Policies' }).click();
+    await page.getByText('3 clusters may not enforce these policies: store-1 (failing), store-2 (suspended)').waitFor();
+    const policies = await rowTexts(page.locator('.policies'));
+    expect(policies).toHaveLength(52);
+    expect(policies[0]).toBe('bare-pods warns in all 100 clusters 1 violating workload');
+    expect(policies).toContainEqual(
+      expect.stringMatching(/^anonymous-access denies in 90 clusters ?warns in 10 .* not enforced yet in store-3$/),
+    );
+    expect(policies).toContainEqual(expect.stringMatching(/Exception old-shop \(owner shop, .* in prod-us-east-3$/));
+
+    await page.getByLabel('Filter clusters').fill('dev-10');
+    await rowOf('latest-tag').getByText('dev-10').waitFor();
+    await rowOf('latest-tag').getByRole('button', { name: '1 violating workload' }).click();
+    await page.getByText('Only dev-10').waitFor();
     await page.getByRole('button', { name: 'Explain' }).first().click();
-    await page.getByRole('dialog').getByText('<b>draft for web in dev-1</b>').waitFor();
+    await page.getByRole('dialog').getByText('<b>draft for web in dev-10</b>').waitFor();
   },
 );

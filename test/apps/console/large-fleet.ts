@@ -53,6 +53,8 @@ export async function largeFleetApi() {
   return {
     fleet: async (probes) => policyMatrix(world.fleet(), await fleetStatus(world.fleet(), probes)),
     audits: async () => ({ ...standingOf([], new Map(), ''), findings: [] }),
+    // A denied request has left no object.
+    object: async ({ action }) => ({ presence: action === 'Deny' ? 'absent' : 'stored' }),
     run: async () => ({ code: 0, out: JSON.stringify(report), err: '' }),
   };
 }

@@ -14,7 +14,7 @@ import { PORT_FLAG, portOf } from './port.ts';
 import { runVerb } from './run-verbs.ts';
 import { showPage } from './show-page.ts';
 import { violationCluster } from './violation-cluster.ts';
-import { violationRequest } from './violation-request.ts';
+import { objectPresence, violationRequest } from './violation-request.ts';
 
 export const openConsole: Verb = defineVerb({
   name: 'console',
@@ -44,6 +44,12 @@ export const openConsole: Verb = defineVerb({
           ...(await violationCluster(project, name, cluster, stringAt(violation, 'namespace'), io)),
           ...(await violationRequest(violation, contextOf(project, name, cluster), io)),
         };
+      },
+      object: async (violation) => {
+        if (!isObject(violation)) throw new InputError('the body must be a violation');
+        const name = stringAt(violation, 'cluster');
+        const cluster = await readCluster(await openProjectStore(project, io), name);
+        return { presence: await objectPresence(violation, contextOf(project, name, cluster), io) };
       },
       audits: async () => {
         const found = await readAudits(

@@ -1,13 +1,11 @@
 /** The request of a violation, for the playground. The function keeps no objects, so it gets the one that the cluster has now. */
 
-import type { Situation } from '#apps/console';
+import type { ObjectPresence, Situation } from '#apps/console';
 import { subjectsOfLine } from '#authoring/check';
 import type { Io } from '#authoring/output';
-import { buildRequest, kindsOf } from '#authoring/simulate';
 import { writeYaml } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
-import { apiVersionOf, BUILTIN_RESOURCES, DEFAULT_VERSION } from '#engine/kubernetes';
-import { subresourceKind } from '#engine/kubernetes/types/author.ts';
+import { apiVersionOf, BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { type JsonObject, stringAt } from '#engine/values';
 
 interface Subject {
@@ -25,20 +23,34 @@ interface Subject {
  */
 export async function violationRequest(violation: JsonObject, context: string, io: Io): Promise<Partial<Situation>> {
   const operation = stringAt(violation, 'operation');
-  const subject = {
-    resource: stringAt(violation, 'resource'),
-    namespace: stringAt(violation, 'namespace'),
-    name: stringAt(violation, 'name'),
-  };
-  if (subject.resource.includes('/')) return { object: reviewText(subject, operation) };
-  const object = await objectText(subject, context, io);
+  const object = await objectText(subjectOf(violation), context, io);
   if (operation === 'DELETE') return { object, operation };
   return operation === 'UPDATE' ? { object, oldObject: object, operation } : { object, operation: 'CREATE' };
 }
 
+/** Says whether the cluster has the object of a violation now. */
+export async function objectPresence(violation: JsonObject, context: string, io: Io): Promise<ObjectPresence> {
+  try {
+    return (await objectNow(subjectOf(violation), context, io)) ? 'stored' : 'absent';
+  } catch (error) {
+    if (error instanceof InputError) return 'unreadable';
+    throw error;
+  }
+}
+
+function subjectOf(violation: JsonObject): Subject {
+  return {
+    resource: stringAt(violation, 'resource'),
+    namespace: stringAt(violation, 'namespace'),
+    name: stringAt(violation, 'name'),
+  };
+}
+
 async function objectText(subject: Subject, context: string, io: Io): Promise<string> {
   try {
-    return yaml(await objectNow(subject, context, io), 'The object as it is in the cluster now.');
+    const object = await objectNow(subject, context, io);
+    if (!object) throw new InputError(`the cluster of the context \`${context}\` does not have it now`);
+    return yaml(object, 'The object as it is in the cluster now.');
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     const known = builtin(subject.resource);
@@ -47,8 +59,14 @@ async function objectText(subject: Subject, context: string, io: Io): Promise<st
   }
 }
 
-/** Throws `InputError`. */
-async function objectNow({ resource, namespace, name }: Subject, context: string, io: Io): Promise<JsonObject> {
+/** Fetches the object. There is none for a subresource, or for a request without a name. Throws `InputError`. */
+async function objectNow(
+  { resource, namespace, name }: Subject,
+  context: string,
+  io: Io,
+): Promise<JsonObject | undefined> {
+  if (resource.includes('/') || name === '') return undefined;
+
   // Whoever can write to the bucket can write violations: none may be a flag of kubectl.
   if (!/^[a-z][a-z0-9.-]*$/.test(resource)) throw new InputError('its resource has no valid name');
   const prefix = name.endsWith('*') ? name.slice(0, -1) : undefined;
@@ -56,24 +74,7 @@ async function objectNow({ resource, namespace, name }: Subject, context: string
   const found = subjects.find(
     ({ object }) => prefix === undefined || stringAt(object, 'metadata', 'generateName') === prefix,
   );
-  if (found) return found.object;
-  throw new InputError(`the cluster of the context \`${context}\` does not have it now`);
-}
-
-/** A whole AdmissionReview: a manifest can't say that it is for a subresource. */
-function reviewText(subject: Subject, operation: string): string {
-  const [parent = '', subResource = ''] = subject.resource.split('/');
-  const known = builtin(parent);
-  const kind = known && subresourceKind(DEFAULT_VERSION, known, subResource);
-  if (!kind) return `# The kind of the objects for ${JSON.stringify(subject.resource)} is unknown.\n`;
-  const object = { apiVersion: kind.apiVersion, kind: kind.kind, metadata: metadataOf(subject) };
-  const test = { object, operation, resource: known.resource, subResource, namespace: subject.namespace, raw: true };
-  const review = {
-    apiVersion: 'admission.k8s.io/v1',
-    kind: 'AdmissionReview',
-    request: buildRequest(test, kindsOf({})),
-  };
-  return commented(review, 'No cluster keeps the object of this request.');
+  return found?.object;
 }
 
 function metadataOf({ namespace, name }: Subject): JsonObject {

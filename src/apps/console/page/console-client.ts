@@ -3,6 +3,7 @@ import type { FleetMatrix } from '#fleet/operations';
 import type { ObjectViolation } from '#fleet/report';
 import type { Audits } from '../matrix.ts';
 import type { Situation } from '../situation.ts';
+import type { ObjectPresence } from '../workloads.ts';
 
 export interface Ran {
   readonly code: number;
@@ -58,6 +59,12 @@ export async function read<T>(...args: readonly string[]): Promise<T> {
   const { out, err } = await run(...args, '--output', 'json');
   if (out === '') throw new Error(err.replace(/^postern: /, ''));
   return JSON.parse(out) as T;
+}
+
+/** Asks the violation's cluster whether it has the object now. */
+export async function lookUpObject(violation: ObjectViolation): Promise<ObjectPresence> {
+  const { presence } = (await ask('api/object', JSON.stringify(violation))) as { presence: ObjectPresence };
+  return presence;
 }
 
 /** The policies of the project, and the request of a violation with the object that the cluster has now. */

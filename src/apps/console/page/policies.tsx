@@ -1,71 +1,76 @@
-/** Clusters against policies. Green is only for what a probe has shown. */
-import { useMemo, useState } from 'preact/hooks';
-import { clusterGroups, matchesSearch, violationCounts } from '../matrix.ts';
+/** The view Policies: one row for each policy, which says in words what it does in which clusters. */
+import { useState } from 'preact/hooks';
+import { plural } from '#authoring/output/plural.ts';
+import type { MatrixRow } from '#fleet/operations';
+import { shownState } from '#fleet/report/status-words.ts';
+import { byUrgency, matchesSearch } from '../matrix.ts';
+import { summarizePolicies, unprovenClusters } from '../policy-summaries.ts';
 import { ClusterSearch, type ClustersProps } from './cluster-state.tsx';
 import { PolicyRow } from './policy-row.tsx';
+
+const COLUMNS = ['Policy', 'What it does', 'Existing workloads', 'Notes'];
+
+/** The view Fleet names them all. */
+const MOST_NAMED_CLUSTERS = 5;
 
 export function Policies({ clusters, audits, onWorkloads }: ClustersProps) {
   const [clusterText, setClusterText] = useState('');
   const [policyText, setPolicyText] = useState('');
-  const [expanded, setExpanded] = useState<readonly string[]>([]);
-  const counts = useMemo(() => violationCounts(audits), [audits]);
-  const rows = clusters.filter((row) => matchesSearch(row, clusterText));
-  const policies = [...new Set(rows.flatMap(({ cells }) => cells.map(({ policy }) => policy)))]
-    .filter((policy) => policy.includes(policyText.trim().toLowerCase()))
-    .sort();
-  const totalOf = (policy: string): number =>
-    rows.reduce((sum, { name }) => sum + (counts.get(name)?.get(policy) ?? 0), 0);
+
+  const shownClusters = clusters.filter((row) => matchesSearch(row, clusterText));
+  const summaries = summarizePolicies(shownClusters, audits).filter(({ policy }) =>
+    policy.includes(policyText.trim().toLowerCase()),
+  );
   return (
     <>
       <div class="actions">
-        <ClusterSearch onText={setClusterText} />
         <input
           type="search"
           aria-label="Filter policies"
           placeholder="Policy"
           onInput={({ currentTarget }) => setPolicyText(currentTarget.value)}
         />
+        {clusters.length > 1 && <ClusterSearch onText={setClusterText} />}
       </div>
-      <section class="card matrix">
+      <UnprovenNote clusters={byUrgency(unprovenClusters(shownClusters))} />
+      <section class="card policies">
         <table>
           <thead>
             <tr>
-              {['Cluster', 'State'].map((name) => (
+              {COLUMNS.map((name) => (
                 <th key={name} scope="col">
                   {name}
                 </th>
               ))}
-              {policies.map((policy) => (
-                <th key={policy} scope="col" class="policy" title={policy}>
-                  <span>
-                    {totalOf(policy) > 0 && <b>{totalOf(policy)} </b>}
-                    {policy}
-                  </span>
-                </th>
-              ))}
-              <td class="rest" />
             </tr>
           </thead>
           <tbody>
-            {clusterGroups(rows, ({ revision, cells }) => [revision, cells], expanded).map((group) => (
+            {summaries.map((summary) => (
               <PolicyRow
-                key={group.rows[0].name}
-                rows={group.rows}
-                policies={policies}
-                counts={counts}
-                onExpand={() => setExpanded([...expanded, group.key])}
-                onWorkloads={onWorkloads}
+                key={summary.policy}
+                summary={summary}
+                fleetSize={clusters.length}
+                onWorkloads={() => onWorkloads({ clusters: summary.clusters, policy: summary.policy })}
               />
             ))}
           </tbody>
         </table>
-        {rows.length === 0 && <p class="hint">No cluster matches.</p>}
+        {summaries.length === 0 && <p class="hint">No policy matches.</p>}
       </section>
-      <p class="hint">
-        D denies, W warns, A audits, M mutates, R is being removed, S is suspended. Filled: stored workloads violate it;
-        click to see them. Grey: no probe shows that it is enforced. Dashed: pending. Underlined: with an exception.
-        Italic: native.
-      </p>
     </>
+  );
+}
+
+/** The table shows what is configured. This says where it may not be what happens. */
+function UnprovenNote({ clusters }: { readonly clusters: readonly MatrixRow[] }) {
+  if (clusters.length === 0) return null;
+
+  const names = clusters.slice(0, MOST_NAMED_CLUSTERS).map((row) => `${row.name} (${shownState(row)})`);
+  const more = clusters.length > names.length ? ` and ${clusters.length - names.length} more` : '';
+  return (
+    <p class="note">
+      {plural(clusters.length, 'cluster')} may not enforce these policies: {names.join(', ')}
+      {more}. The tab Fleet says why.
+    </p>
   );
 }

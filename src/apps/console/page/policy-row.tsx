@@ -1,92 +1,75 @@
-/** One row of the view Policies: a cluster, or several that look the same. */
+/** One row of the view Policies. */
+import { plural } from '#authoring/output/plural.ts';
 import type { MatrixCell } from '#fleet/operations';
-import { shownState, stateText } from '#fleet/report/status-words.ts';
-import type { ClusterGroup } from '../matrix.ts';
-import { GroupName, STATE_TONES } from './cluster-state.tsx';
-import type { WorkloadFilter } from './standing.tsx';
+import type { PolicySummary } from '../policy-summaries.ts';
+import { Words } from './words.tsx';
 
-interface Props extends Pick<ClusterGroup, 'rows'> {
-  readonly policies: readonly string[];
-  /** From `violationCounts`. */
-  readonly counts: ReadonlyMap<string, ReadonlyMap<string, number>>;
-  readonly onExpand: () => void;
-  readonly onWorkloads: (filter: WorkloadFilter) => void;
+interface Props {
+  readonly summary: PolicySummary;
+  /** The number of all clusters, also of those that the search hides. */
+  readonly fleetSize: number;
+  readonly onWorkloads: () => void;
 }
 
-const ACTION_TONES: Readonly<Record<MatrixCell['action'], string>> = {
-  deny: 'good',
-  warn: 'warn',
-  audit: 'info',
-  mutate: 'info',
-  removed: 'none',
-  suspended: 'bad',
+const ACTIONS: Readonly<Record<MatrixCell['action'], readonly [words: string, tone: string]>> = {
+  deny: ['denies', 'bad'],
+  warn: ['warns', 'warn'],
+  audit: ['only audits', 'info'],
+  mutate: ['mutates', 'info'],
+  removed: ['is being removed', 'none'],
+  suspended: ['is suspended', 'none'],
 };
 
-export function PolicyRow({ rows, policies, counts, onExpand, onWorkloads }: Props) {
-  const [row] = rows;
-  const { revision, reason, cells } = row;
-  const [state, clusters] = [shownState(row), rows.map((one) => one.name)];
-  const isProven = revision !== undefined && row.state !== 'failing';
-  const countOf = (policy: string): number =>
-    clusters.reduce((sum, one) => sum + (counts.get(one)?.get(policy) ?? 0), 0);
+/** More clusters are counted, and named on a click. */
+const MOST_NAMED_CLUSTERS = 2;
+
+export function PolicyRow({ summary: { policy, actions, notes, violators }, fleetSize, onWorkloads }: Props) {
   return (
     <tr>
-      <GroupName rows={rows} onExpand={onExpand} />
-      <td title={reason}>
-        <span class={`badge ${STATE_TONES[state]}`}>{stateText(row)}</span>
+      <th scope="row">{policy}</th>
+      <td class="whole">
+        {actions.map(({ action, clusters }) => {
+          const [words, tone] = ACTIONS[action];
+          return (
+            <div key={action} class="action">
+              <span class={`badge ${tone}`}>{words}</span> <Where clusters={clusters} fleetSize={fleetSize} />
+            </div>
+          );
+        })}
       </td>
-      {policies.map((policy) => (
-        <td key={policy} class="policy">
-          {cells
-            .filter((cell) => cell.policy === policy)
-            .map((cell) => (
-              <Cell
-                key={cell.action}
-                cell={cell}
-                isProven={isProven}
-                count={countOf(policy)}
-                onClick={() => onWorkloads({ clusters, policy })}
-              />
-            ))}
-        </td>
-      ))}
-      <td class="rest" />
+      <td>
+        <Violators count={violators} onClick={onWorkloads} />
+      </td>
+      <td class="whole">
+        {notes.map(({ text, clusters }) => (
+          <div key={text}>
+            <Words text={text} /> <Where clusters={clusters} fleetSize={fleetSize} />
+          </div>
+        ))}
+      </td>
     </tr>
   );
 }
 
-interface CellProps {
-  readonly cell: MatrixCell;
-  readonly isProven: boolean;
-  readonly count: number;
-  readonly onClick: () => void;
+function Violators({ count, onClick }: { readonly count: number | undefined; readonly onClick: () => void }) {
+  if (count === undefined) return <span class="hint">not audited</span>;
+  if (count === 0) return <span class="hint">no violator found</span>;
+  return (
+    <button type="button" class="link" onClick={onClick}>
+      {plural(count, 'violating workload')}
+    </button>
+  );
 }
 
-function Cell({ cell: { policy, action, pending, native, exceptions }, isProven, count, onClick }: CellProps) {
-  const flags = Object.entries({ pending, native, excepted: exceptions.length > 0 }).flatMap(([flag, isSet]) =>
-    isSet ? [flag] : [],
-  );
-  const title = [
-    `${policy}: ${[action, ...flags].join(', ')}`,
-    ...(count > 0 ? [`violations: ${count}`] : []),
-    ...exceptions.map(({ name, owner, expires }) => `${name} of ${owner}, until ${expires}`),
-  ].join('\n');
-  const letter = action.charAt(0).toUpperCase();
-  if (count > 0)
-    return (
-      <button
-        type="button"
-        class={`mark violated ${action} ${flags.join(' ')}`}
-        title={title}
-        aria-label={title}
-        onClick={onClick}
-      >
-        {letter}
-      </button>
-    );
+/** Says in which clusters something holds. A fleet of one cluster needs no such words. */
+function Where({ clusters, fleetSize }: { readonly clusters: readonly string[]; readonly fleetSize: number }) {
+  if (fleetSize === 1) return null;
+  if (clusters.length <= MOST_NAMED_CLUSTERS) return <Words text={`in ${clusters.join(' and ')}`} />;
+  if (clusters.length === fleetSize) return <span>in all {fleetSize} clusters</span>;
   return (
-    <abbr class={`mark badge ${isProven && !pending ? ACTION_TONES[action] : 'none'} ${flags.join(' ')}`} title={title}>
-      {letter}
-    </abbr>
+    <details>
+      <summary>in {clusters.length} clusters</summary>
+      <Words text={clusters.join(', ')} />
+    </details>
   );
 }

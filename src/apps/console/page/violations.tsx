@@ -2,10 +2,12 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type ObjectViolation, objectText, type Summary } from '#fleet/report';
 import { encodeFragment } from '../link.ts';
+import { type TotalsKey, totalsBy } from '../totals.ts';
 import { byDay, byWorkload } from '../workloads.ts';
 import { read, situationOf } from './console-client.ts';
 import { DayChart } from './day-chart.tsx';
 import { PatchTable } from './patch-table.tsx';
+import { TotalsTable } from './totals-table.tsx';
 import { WorkloadTable } from './workload-table.tsx';
 
 /** What the rows are filtered by. */
@@ -40,6 +42,8 @@ export function Violations() {
     active.every((key) => row[key] === filters[key]) && text.toLowerCase().includes(words.toLowerCase());
   const rows = objects.filter((row) => isShown(row, `${objectText(row)} ${row.message}`));
   const patchRows = patches.filter((row) => isShown(row, [row.namespace, row.workload, ...row.paths].join(' ')));
+  const totalsKeys: TotalsKey[] = ['policy', 'namespace'];
+  if (valuesOf('cluster').length > 1) totalsKeys.push('cluster');
   return (
     <>
       <div class="actions">
@@ -85,6 +89,18 @@ export function Violations() {
       )}
       {summary && summary.throttled > 0 && (
         <p class="note">Violations can be missing: the function reached its limit of writes.</p>
+      )}
+      {rows.length > 0 && (
+        <div class="side-by-side">
+          {totalsKeys.map((key) => (
+            <TotalsTable
+              key={key}
+              by={key}
+              totals={totalsBy(rows, key)}
+              onChoose={(name) => setFilters({ ...filters, [key]: name })}
+            />
+          ))}
+        </div>
       )}
       {summary && <DayChart days={byDay(rows, Number(days), Date.now())} />}
       {summary && (

@@ -2,6 +2,7 @@
 import type { Actions, ObjectViolation } from '#fleet/report';
 import { type Finding, lastSeen, type Workload } from '../workloads.ts';
 import { minuteText } from './ages.ts';
+import { useStoredObjects } from './stored-objects.ts';
 import { TableHead } from './table-head.tsx';
 import { Words } from './words.tsx';
 
@@ -24,11 +25,14 @@ interface Props {
 }
 
 export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads: readonly Workload[] }) {
+  const shown = workloads.slice(0, MOST_WORKLOADS);
+  const rows = shown.flatMap(({ findings }) => findings.slice(0, MOST_FINDINGS));
+  const isStored = useStoredObjects(rows.map(({ latest }) => latest));
   return (
-    <section class="card">
+    <section class="card" aria-label="Violations by workload">
       <table>
         <TableHead columns={COLUMNS} />
-        {workloads.slice(0, MOST_WORKLOADS).map(({ title, findings }) => (
+        {shown.map(({ title, findings }) => (
           <tbody key={title}>
             <tr>
               <th scope="rowgroup" colSpan={COLUMNS.length + 1}>
@@ -42,7 +46,12 @@ export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads
               </th>
             </tr>
             {findings.slice(0, MOST_FINDINGS).map((finding) => (
-              <Row key={JSON.stringify(finding.latest)} finding={finding} onTry={onTry} />
+              <Row
+                key={JSON.stringify(finding.latest)}
+                finding={finding}
+                hasObject={isStored(finding.latest)}
+                onTry={onTry}
+              />
             ))}
           </tbody>
         ))}
@@ -53,7 +62,12 @@ export function WorkloadTable({ workloads, onTry }: Props & { readonly workloads
   );
 }
 
-function Row({ finding: { latest, firstSeen, clusters, count }, onTry }: Props & { readonly finding: Finding }) {
+interface RowProps extends Props {
+  readonly finding: Finding;
+  readonly hasObject: boolean;
+}
+
+function Row({ finding: { latest, firstSeen, clusters, count }, hasObject, onTry }: RowProps) {
   const [word, tone] = ACTIONS[latest.action];
   return (
     <tr>
@@ -81,8 +95,12 @@ function Row({ finding: { latest, firstSeen, clusters, count }, onTry }: Props &
         <Words text={latest.message} />
       </td>
       <td>
-        {latest.action !== 'Undecided' && (
-          <button type="button" onClick={() => onTry(latest)}>
+        {hasObject && latest.action !== 'Undecided' && (
+          <button
+            type="button"
+            title="Open the object, as the cluster has it now, in the playground"
+            onClick={() => onTry(latest)}
+          >
             Try
           </button>
         )}

@@ -1,0 +1,72 @@
+/** The rows of the view Policies: what each policy does, and in which clusters. */
+import { groupsOf } from '#engine/values';
+import type { MatrixCell, MatrixRow } from '#fleet/operations';
+import type { Audits } from './matrix.ts';
+
+/** Something that is true of a policy in some clusters, such as that it has an exception. */
+interface PolicyNote {
+  readonly text: string;
+  readonly clusters: readonly string[];
+}
+
+export interface PolicySummary {
+  readonly policy: string;
+  /** The clusters that have a binding of the policy. */
+  readonly clusters: readonly string[];
+  /** The action of the most clusters comes first. */
+  readonly actions: readonly { readonly action: MatrixCell['action']; readonly clusters: readonly string[] }[];
+  readonly notes: readonly PolicyNote[];
+  /** How many stored workloads violate it. Absent if none of its clusters has an audit: 0 would say they are clean. */
+  readonly violators: number | undefined;
+}
+
+/** Summarizes each policy of the clusters. The one with the most violators comes first; then they go by name. */
+export function summarizePolicies(rows: readonly MatrixRow[], audits: Audits | undefined): readonly PolicySummary[] {
+  const cells = rows.flatMap(({ name, cells }) => cells.map((cell) => ({ ...cell, cluster: name })));
+
+  const summaries = groupsOf(cells, ({ policy }) => policy).map((policyCells): PolicySummary => {
+    const [{ policy }] = policyCells;
+    const clusters = clustersOf(policyCells);
+    const actions = groupsOf(policyCells, ({ action }) => action)
+      .map((group) => ({ action: group[0].action, clusters: clustersOf(group) }))
+      .sort((a, b) => b.clusters.length - a.clusters.length);
+
+    const clusterNotes = policyCells.flatMap((cell) => describeCell(cell).map((text) => ({ ...cell, text })));
+    const notes = groupsOf(clusterNotes, ({ text }) => text).map((group) => ({
+      text: group[0].text,
+      clusters: clustersOf(group),
+    }));
+
+    return { policy, clusters, actions, notes, violators: countViolators(policy, clusters, audits) };
+  });
+  return summaries.sort((a, b) => (b.violators ?? 0) - (a.violators ?? 0) || a.policy.localeCompare(b.policy, 'en'));
+}
+
+/** The clusters of which no probe shows that they enforce their policies. */
+export function unprovenClusters(rows: readonly MatrixRow[]): readonly MatrixRow[] {
+  return rows.filter(
+    ({ revision, state, cells }) => cells.length > 0 && (revision === undefined || state === 'failing'),
+  );
+}
+
+function clustersOf(cells: readonly { readonly cluster: string }[]): readonly string[] {
+  return [...new Set(cells.map(({ cluster }) => cluster))];
+}
+
+function describeCell({ pending, native, exceptions }: MatrixCell): readonly string[] {
+  return [
+    ...(pending ? ['The latest change is not enforced yet'] : []),
+    ...(native ? ['The API server also runs it natively'] : []),
+    ...exceptions.map(({ name, owner, expires }) => `Exception ${name} (owner ${owner}, until ${expires})`),
+  ];
+}
+
+/** A workload with the same name in several clusters counts once, as in the view Workloads. */
+function countViolators(policy: string, clusters: readonly string[], audits: Audits | undefined): number | undefined {
+  if (!audits?.clusters.some(({ cluster, results }) => results && clusters.includes(cluster))) return undefined;
+
+  const violations = audits.findings
+    .filter((finding) => finding.policy === policy && finding.result !== 'excepted' && finding.result !== 'undecided')
+    .filter((finding) => finding.clusters.some((cluster) => clusters.includes(cluster)));
+  return new Set(violations.map(({ kind, namespace, name }) => `${kind} ${namespace}/${name}`)).size;
+}
