@@ -2,7 +2,16 @@
 
 import { readManifests } from '#authoring/files';
 import { correct, type FilteringCluster, type Linted, lintAll } from '#authoring/lint';
-import { annotation, type ExitCode, oneLine, placeOf, plain, plural, printDiagnostics } from '#authoring/output';
+import {
+  annotation,
+  type ExitCode,
+  oneLine,
+  placeOf,
+  plain,
+  plural,
+  printDiagnostics,
+  withExpiryDate,
+} from '#authoring/output';
 import type { Diagnostic, Source } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import { DEFAULT_VERSION } from '#engine/kubernetes';
@@ -54,7 +63,8 @@ export const lint: Verb = defineVerb({
     const check = (sources: readonly Source[]): Linted =>
       lintAll(sources, args.text('kubernetes'), { declared, filtering, now: io.now() });
     const { sources, corrected } = args.given('fix') ? await correct(read, check) : { sources: read, corrected: 0 };
-    const { found, objects } = check(sources);
+    const { found: undated, objects } = check(sources);
+    const found = undated.map((diagnostic) => withExpiryDate(diagnostic, io.now()));
 
     const output = args.text('output');
     if (output === 'github') for (const one of found) io.out(annotationOf(one));

@@ -9,15 +9,26 @@ export function printDiagnostics(diagnostics: readonly Diagnostic[], io: Io, sho
   for (const diagnostic of diagnostics) {
     const colour = diagnostic.severity === 'error' ? 'red' : 'yellow';
     const word = showCodes ? `${diagnostic.severity}[${diagnostic.code}]:` : `${diagnostic.severity}:`;
-    const text = renderDiagnostic({ ...diagnostic, message: shortMessage(diagnostic) }).replace(
-      /\b(error|warning):/,
-      () => paint({ colours: io.errorColours }, colour, word),
-    );
+    const text = renderDiagnostic({
+      ...withExpiryDate(diagnostic, io.now()),
+      message: shortMessage(diagnostic),
+    }).replace(/\b(error|warning):/, () => paint({ colours: io.errorColours }, colour, word));
     io.err(`${text}\n\n`);
   }
   const errors = diagnostics.filter(({ severity }) => severity === 'error').length;
   const warnings = diagnostics.length - errors;
   if (diagnostics.length > 0) io.err(`${plural(errors, 'error')}, ${plural(warnings, 'warning')}\n`);
+}
+
+const DAY_MS = 86_400_000;
+
+/** For `expires: 14d`, adds the date to write to the help. `now` is in milliseconds since the epoch. */
+export function withExpiryDate({ expiresInMs, ...diagnostic }: Diagnostic, now: number): Diagnostic {
+  if (expiresInMs === undefined) return diagnostic;
+
+  const end = new Date(now + expiresInMs).toISOString();
+  const written = expiresInMs % DAY_MS === 0 ? end.slice(0, 'YYYY-MM-DD'.length) : end.replace(/\.\d+Z$/, 'Z');
+  return { ...diagnostic, help: `${diagnostic.help}: \`expires: ${written}\`` };
 }
 
 const WITHOUT_EFFECT = [
@@ -43,7 +54,7 @@ export function printWithoutEffect(diagnostics: readonly Diagnostic[], io: Io, m
 }
 
 /** A diagnostic for reports in JSON. */
-export function plain({ span, fix, lists: _, ...rest }: Diagnostic): object {
+export function plain({ span, fix, lists: _, expiresInMs: __, ...rest }: Diagnostic): object {
   return { ...rest, ...(span ? { place: placeOf(span) } : {}), ...(fix ? { fixable: true } : {}) };
 }
 

@@ -1,4 +1,11 @@
-export { isWithoutEffect, placeOf, plain, printDiagnostics, printWithoutEffect } from './diagnostics.ts';
+export {
+  isWithoutEffect,
+  placeOf,
+  plain,
+  printDiagnostics,
+  printWithoutEffect,
+  withExpiryDate,
+} from './diagnostics.ts';
 export { markdownCell, oneLine, shellCommand, uriOfPath, withoutControls } from './escape.ts';
 export { annotation } from './github.ts';
 export { type ExitCode, type Io, paint } from './io.ts';

@@ -18,6 +18,8 @@ export interface Diagnostic {
   readonly span?: Span;
   /** How to correct it. */
   readonly help?: string;
+  /** Set if `expires` has a duration. The compiler has no clock, so whoever prints the diagnostic adds the date. */
+  readonly expiresInMs?: number;
   /** Edits that correct it without any other effect. */
   readonly fix?: readonly Edit[];
 }

@@ -198,3 +198,18 @@ describe('patterns', () => {
     expect(partMatcher(glob)(path)).toBe(matches);
   });
 });
+
+it.each([
+  ['14d', 'lint', 'write its end: `expires: 2027-01-15`'],
+  ['2 weeks', 'compile', 'write its end: `expires: 2027-01-15`'],
+  ['36h', 'lint', 'write its end: `expires: 2027-01-02T22:00:00Z`'],
+  ['soon', 'lint', 'must be a date like'],
+])('an exception with `expires: %s` gets from `%s` what to write', async (expires, command, advice) => {
+  const spec = `{policies: [a], namespaces: [shop], reason: old, owner: shop, expires: ${expires}}`;
+  const exception = `{apiVersion: postern.dev/v1, kind: Exception, metadata: {name: e}, spec: ${spec}}`;
+  const path = await write('duration/policy.yaml', `${policy()}---\n${exception}\n`);
+  const io = { ...testIo(), now: () => Date.parse('2027-01-01T10:00:00Z') };
+
+  expect(await postern([command, path], io)).toBe(1);
+  expect(io.errors()).toContain(advice);
+});

@@ -8,6 +8,7 @@ import type { ExactVersion } from '#engine/kubernetes';
 import type { CompiledException, CompiledPolicies } from '#engine/policy';
 import { clusterSelectorOf } from '#engine/policy';
 import { described, readBy } from '#engine/schema';
+import { stringAt } from '#engine/values';
 import type { PolicyDocument } from '../policy-document.ts';
 import { narrowingOf } from './allowed-values.ts';
 import { compileConditions } from './conditions.ts';
@@ -15,6 +16,7 @@ import { namingErrors, unknownNames } from './names.ts';
 import { impliedChecks, isForValuesOfPod, scopeFaults } from './scope.ts';
 
 const DAY_MS = 86_400_000;
+const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
 const TIME = 'a date like 2027-03-31, or a time like 2027-03-31T12:00:00Z';
 
 const text = v.pipe(v.string(), v.regex(/\S/, 'a string that is not empty'));
@@ -114,8 +116,16 @@ export function compileExceptions(
     if (document.kind === 'Attestor' || document.kind === 'TrustedRoot') continue;
     const read = readBy(EXCEPTION_SCHEMA, document.object);
     if ('faults' in read) {
-      for (const { path, message } of read.faults)
-        diagnostics.push({ severity: 'error', code: 'invalid-exception', message, span: document.span(path) });
+      for (const { path, message } of read.faults) {
+        const advice = path.join('.') === 'spec.expires' ? durationAdvice(document) : {};
+        diagnostics.push({
+          severity: 'error',
+          code: 'invalid-exception',
+          message,
+          span: document.span(path),
+          ...advice,
+        });
+      }
       continue;
     }
     const errors = namingErrors(document, read.value.spec);
@@ -142,6 +152,16 @@ export function compileExceptions(
     diagnostics.push(...unknownNames(document, read.value.spec, known));
   }
   return { exceptions, diagnostics };
+}
+
+/** The advice for `expires: 14d`. It is empty for a value that is no duration. */
+function durationAdvice({ object }: PolicyDocument): Pick<Diagnostic, 'help' | 'expiresInMs'> {
+  const [, count, unit = ''] =
+    /^(\d{1,4}) ?([hdw])(?:ours?|ays?|eeks?)?$/.exec(stringAt(object, 'spec', 'expires')) ?? [];
+  const unitMs = UNIT_MS[unit];
+  if (unitMs === undefined) return {};
+
+  return { help: 'a duration would start again at each sync, so write its end', expiresInMs: Number(count) * unitMs };
 }
 
 /** `Date.parse` takes the 30th of February for a day in March. */
