@@ -12,6 +12,7 @@ import { type BundleStore, readSigningKey, type Signer, StoreError, signedStore,
 import { openStore } from '#runtime/settings/open-store.ts';
 import { type BrokenClusters, type Emergency, usableSettings } from './broken.ts';
 import { withClusterFiles, withDefaults } from './cluster-files.ts';
+import { describeFault } from './describe-fault.ts';
 import { releasedImage } from './released-image.ts';
 import { PROJECT_SCHEMA } from './schema.ts';
 
@@ -45,14 +46,14 @@ export async function loadProject(given: string | undefined, emergency?: Emergen
   const broken = new Map<string, string>();
   for (const fault of skipped) {
     const [section, name] = fault.path;
-    const message = `\`${path}\`: ${fault.message}`;
+    const message = `\`${path}\`: ${describeFault(fault)}`;
     if (section === 'clusters' && name !== undefined) broken.set(String(name), message);
     else emergency?.warn(message);
   }
 
   const read = readBy(PROJECT_SCHEMA, document);
   if ('faults' in read) {
-    const faults = read.faults.map(({ message }) => message).join('; ');
+    const faults = read.faults.map(describeFault).join('; ');
     throw new InputError(`\`${path}\`: ${faults}. docs/reference/settings.md lists the fields`);
   }
   const folder = dirname(path);

@@ -209,6 +209,8 @@ export type DeclaredCluster = Read<typeof DECLARED_CLUSTER>;
 
 const PUBLIC_KEY = v.pipe(v.string(), v.regex(/^ed25519:[\w-]{43}$/, 'a key like `ed25519:…`'));
 
+export const CLUSTER_DEFAULTS = v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'uid', 'localCertificate']);
+
 export const PROJECT_SCHEMA = v.strictObject({
   name: v.exactOptional(
     described(
@@ -290,10 +292,7 @@ export const PROJECT_SCHEMA = v.strictObject({
     ),
   ),
   clusterDefaults: v.exactOptional(
-    described(
-      'Fields for each cluster that does not have them. Labels are merged.',
-      v.omit(DECLARED_CLUSTER, ['context', 'credentials', 'uid', 'localCertificate']),
-    ),
+    described('Fields for each cluster that does not have them. Labels are merged.', CLUSTER_DEFAULTS),
   ),
   clusters: v.nullish(
     described('The clusters of `postern sync`, by name.', v.record(NAME, v.nullish(DECLARED_CLUSTER, {}))),

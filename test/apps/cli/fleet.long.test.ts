@@ -334,6 +334,12 @@ describe('mistakes', () => {
   it.each([
     ['', /`store` is missing|must be an object/],
     ['store: x\ncolour: red\n', /unknown field `colour`/],
+    [
+      'store: x\nfailClosed: true\n',
+      /`failClosed` at the top level: move it under `clusters.<name>`, or under `clusterDefaults`/,
+    ],
+    ['store: x\ncontext: prod\n', /move it under `clusters.<name>`\. /],
+    ['store: x\nprefilter: 1\n', /`prefilter` must be true or false/],
     ['store: s3://bucket\n', /has no `publicKeys`; a bucket must be signed/],
     ['store: x\npublicKeys: [abc]\n', /must be a key like `ed25519:…`/],
   ])('a postern.yaml with %j', async (text, message) => {
