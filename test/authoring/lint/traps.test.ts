@@ -311,4 +311,26 @@ describe('shared-field', () => {
   ])('%s', (_, second) => {
     expect(traps(first, second)).toEqual([]);
   });
+
+  it.each([
+    [
+      'a list that is created if it is missing',
+      `[has(object.spec.tolerations) ? JSONPatch{op: "add", path: "/spec/tolerations/-", value: {"key": "KEY"}}
+        : JSONPatch{op: "add", path: "/spec/tolerations", value: [{"key": "KEY"}]}]`,
+    ],
+    [
+      'a list that is written whole',
+      '[JSONPatch{op: "add", path: "/spec/tolerations", value: object.spec.?tolerations.orValue([]) + [dyn({"key": "KEY"})]}]',
+    ],
+    ['a string', '[JSONPatch{op: "add", path: "/spec/hostname", value: object.spec.?hostname.orValue("") + "KEY"}]'],
+  ])('two policies that append to %s', (_, expression) => {
+    const policies = ['a', 'b'].map((name) =>
+      mutating({
+        name,
+        rule: PODS,
+        spec: neverReinvoked(jsonPatch(expression.replaceAll('KEY', name).replace(/\s+/g, ' '))),
+      }),
+    );
+    expect(traps(...policies).filter((warning) => warning.startsWith('shared-field'))).toEqual([]);
+  });
 });

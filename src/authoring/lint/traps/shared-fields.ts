@@ -1,7 +1,7 @@
 /** Two mutating policies that write different values to one field: the last by name wins. */
-import type { Expr } from '#engine/cel';
+import { type Expr, partsOf } from '#engine/cel';
 import type { Trap, TrapPolicy } from './trap.ts';
-import { writtenFields } from './written-fields.ts';
+import { type WrittenField, writtenFields } from './written-fields.ts';
 
 export const sharedFields: Trap = {
   code: 'shared-field',
@@ -11,7 +11,8 @@ export const sharedFields: Trap = {
     );
     if (!isForAll(policy)) return [];
 
-    return writtenFields(policy.expressions).flatMap(({ expression, node, steps, value }) => {
+    const overwrites = writtenFields(policy.expressions).filter((write) => !keepsEarlierValue(write, policy));
+    return overwrites.flatMap(({ expression, node, steps, value }) => {
       const field = steps.join('.');
       // items of lists are merged by their names
       const other = field.includes('[]') ? undefined : before.find((one) => value && writesOther(one, field, value));
@@ -26,6 +27,17 @@ export const sharedFields: Trap = {
     });
   },
 };
+
+/** Whether a write only fills in a missing field, or appends to it, as `object.spec.tolerations + [...]` does. */
+function keepsEarlierValue({ steps, value, missing }: WrittenField, { reads, tests }: TrapPolicy): boolean {
+  if (missing !== undefined) return true;
+
+  const path = ['object', ...steps].join('.');
+  const looksAtField = tests.has(path) || reads.some((read) => read.path === path);
+  return (
+    looksAtField && value !== undefined && partsOf(value).some((part) => part.kind === 'call' && part.name === '_+_')
+  );
+}
 
 /** Whether a policy changes all objects that its rules match. */
 function isForAll({ spec }: TrapPolicy): boolean {

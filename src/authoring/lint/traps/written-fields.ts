@@ -4,7 +4,7 @@ import { type FieldWrite, ITEM, writesIn } from '#compiler/compile/fields/writes
 import { partsOf } from '#engine/cel';
 import type { ParsedExpression } from './readings.ts';
 
-export interface WrittenField extends Pick<FieldWrite, 'node' | 'value' | 'patch'> {
+export interface WrittenField extends Pick<FieldWrite, 'node' | 'value' | 'patch' | 'missing'> {
   /** The one that has `node`. */
   readonly expression: ParsedExpression;
   /** Names, with `[]` after the name of a list for its items, and `*` for a part that is computed. */
@@ -17,9 +17,9 @@ export function writtenFields(expressions: readonly ParsedExpression[]): readonl
     expressions.flatMap((expression) => partsOf(expression.expr).map((node) => [node, expression])),
   );
 
-  return writes.filter(setsValue).flatMap(({ node, value, patch, steps }) => {
+  return writes.filter(setsValue).flatMap(({ node, value, patch, missing, steps }) => {
     const expression = owners.get(node);
-    return expression ? { expression, node, value, ...(patch && { patch }), steps: joinedItems(steps) } : [];
+    return expression ? { expression, node, value, missing, ...(patch && { patch }), steps: joinedItems(steps) } : [];
   });
 }
 
