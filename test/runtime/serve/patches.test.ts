@@ -84,6 +84,14 @@ describe('the answer', () => {
       difference,
     );
   });
+
+  it('of a shadow are counted in the log', async () => {
+    const answer = (count) => ({ subject: { allowed: true, operations: count, warnings: count }, body: `${count}` });
+    expect(await compareShadow({ decide: async () => answer(2) }, {}, '', answer(1))).toMatchObject({
+      active: 'allowed, 1 change, 1 warning',
+      shadow: 'allowed, 2 changes, 2 warnings',
+    });
+  });
 });
 
 describe('the records', () => {

@@ -46,7 +46,7 @@ function resultText({ rejection, subject }: ReviewAnswer): string {
   const { allowed, reason, operations, warnings }: Partial<ReviewSubject> = subject ?? {};
   return [
     allowed ? 'allowed' : `denied (${reason ?? ''})`,
-    ...(operations === undefined ? [] : [`${operations} changes`]),
-    ...(warnings === undefined ? [] : [`${warnings} warnings`]),
+    ...(operations === undefined ? [] : [operations === 1 ? '1 change' : `${operations} changes`]),
+    ...(warnings === undefined ? [] : [warnings === 1 ? '1 warning' : `${warnings} warnings`]),
   ].join(', ');
 }
