@@ -55,8 +55,20 @@ it('the tutorial works word for word, and prints what it shows', async () => {
     const literal = shown.replace(/[.()]/g, '\\$&');
     expect(printed).toMatch(new RegExp(literal.replaceAll('…', '.*').replaceAll('\n', '[^]*')));
   }
-  expect(steps).toHaveLength(7);
+  expect(steps).toHaveLength(8);
   expect(await clusters.dev.kubectl(['get', 'validatingwebhookconfigurations', '-o', 'name'])).toBe('');
+});
+
+it('the page for Kyverno on EKS prints what it shows, with a function on this machine in place of Lambda', async () => {
+  const page = 'docs/start/kyverno-on-eks.md';
+  const [setContext, init, cd] = commandBlocks(page)[0].lines;
+  const shell = await openShell({ [setContext.replace('CONTEXT=', '')]: clusters.dev });
+  const run = (script, code) => shell.run(`${setContext}\n${script}`, code);
+
+  await run(init.replace(/--store \S+/, `--url https://127.0.0.1:${await freePort()}`));
+  shell.cwd = join(shell.cwd, cd.replace('cd ', ''));
+  await shell.start('postern serve');
+  expect(await runExamples(page, { run, write: shell.write })).toBe(7);
 });
 
 it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (page) => {
@@ -72,6 +84,19 @@ it.each(PAGES)('the commands of docs/%s.md work, one after the other', async (pa
   expect(await runExamples(`docs/${page}.md`, project)).toBeGreaterThan(0);
 });
 
+/** `postern console` runs until it is interrupted. */
+const FIRST_LINE_OF_CONSOLE = 'exec 3< <(exec postern console); head -n 1 <&3; kill $!';
+
+/** Sends the requests that docs/guides/reports.md counts. */
+function makeViolations({ run }) {
+  return run(`
+    for namespace in shop blog monitoring; do kubectl --context prod create namespace $namespace; done
+    for namespace in shop shop shop monitoring; do
+      ! kubectl --context prod -n $namespace run debug --image=app:1 --privileged
+    done
+    for name in web cache; do kubectl --context prod -n blog run $name --image=app:latest; done`);
+}
+
 it('the pages that follow one change, through an outage, print what they show', async () => {
   const shell = await openShell({ prod: clusters.prod });
   await shell.run(`postern init fleet --context prod --prefilter --url https://127.0.0.1:${await freePort()}`);
@@ -79,7 +104,11 @@ it('the pages that follow one change, through an outage, print what they show', 
   const stopFunction = await shell.start('postern serve');
   await shell.run('postern sync');
   expect(await runExamples('docs/start/how-it-works.md', shell)).toBeGreaterThan(0);
+  await makeViolations(shell);
+  // The function stores its records when it stops.
   await stopFunction();
+  const run = (script) => shell.run(script.replace('postern console', FIRST_LINE_OF_CONSOLE));
+  expect(await runExamples('docs/guides/reports.md', { ...shell, run })).toBe(2);
   expect(await runExamples('docs/guides/fail-modes.md', shell)).toBeGreaterThan(0);
   await shell.start('postern serve');
   expect(await runExamples('docs/operate/troubleshooting.md', shell)).toBeGreaterThan(0);
