@@ -1,4 +1,4 @@
-/** Options of V8 for the verbs that its defaults suit badly. docs/maintainers/benchmarks.md has their effect. */
+/** Options of V8 for the verbs that its defaults suit badly. docs/maintainers/benchmarks.md says how to measure their effect. */
 import { setFlagsFromString } from 'node:v8';
 
 /**

@@ -5,7 +5,7 @@ import { type Check, warningCheck } from './checks.ts';
 
 /** The manual promises that a change counts within three seconds, of which the function takes one. */
 const LONGEST_DELAY_MS = 2_000;
-/** As `init` writes it. docs/maintainers/benchmarks.md has the sender's CPU time for a change. */
+/** As `init` writes it. docs/maintainers/benchmarks.md says how to measure the sender's CPU time for a change. */
 const CPU_REQUEST = '100m';
 
 export function snapshotChecks({ snapshot }: Observation): readonly Check[] {
