@@ -94,7 +94,8 @@ function makeViolations({ run }) {
     for namespace in shop shop shop monitoring; do
       ! kubectl --context prod -n $namespace run debug --image=app:1 --privileged
     done
-    for name in web cache; do kubectl --context prod -n blog run $name --image=app:latest; done`);
+    for name in web cache; do kubectl --context prod -n blog run $name --image=app:latest; done
+    kubectl --context prod -n blog delete pods --all`);
 }
 
 it('the pages that follow one change, through an outage, print what they show', async () => {
