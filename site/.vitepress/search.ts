@@ -8,7 +8,7 @@ const ALIASES = {
   'Audits by the sender': 'background scan',
   'Open a cluster in an outage': 'break glass',
   'Pods and their workloads': 'autogen',
-  Providers: 'EKS, GKE, AKS, OpenShift',
+  Providers: 'GKE, AKS, OpenShift',
   'Remove postern': 'uninstall',
   'Reports and the console': 'most denied',
   'The modes': 'failurePolicy, fail open, fail closed',
