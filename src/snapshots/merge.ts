@@ -14,11 +14,11 @@
 import { hasCode } from '#cluster-client';
 import { once } from '#engine/values';
 import { type FactsScope, holdsScope, type Snapshot } from '#runtime/facts';
-import { MAX_SKEW_MS } from '#runtime/serve';
 import type { Content } from './contents.ts';
 import { type LastState, lastStateOf, scopeOfSubject } from './last-state.ts';
 import type { Part } from './lists.ts';
 import { mayBeAbsent } from './named-namespaces.ts';
+import { afterFinding, afterStoring, changeOfStore, NO_PREDECESSOR, type Predecessor } from './predecessor.ts';
 import type { StoredHead } from './stored.ts';
 import { isOfSecrets } from './table.ts';
 
@@ -29,16 +29,6 @@ export interface MergeInput {
   readonly newest: FactsScope;
   /** Reads the stored snapshot. Resolves to `undefined` if there is none that can be used. */
   readonly stored: () => Promise<Snapshot | undefined>;
-}
-
-/** What this writer knows of the last snapshot that another one stored. Times are milliseconds since the epoch. */
-export interface Predecessor {
-  /** When this writer first saw that snapshot. A list must be confirmed at this time or later to replace it. */
-  readonly foundAt: number;
-  /** True if that snapshot was stored while this writer was running, and is still in the store. */
-  readonly isRival: boolean;
-  /** The latest `time` of any snapshot, also if the store was restored since. */
-  readonly latestTime: number;
 }
 
 export interface Merger {
@@ -53,82 +43,92 @@ export interface Merger {
   onStored(head: StoredHead, merged: readonly Content[]): void;
 }
 
+/** What a writer remembers of each part. A mirror keeps its `Part` objects from turn to turn, so they are the keys. */
+interface Memory {
+  /** What this writer last stored. With it, the stored snapshot is read only once for a list that keeps failing. */
+  lastStates: WeakMap<Part, LastState | undefined>;
+  /** The `confirmedAt` of the last table that this writer could use. */
+  readonly confirmations: WeakMap<Part, number>;
+}
+
+/** All that the choice for a part depends on. */
+interface Turn extends MergeInput, Pick<Predecessor, 'foundAt'> {
+  readonly memory: Memory;
+}
+
 /** Creates the merger of one writer. It remembers what that writer has found and stored in earlier turns. */
 export function createMerger(): Merger {
-  /** The snapshot that this writer last found or stored. */
-  let known: StoredHead | undefined;
-  let foundAt = 0;
-  let isRival = false;
-  /**
-   * What this writer last stored for each part. A mirror keeps its `Part` objects from turn to turn, so the stored
-   * snapshot is read only once for a list that keeps failing.
-   */
-  let lastStates = new WeakMap<Part, LastState | undefined>();
-  /**
-   * When each part was last confirmed, to recognize a table that is older. Once a namespace is confirmed to be gone,
-   * its list counts as empty, but the failing mirror still has the old objects. They must not come back.
-   */
-  const confirmations = new WeakMap<Part, number>();
-
-  /**
-   * Returns the state to store for a part: this writer's own if it was confirmed since `foundAt`, or else the last
-   * state. If the store has no usable snapshot, an unconfirmed own state will do. `undefined` if nothing is known.
-   */
-  const stateOf = async (content: Content, { scope, stored }: MergeInput): Promise<LastState | undefined> => {
-    const { part, error, ...own } = content;
-    const isOutdated = error !== undefined && own.confirmedAt < (confirmations.get(part) ?? 0);
-    const usable = own.table && !isOutdated ? own : undefined;
-    if (usable) confirmations.set(part, own.confirmedAt);
-
-    if (usable && own.confirmedAt >= foundAt) return usable;
-    if (lastStates.has(part)) return lastStates.get(part);
-
-    const snapshot = await stored();
-    return snapshot ? lastStateOf(content, scope, snapshot) : usable;
-  };
+  const memory: Memory = { lastStates: new WeakMap(), confirmations: new WeakMap() };
+  let predecessor = NO_PREDECESSOR;
 
   return {
     onFound(head, now) {
-      // This is the first turn, or somebody else has changed the stored snapshot.
-      if (!known || head.etag !== known.etag) {
-        const knownTime = known && known.time < now + MAX_SKEW_MS ? known.time : 0;
-        const time = head.time || 0;
+      // After a restore from a backup, this writer knows more than the store does, so it keeps its last states.
+      const change = changeOfStore(predecessor, head, now);
+      if (change === 'replaced') memory.lastStates = new WeakMap();
 
-        // A large step back in time means that the store was restored from a backup. This writer then knows more than
-        // the store does, and keeps its last states. A smaller step can come from another writer's clock.
-        const isRestored = time < knownTime - MAX_SKEW_MS;
-        if (!isRestored) lastStates = new WeakMap();
-
-        isRival = known !== undefined && !isRestored;
-        known = { ...head, time: Math.max(time, knownTime) };
-        foundAt = now;
-      }
-
-      // If the clock was set back, `foundAt` would lie in the future, and no confirmation could reach it.
-      foundAt = Math.min(foundAt, now);
-      return { foundAt, isRival, latestTime: known.time };
+      predecessor = afterFinding(predecessor, change, head, now);
+      return predecessor;
     },
 
     async merge(listed, input) {
-      const readingOnce = { ...input, stored: once(input.stored) };
-      const merged = listed.map(async (content): Promise<Content> => {
-        const { part, error, confirmedAt } = content;
-        const isForbidden = hasCode(error, 'forbidden');
-
-        // A forbidden list that only older routings need gets no last state: its right was removed on purpose.
-        const state = isForbidden && !isNeededBy(input.newest, part) ? undefined : await stateOf(content, readingOnce);
-
-        const kept = isForbidden && mayHaveLostNamespace(part, state) ? undefined : state;
-        return { part, error, confirmedAt, ...kept };
-      });
-      return withOnlySealedSecrets(await Promise.all(merged));
+      const turn = { ...input, stored: once(input.stored), foundAt: predecessor.foundAt, memory };
+      const merged = await Promise.all(listed.map((content) => mergeContent(content, turn)));
+      return withOnlySealedSecrets(merged);
     },
 
     onStored(head, merged) {
-      [known, isRival] = [head, false];
-      for (const { part, error: _, ...state } of merged) lastStates.set(part, state.table && state);
+      predecessor = afterStoring(predecessor, head);
+      for (const { part, error: _, ...state } of merged) memory.lastStates.set(part, state.table && state);
     },
   };
+}
+
+/** Returns what to store for one part. Without a table, the part counts as unread. */
+async function mergeContent(content: Content, turn: Turn): Promise<Content> {
+  const { part, error, confirmedAt } = content;
+  const unread = { part, error, confirmedAt };
+  const isForbidden = hasCode(error, 'forbidden');
+
+  // A forbidden list that only older routings need gets no last state: its right was removed on purpose.
+  if (isForbidden && !isNeededBy(turn.newest, part)) return unread;
+
+  const state = await chooseState(content, turn);
+  if (isForbidden && mayHaveLostNamespace(part, state)) return unread;
+
+  return { ...unread, ...state };
+}
+
+/** Applies the rule at the top of this file to one part. Returns `undefined` if nothing is known of it. */
+async function chooseState(content: Content, turn: Turn): Promise<LastState | undefined> {
+  const { memory, foundAt, scope } = turn;
+
+  // The writer's own table wins if it was confirmed since the writer found the stored snapshot.
+  const own = takeOwnState(content, memory);
+  if (own && own.confirmedAt >= foundAt) return own;
+
+  // Otherwise the last state stays. The writer remembers it, unless somebody else has stored a snapshot since.
+  if (memory.lastStates.has(content.part)) return memory.lastStates.get(content.part);
+  const snapshot = await turn.stored();
+  if (snapshot) return lastStateOf(content, scope, snapshot);
+
+  // The store has no usable snapshot, so an unconfirmed table replaces nothing.
+  return own;
+}
+
+/**
+ * Returns the state that this writer has read itself, and notes when it was confirmed. Returns `undefined` if there is
+ * no table, or if the list fails and its table is older than the last one that was noted.
+ *
+ * For example, once a namespace is confirmed to be gone, its list counts as empty. But the failing mirror still has the
+ * old objects, and they must not come back.
+ */
+function takeOwnState({ part, error, ...own }: Content, { confirmations }: Memory): LastState | undefined {
+  const isOutdated = error !== undefined && own.confirmedAt < (confirmations.get(part) ?? 0);
+  if (!own.table || isOutdated) return undefined;
+
+  confirmations.set(part, own.confirmedAt);
+  return own;
 }
 
 /** Whether a scope asks for the part's objects. Its narrowing, which says what is kept of them, is ignored. */
