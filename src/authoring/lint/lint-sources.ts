@@ -4,16 +4,8 @@ import { fixed, loadPolicyFiles, type ManifestFile, writeWhole } from '#authorin
 import type { ViewRequest } from '#authoring/simulate';
 import { compilePolicies } from '#compiler/compile';
 import type { Diagnostic, Source } from '#engine/diagnostics';
-import { forgottenContainers } from './exception-conditions.ts';
-import { exceptionReach } from './exception-reach.ts';
-import { expiredExceptions, fleetSlips } from './fleet-slips.ts';
-import { stoppedOwnWork } from './own-work.ts';
-import { deniedBeforeRepair } from './repaired-later.ts';
-import { differingBindings } from './split-bindings.ts';
-import { staleRoots } from './stale-roots.ts';
-import { findTraps } from './traps/index.ts';
-import { type FilteringCluster, unfilteredBindings } from './unfiltered.ts';
-import { lintWebhooks } from './webhooks/lint.ts';
+import { RULES } from './rules.ts';
+import type { FilteringCluster } from './unfiltered.ts';
 
 /** One correction can show the next mistake. */
 const MOST_ROUNDS = 10;
@@ -41,7 +33,7 @@ export interface Linted {
   readonly objects: number;
 }
 
-/** `filtering` are the clusters for which a prefilter is wanted. */
+/** Parses and compiles the files, and applies all `RULES`. `filtering` are the clusters for which a prefilter is wanted. */
 export function lintAll(
   sources: readonly ManifestFile[],
   kubernetes: string | undefined,
@@ -54,21 +46,9 @@ export function lintAll(
   const { documents, diagnostics } = loadPolicyFiles(sources);
   const webhooks = documents.filter(({ kind }) => kind.endsWith('WebhookConfiguration'));
   const others = documents.filter((document) => !webhooks.includes(document));
-  const compiled = compilePolicies(others, kubernetes === undefined ? {} : { kubernetes });
-  const found = [
-    ...diagnostics,
-    ...lintWebhooks(webhooks),
-    ...compiled.diagnostics,
-    ...findTraps(others),
-    ...others.flatMap(forgottenContainers),
-    ...(compiled.compiled ? unfilteredBindings(others, compiled.compiled, filtering, now) : []),
-    ...(compiled.compiled ? exceptionReach(others, compiled.compiled) : []),
-    ...(compiled.compiled ? stoppedOwnWork(others, compiled.compiled, now) : []),
-    ...(compiled.compiled ? deniedBeforeRepair(others, compiled.compiled) : []),
-    ...differingBindings(others),
-    ...fleetSlips(others, declared),
-    ...staleRoots(others, compiled.compiled?.attestors ?? [], now),
-    ...expiredExceptions(others, compiled.compiled?.exceptions ?? [], now),
-  ];
+  const { compiled, diagnostics: ofCompiler } = compilePolicies(others, kubernetes === undefined ? {} : { kubernetes });
+
+  const input = { documents: others, webhooks, compiled, ofCompiler, declared, filtering, now };
+  const found = [...diagnostics, ...RULES.flatMap((rule) => rule(input))];
   return { found, objects: documents.length };
 }
