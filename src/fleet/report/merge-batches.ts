@@ -4,10 +4,12 @@ import {
   hasGeneratedName,
   joinRecords,
   type PatchRecord,
+  patchIdentity,
   type RequestRecord,
   renamed,
   type Violation,
   type ViolationBatch,
+  violationIdentity,
   withoutGeneratedName,
 } from '#runtime/bundle';
 
@@ -53,14 +55,14 @@ export function createMerger(isDetailed = false, isKept: (record: RequestRecord)
 
     const kept = { ...violation, message };
     const counted = isDetailed ? withoutGeneratedName(kept) : kept;
-    const key = keyOf(counted, kept.binding, kept.check, kept.action, kept.deniedByError, counted.message);
+    const key = violationIdentity(counted);
     const known = violations.get(key);
     violations.set(key, known ? joinViolations(known, kept) : kept);
   };
 
   const addPatch = (patch: PatchRecord): void => {
     const counted = isDetailed ? patch : { ...patch, time: '', revision: 0 };
-    const key = keyOf(counted, patch.paths, patch.morePaths, patch.exception, patch.expires);
+    const key = patchIdentity(counted);
     const known = patches.get(key);
     patches.set(key, known ? joinRecords(known, patch) : patch);
   };
@@ -120,11 +122,6 @@ function isRunOfCronJob(violation: Violation): boolean {
 function withOwnJobName(violation: Violation): Violation {
   const { byWorkload: _, ...single } = violation;
   return violation.count === 1 && isRunOfCronJob(violation) ? single : violation;
-}
-
-function keyOf(record: RequestRecord, ...own: readonly unknown[]): string {
-  const { time, revision, policy, operation, resource, namespace, name, workload } = record;
-  return JSON.stringify([time.slice(0, 10), revision, policy, operation, resource, namespace, name, workload, own]);
 }
 
 function withoutDetails({ revision, workload, deniedByError, byWorkload, ...rest }: Violation): Violation {

@@ -1,7 +1,7 @@
 /** What the records say about one object and its Pods. */
 import { notedExceptions } from '#engine/policy';
 import { groupBy, groupsOf, order } from '#engine/values';
-import { joinRecords, type PatchRecord, type RequestRecord, type Violation } from '#runtime/bundle';
+import { joinRecords, type PatchRecord, type RequestRecord, type Violation, violationIdentity } from '#runtime/bundle';
 import { type AskedObject, type Relation, relationOf } from './asked-object.ts';
 import type { ClusterViolations } from './summary.ts';
 
@@ -52,10 +52,10 @@ export function eventsOf(clusters: readonly ClusterViolations[], asked: AskedObj
 
 /** A controller gives each attempt at a Pod a new name. Those that fared alike on one day become one record without a name. */
 function byWorkload(violations: readonly Violation[]): readonly Violation[] {
-  const keyOf = ({ time, last: _last, count: _count, byWorkload: _, name, ...rest }: Violation): string =>
-    JSON.stringify([time.slice(0, 'YYYY-MM-DD'.length), rest.workload === undefined ? name : '', rest]);
+  const identity = (violation: Violation): string =>
+    violationIdentity(violation.workload === undefined ? violation : { ...violation, name: '' });
 
-  return groupsOf(violations, keyOf).map((group) => {
+  return groupsOf(violations, identity).map((group) => {
     const joined = group.reduce(joinRecords);
     const { name: _, ...unnamed } = joined;
     const isOfSeveral = joined.count > 1 && group.some((violation) => violation.byWorkload);

@@ -1,5 +1,5 @@
 /** A controller gives each Pod a new name, also each retry of a denied one. Their records count together, under the first name. */
-import type { RequestRecord, Violation } from './violations.ts';
+import type { RequestRecord, Violation } from './records.ts';
 
 /** k8s: the five characters that follow a `generateName` (apimachinery pkg/util/rand), and the minutes in the name of a CronJob's Job. */
 const GENERATED_ENDS: ReadonlyMap<string, RegExp> = new Map([

@@ -64,6 +64,7 @@ export {
 } from './keys.ts';
 export { channelFormatOf, clusterFormatOf } from './older-formats/oldest-format.ts';
 export { type Pin, pinFor, publishedPin, type Served, servedFor, urlRoutingOf } from './pins.ts';
+export { type PatchRecord, patchIdentity, type RequestRecord, type Violation, violationIdentity } from './records.ts';
 export { decodeRetired, encodeRetired, LOST_ROUTINGS } from './retired.ts';
 export { createSealingKey, seal, unseal } from './sealing.ts';
 export {
@@ -104,11 +105,8 @@ export {
   encodeViolations,
   joinRecords,
   MAX_VIOLATIONS_BYTES,
-  type PatchRecord,
   parseViolations,
-  type RequestRecord,
   VIOLATION_SLOTS,
-  type Violation,
   type ViolationBatch,
   violationsText,
 } from './violations.ts';

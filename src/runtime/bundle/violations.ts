@@ -5,52 +5,10 @@
  *
  * Store format 8 adds fields that older readers ignore. Patches are in the first line, because those readers refuse an unknown action.
  */
-import { isList, isObject, type JsonObject, objectAt, objectsAt, own, parseJson, stringAt } from '#engine/values';
+import { isList, isObject, type JsonObject, objectAt, objectsAt, own, parseJson } from '#engine/values';
 import { BundleError } from './errors.ts';
 import { gunzipText, platformGzip } from './gzip.ts';
-
-/** Equal requests with an equal result. */
-export interface RequestRecord {
-  /** When it was first seen, RFC 3339. */
-  readonly time: string;
-  /** When it was last seen, if that was later. Of format 8. */
-  readonly last?: string;
-  /** The revision that answered. Of format 8. */
-  readonly revision?: number;
-  /** Empty when the request could not be decided. */
-  readonly policy: string;
-  readonly operation: string;
-  /** `pods`, `deployments.apps/scale`; empty when the request could not be read. */
-  readonly resource: string;
-  readonly namespace?: string;
-  readonly name?: string;
-  /** The object's topmost known controller, as `Deployment/web`. Of format 8. */
-  readonly workload?: string;
-  /** How many requests had it. */
-  readonly count: number;
-}
-
-export interface Violation extends RequestRecord {
-  readonly binding?: string;
-  /** As in `Decision`. Older functions do not write it. */
-  readonly check?: string;
-  readonly action: 'Deny' | 'Warn' | 'Audit' | 'Error' | 'Undecided';
-  readonly message: string;
-  /** For `Error` and `Undecided`: that has denied the request. Of format 9, and older readers ignore it. */
-  readonly deniedByError?: true;
-  /** It counts all objects whose names the workload has generated, and `name` is one of them. Of format 9, and older readers ignore it. */
-  readonly byWorkload?: true;
-}
-
-/** What a mutating policy changed, or with `exception` that it did not run. Pods that are named after their `workload` have no `name`, so they count together. */
-export interface PatchRecord extends RequestRecord {
-  /** JSON Pointers. */
-  readonly paths: readonly string[];
-  readonly morePaths?: number;
-  readonly exception?: string;
-  /** When the exception ends, RFC 3339. */
-  readonly expires?: string;
-}
+import { countAt, type PatchRecord, type RequestRecord, readPatch, readViolation, type Violation } from './records.ts';
 
 /** Two records of the same thing as one. */
 export function joinRecords<Record extends RequestRecord>(one: Record, other: Record): Record {
@@ -139,79 +97,4 @@ function parseLine(line: string): JsonObject {
     throw new BundleError('corrupt', 'a line of the violations is not JSON', cause);
   }
   throw new BundleError('corrupt', 'a line of the violations is not an object');
-}
-
-/** Characters that would control a terminal, or turn the direction of what follows. */
-const UNPRINTABLE = /[\p{Cc}\u202a-\u202e\u2066-\u2069]+/gu;
-const ACTIONS = ['Deny', 'Warn', 'Audit', 'Error', 'Undecided'] as const;
-
-function readViolation(line: JsonObject): Violation {
-  const action = ACTIONS.find((known) => known === own(line, 'action'));
-  if (!action) throw new BundleError('corrupt', 'a violation has no valid action');
-
-  const { time, policy, ...request } = readRecord(line);
-  const effect = own(line, 'deniedByError') === true && ({ deniedByError: true } as const);
-  return {
-    time,
-    policy,
-    ...textsAt(line, 'binding', 'check'),
-    action,
-    message: textAt(line, 'message'),
-    ...effect,
-    ...request,
-    ...(own(line, 'byWorkload') === true && { byWorkload: true }),
-  };
-}
-
-function readPatch(line: JsonObject): PatchRecord {
-  const paths = own(line, 'paths');
-  const morePaths = countAt(line, 'morePaths');
-  return {
-    ...readRecord(line),
-    paths: (isList(paths) ? paths : []).flatMap((path) => (typeof path === 'string' ? printable(path) : [])),
-    ...(morePaths > 0 && { morePaths }),
-    ...textsAt(line, 'exception', 'expires'),
-  };
-}
-
-function readRecord(line: JsonObject): RequestRecord {
-  const time = Date.parse(stringAt(line, 'time'));
-  if (Number.isNaN(time)) throw new BundleError('corrupt', 'a record has no valid time');
-
-  const last = Date.parse(stringAt(line, 'last'));
-  const revision = countAt(line, 'revision');
-  return {
-    time: new Date(time).toISOString(),
-    ...(last > time && { last: new Date(last).toISOString() }),
-    ...(revision > 0 && { revision }),
-    policy: textAt(line, 'policy'),
-    operation: textAt(line, 'operation'),
-    resource: textAt(line, 'resource'),
-    ...textsAt(line, 'namespace', 'name', 'workload'),
-    count: countAt(line, 'count'),
-  };
-}
-
-function printable(text: string): string {
-  return text.replace(UNPRINTABLE, ' ');
-}
-
-function textAt(line: JsonObject, key: string): string {
-  return printable(stringAt(line, key));
-}
-
-/** Those of the members that are not empty. */
-function textsAt<Key extends string>(line: JsonObject, ...keys: readonly Key[]): { [key in Key]?: string } {
-  const texts: { [key in Key]?: string } = {};
-  for (const key of keys) {
-    const text = textAt(line, key);
-    if (text !== '') texts[key] = text;
-  }
-  return texts;
-}
-
-/** A number of things; 0 for anything else. Sums of such numbers stay exact. */
-function countAt(line: JsonObject, key: string): number {
-  const value = own(line, key);
-  return typeof value === 'number' && Number.isInteger(value) && value > 0 ? Math.min(value, 1e9) : 0;
 }
