@@ -2,9 +2,11 @@
  * Finds out which snapshot formats the function and the local copies read. A sender writes a newer format only when all
  * of them do.
  */
+
 import { timeSince } from '#engine/values';
-import { connectionOf, type Fleet, formatsOf, SOURCES_FORMAT } from '#fleet/operations/for-sender.ts';
+import { connectionOf, type Fleet, formatsOf } from '#fleet/operations/for-sender.ts';
 import type { Cluster } from '#runtime/bundle';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import type { Readers } from '#snapshots';
 
 /** How long an answer of the function is used. It is a billed call. */
@@ -50,8 +52,8 @@ export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
     },
 
     onProbe(format = 0) {
-      hasMetOlder ||= format < SOURCES_FORMAT;
-      if (format < SOURCES_FORMAT) newFrom = undefined;
+      hasMetOlder ||= format < FIRST_FORMAT.sourceStates;
+      if (format < FIRST_FORMAT.sourceStates) newFrom = undefined;
       else newFrom ??= fleet.now() + (hasMetOlder ? ROLLOUT_MS : START_MS);
     },
 

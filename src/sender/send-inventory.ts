@@ -10,7 +10,7 @@ import { groupResourceText, type NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { type JsonObject, stringifyJson } from '#engine/values';
 import { type AuditReader, auditScope, type Fleet, iso } from '#fleet/operations/for-sender.ts';
-import { canonicalJson, inventoryKey } from '#runtime/bundle';
+import { canonicalJson, FIRST_FORMAT, inventoryKey } from '#runtime/bundle';
 import { FactError } from '#runtime/facts';
 import { cutterFor, queriesOf } from '#snapshots';
 import { listingOnce } from './listing-once.ts';
@@ -76,7 +76,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   }
 
   const facts = await writeFacts(entryWriter());
-  const head = JSON.stringify({ inventory: 5, time, kubernetes, unavailable });
+  const head = JSON.stringify({ inventory: FIRST_FORMAT.inventories, time, kubernetes, unavailable });
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
   const put = await (before.kind === 'object'
     ? store.putIfMatch(key, bytes, before.etag)

@@ -1,6 +1,8 @@
 /** Reads the facts of a scope from a cluster, and nothing else. For a caller that uses them at once. */
+
 import type { Provider } from '#compiler/webhook';
 import { type JsonObject, objectAt, parseJson } from '#engine/values';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import { type FactsScope, senderNoteEntry } from '#runtime/facts';
 import { contentsOf } from './contents.ts';
 import { layoutOf, toBuffer, versionOf, wholeText } from './document.ts';
@@ -36,7 +38,10 @@ export async function readFacts(
     ...(secrets !== undefined && { 'v1/Secret': parseJson(secrets) }),
     ...(sources.length > 0 && senderNoteEntry({ sources: [...sources] })),
   };
-  const text = wholeText(layout, { head: { facts: sources.length > 0 ? 8 : versionOf(layout) }, notes });
+  const text = wholeText(layout, {
+    head: { facts: sources.length > 0 ? FIRST_FORMAT.sourceStates : versionOf(layout) },
+    notes,
+  });
 
   return {
     document: objectAt(parseJson(toBuffer(text).toString())) ?? {},

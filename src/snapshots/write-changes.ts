@@ -8,6 +8,7 @@
  * snapshot's etag, so the other writer's pending write will fail. For the same reason, a writer never names a base that
  * it stored before another writer's snapshot.
  */
+import { FIRST_FORMAT } from '#runtime/bundle';
 import { type Base, isBaseOf, isStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
 import { changesText, type Layout, layoutOf, versionOf, wholeText } from './document.ts';
 import { type Limits, usageOf } from './limits.ts';
@@ -63,7 +64,7 @@ export function changesWriter(): ChangesWriter {
     const changesSince = ({ reference, packedSize }: Base): Packed => {
       const usage = usageOf(tablesIn(layout), packedSize, limits);
       const sender = { ...noteOf(draft, target), ...(usage && { usage }) };
-      return pack(changesText(layout, { time, facts: 8, base: reference, sender }));
+      return pack(changesText(layout, { time, facts: FIRST_FORMAT.sourceStates, base: reference, sender }));
     };
 
     // Keep the base if the changes can express all that differs, are cheaper than a new base, and fit the limits.

@@ -1,6 +1,8 @@
 /** Stores a snapshot as one document. */
+
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import { type SenderNote, senderNoteEntry, TOO_LARGE_MESSAGE, TOO_LARGE_SNAPSHOT } from '#runtime/facts';
 import { type Layout, layoutOf, type Pieces, versionOf, wholeText } from './document.ts';
 import { type Limits, usageOf } from './limits.ts';
@@ -21,7 +23,11 @@ export async function writeWhole(draft: SealedDraft, target: Target, limits: Lim
   const packWith = (more: SenderNote): Packed =>
     packWithin(tablesIn(layout), limits, () => {
       const note = { ...noteOf(draft, target), ...more };
-      return textWithNote(layout, { time, facts: note.sources ? 8 : versionOf(layout), ...draft.sealed }, note);
+      return textWithNote(
+        layout,
+        { time, facts: note.sources ? FIRST_FORMAT.sourceStates : versionOf(layout), ...draft.sealed },
+        note,
+      );
     });
   const { bytes } = withUsage(packWith({}), layout, limits, packWith);
 

@@ -22,7 +22,7 @@ export { existingChannel, iso } from './documents/channels.ts';
 export { existingCluster } from './documents/clusters.ts';
 export { connectionOf, contextOf, DEFAULT_OWNER_LABEL, isAudited } from './documents/connection.ts';
 export { readCopyNotice, readReport } from './documents/reports.ts';
-export { formatsOf, SOURCES_FORMAT } from './facts/readers.ts';
+export { formatsOf } from './facts/readers.ts';
 export { GRACE_MS, type Sent, sendFacts, sendFactsOnce } from './facts/send.ts';
 export { type Fleet, openFleet, urlOf } from './fleet.ts';
 export { rebuiltFix } from './hints.ts';

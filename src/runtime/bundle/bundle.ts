@@ -8,6 +8,7 @@
 import { type CompiledPolicies, hasGroups, hasNarrowExceptions, looksUpByValue, namesValues } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
 import { canonicalJson } from './canonical.ts';
+import { type Capability, FIRST_FORMAT } from './capabilities.ts';
 import { digestOf } from './digest.ts';
 import { BundleError } from './errors.ts';
 import { gunzip, gzip } from './gzip.ts';
@@ -16,27 +17,27 @@ import { gunzip, gzip } from './gzip.ts';
 export const BUNDLE_FORMAT = 8;
 
 /**
- * Each feature that a function before this format would refuse or misread. A bundle gets a newer format only when it uses such a feature,
+ * Each feature that a function before its format would refuse or misread. A bundle gets a newer format only when it uses such a feature,
  * so other bundles keep their digests and need no new function.
  */
-const FEATURES: readonly (readonly [format: number, isUsed: (compiled: CompiledPolicies) => boolean])[] = [
-  [2, hasGroups],
-  [2, ({ exceptions }) => exceptions !== undefined],
-  [2, ({ validating }) => validating.some(({ backstop }) => backstop)],
-  [3, ({ attestors }) => attestors !== undefined],
-  [3, ({ validating, mutating }) => [...validating, ...mutating].some(({ lookups }) => lookups)],
-  [4, looksUpByValue],
-  [4, hasNarrowExceptions],
-  [5, ({ exceptions = [] }) => exceptions.some(namesValues)],
-  [6, ({ exceptions = [] }) => exceptions.some(({ containerValues }) => containerValues)],
-  [6, ({ validating }) => validating.some(({ help }) => help)],
-  [8, ({ exceptions = [] }) => exceptions.some(({ mutations }) => mutations)],
-  [8, ({ validating }) => validating.some((policy) => policy.class)],
+const FEATURES: readonly (readonly [capability: Capability, isUsed: (compiled: CompiledPolicies) => boolean])[] = [
+  ['groups', hasGroups],
+  ['exceptions', ({ exceptions }) => exceptions !== undefined],
+  ['nativeCopies', ({ validating }) => validating.some(({ backstop }) => backstop)],
+  ['attestors', ({ attestors }) => attestors !== undefined],
+  ['lookups', ({ validating, mutating }) => [...validating, ...mutating].some(({ lookups }) => lookups)],
+  ['lookupsByValue', looksUpByValue],
+  ['narrowExceptions', hasNarrowExceptions],
+  ['exceptionsForValues', ({ exceptions = [] }) => exceptions.some(namesValues)],
+  ['allowedContainerValues', ({ exceptions = [] }) => exceptions.some(({ containerValues }) => containerValues)],
+  ['policyHelp', ({ validating }) => validating.some(({ help }) => help)],
+  ['exceptionsFromMutations', ({ exceptions = [] }) => exceptions.some(({ mutations }) => mutations)],
+  ['policyClasses', ({ validating }) => validating.some((policy) => policy.class)],
 ];
 
 /** The oldest format that holds these policies. */
 export function bundleFormatOf(compiled: CompiledPolicies): number {
-  return Math.max(1, ...FEATURES.map(([format, isUsed]) => (isUsed(compiled) ? format : 1)));
+  return Math.max(1, ...FEATURES.map(([capability, isUsed]) => (isUsed(compiled) ? FIRST_FORMAT[capability] : 1)));
 }
 
 /** Largest unpacked bundle in bytes. 9,000 policies need about 3 MB. */

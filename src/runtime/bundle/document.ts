@@ -9,14 +9,7 @@ export function toBytes(text: string): Uint8Array<ArrayBuffer> {
   return new TextEncoder().encode(text);
 }
 
-/**
- * The newest format of the store. Format 2 adds routings. Format 3 adds labels in revisions, retired routings and prefilters. Format 4 adds
- * bundles of format 4, and the probes and audits of senders. Format 5 adds the keys that a cluster makes itself, its
- * inventory, and bundles of format 5. Format 6 adds the notice of a cluster's copy, and what a sender says about its snapshot.
- * Format 7 adds the narrowing of snapshots, and `throttled` in violations.
- * Format 8 adds bundles with exceptions from mutations, patches in records, the state of each source in a snapshot, and snapshots with a base.
- * Format 9 adds the suspensions of policies to a cluster's document, and `deniedByError` to records.
- */
+/** The newest format of the store. `FIRST_FORMAT` in `capabilities.ts` says what each format has added. */
 export const DOCUMENT_FORMAT = 9;
 
 /** Parses a document `{"<kind>": <version>, …}` and returns its other fields. Throws `BundleError`. */

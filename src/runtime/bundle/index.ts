@@ -7,6 +7,7 @@ export {
   MAX_BUNDLE_BYTES,
 } from './bundle.ts';
 export { canonicalJson } from './canonical.ts';
+export { FIRST_FORMAT, FIRST_RELEASE } from './capabilities.ts';
 export {
   type Candidate,
   type Channel,

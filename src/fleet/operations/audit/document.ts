@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { InputError } from '#engine/diagnostics';
 import type { JsonObject } from '#engine/values';
-import { auditKey, BundleError, type BundleStore, type Cluster } from '#runtime/bundle';
+import { auditKey, BundleError, type BundleStore, type Cluster, FIRST_FORMAT } from '#runtime/bundle';
 import { type Audit, auditIn } from '#runtime/report-schemas';
 import { reportSigners, signedReport, unusable } from '../documents/reports.ts';
 
@@ -23,7 +23,10 @@ export function readAudit(store: BundleStore, name: string, cluster: Cluster): P
 
 /** Replaces the audit with this etag, or stores the first one. Throws `InputError` when somebody else was first. */
 export async function storeAudit(store: BundleStore, name: string, audit: Audit, etag?: string): Promise<void> {
-  const [key, bytes] = [auditKey(name), new Uint8Array(gzipSync(JSON.stringify({ audit: 4, ...audit })))];
+  const [key, bytes] = [
+    auditKey(name),
+    new Uint8Array(gzipSync(JSON.stringify({ audit: FIRST_FORMAT.senderReports, ...audit }))),
+  ];
   const put = await (etag === undefined ? store.putIfAbsent(key, bytes) : store.putIfMatch(key, bytes, etag));
   if (put.kind === 'conflict') throw new InputError(`somebody else audited the cluster \`${name}\` at the same time`);
 }

@@ -2,17 +2,14 @@
  * Which function can serve which webhooks. A function ignores the words of an entry's name that it does not know, and
  * so runs more policies for the call than it should.
  */
+
 import type { RoutingEntry } from '#compiler/webhook';
 import { hasRange } from '#engine/webhook';
-
-/** The first store format in which an entry can have a range of policy names. */
-export const NAME_RANGES_FORMAT = 9;
+import { FIRST_FORMAT, type FIRST_RELEASE } from '#runtime/bundle';
 
 export interface EntryFeature {
   /** The first store format whose functions know it. */
-  readonly format: number;
-  /** The first release of that format. */
-  readonly release: string;
+  readonly format: keyof typeof FIRST_RELEASE;
   /** What an older function does. It completes "it …". */
   readonly harm: string;
   readonly isUsedBy: (entry: RoutingEntry) => boolean;
@@ -22,16 +19,14 @@ const RUNS_TWICE = 'runs some mutations twice';
 
 /** The newest first. */
 const ENTRY_FEATURES: readonly EntryFeature[] = [
-  { format: NAME_RANGES_FORMAT, release: '0.8.0', harm: RUNS_TWICE, isUsedBy: ({ name }) => hasRange(name) },
+  { format: FIRST_FORMAT.nameRanges, harm: RUNS_TWICE, isUsedBy: ({ name }) => hasRange(name) },
   {
-    format: 8,
-    release: '0.7.0',
+    format: FIRST_FORMAT.conversionsInMutations,
     harm: RUNS_TWICE,
     isUsedBy: ({ phase, name }) => phase === 'mutate' && /\b(?:events|rules)-/.test(name),
   },
   {
-    format: 7,
-    release: '0.6.0',
+    format: FIRST_FORMAT.carriedChecksInMutations,
     harm: RUNS_TWICE,
     isUsedBy: ({ phase, carried = [] }) => phase === 'mutate' && carried.length > 0,
   },

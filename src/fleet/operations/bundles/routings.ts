@@ -13,6 +13,7 @@ import {
   BundleError,
   type BundleStore,
   canonicalJson,
+  FIRST_FORMAT,
   gunzip,
   gzip,
   MAX_BUNDLE_BYTES,
@@ -22,7 +23,6 @@ import {
   toBytes,
 } from '#runtime/bundle';
 import { type FactsScope, holdsScope, joinScopes, scopeOf } from '#runtime/facts';
-import { NAME_RANGES_FORMAT } from './entry-formats.ts';
 import { narrowScopeOf } from './narrow-scope.ts';
 import { withFormat3Parts } from './older-prefilter.ts';
 
@@ -51,7 +51,7 @@ export interface MadeRouting {
 }
 
 /** The newest format. A routing is written in the oldest format that can hold it, so that it keeps its digest. */
-const FORMAT = 9;
+const FORMAT = FIRST_FORMAT.nameRanges;
 
 /** Plans a routing that covers the bundle `main`, as seen with the request's labels, and also the views `others`. */
 export function makeRouting(
@@ -145,11 +145,11 @@ function encode(routing: FleetRouting): Uint8Array<ArrayBuffer> {
 
 /** Returns the oldest store format that can hold a routing. */
 function formatOf({ facts, entries, prefilter }: FleetRouting): number {
-  if (entries.some(({ name }) => hasRange(name))) return NAME_RANGES_FORMAT;
+  if (entries.some(({ name }) => hasRange(name))) return FIRST_FORMAT.nameRanges;
   // An older command would ignore the narrowing, and publish policies that read what the snapshot lacks.
-  if (facts.narrowing) return 7;
-  if (entries.some(({ parts }) => parts)) return 4;
-  return prefilter ? 3 : 1;
+  if (facts.narrowing) return FIRST_FORMAT.narrowing;
+  if (entries.some(({ parts }) => parts)) return FIRST_FORMAT.entryParts;
+  return prefilter ? FIRST_FORMAT.prefilters : 1;
 }
 
 function idOf(bytes: Uint8Array): string {

@@ -13,8 +13,8 @@ import { referenceOf } from '#cluster-client';
 import { isParamWatch, mayDenyFirstConfiguration } from '#compiler/native';
 import { hasRange } from '#engine/webhook';
 import type { Cluster } from '#runtime/bundle';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import { PROBE_FORMAT } from '#runtime/review';
-import { NAME_RANGES_FORMAT } from '../bundles/entry-formats.ts';
 import { changeLines } from '../diff/diff.ts';
 import { RENEW_CREDENTIALS } from '../diff/settings.ts';
 import { isExpired } from '../documents/channels.ts';
@@ -182,7 +182,7 @@ const preflight: Verify = async (fleet, { connection, address, served }) => {
   const sendsRangesToServer = connection.service !== undefined && entries.some(({ name }) => hasRange(name));
   const probe = async (): Promise<ProbeResult> => {
     const probed = await probeCluster(client, 'preflight', sendsRangesToServer ? PROBE_FORMAT : undefined);
-    const isOlder = probed.kind === 'answered' && (probed.report.format ?? 0) < NAME_RANGES_FORMAT;
+    const isOlder = probed.kind === 'answered' && (probed.report.format ?? 0) < FIRST_FORMAT.nameRanges;
     return sendsRangesToServer && isOlder ? OLDER_SERVER : probed;
   };
 

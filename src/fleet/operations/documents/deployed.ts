@@ -3,7 +3,7 @@
 import { InputError } from '#engine/diagnostics';
 import { parseJson, stringAt, valueAt } from '#engine/values';
 import type { DeclaredCluster, Project } from '#fleet/project';
-import { channelFormatOf, clusterFormatOf, readChannel } from '#runtime/bundle';
+import { channelFormatOf, clusterFormatOf, FIRST_FORMAT, readChannel } from '#runtime/bundle';
 import type { Fleet } from '../fleet.ts';
 import { readClusters } from './clusters.ts';
 
@@ -11,7 +11,7 @@ const STEPS = 'Run `postern init --upgrade .`, deploy the function, and run this
 
 /** The oldest format that a function must read to serve the webhooks of a cluster with these settings. */
 export function formatForSettings(project: Project, { prefilter = project.prefilter }: DeclaredCluster): number {
-  return prefilter ? 3 : 2;
+  return prefilter ? FIRST_FORMAT.prefilters : FIRST_FORMAT.routings;
 }
 
 /** Why the format `needed` must not be written; `undefined` when it may. */
@@ -24,7 +24,7 @@ export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<stri
   if (clusters.length === 0 || clusters.some((one) => clusterFormatOf(one) >= needed)) return undefined;
   for (const name of new Set(clusters.map(({ channel }) => channel))) {
     const found = await readChannel(fleet.store, name);
-    if (found && channelFormatOf(found.channel) >= Math.max(needed, 3)) return undefined;
+    if (found && channelFormatOf(found.channel) >= Math.max(needed, FIRST_FORMAT.labels)) return undefined;
   }
   return `deploy first: the store is of an older postern, and the function cannot be asked for its version (${format}). ${STEPS}; add --deployed if this machine cannot reach it`;
 }

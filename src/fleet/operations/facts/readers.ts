@@ -1,12 +1,11 @@
 /** Finds out which snapshots the function can read. */
+
 import { parseJson, valueAt } from '#engine/values';
 import type { Cluster } from '#runtime/bundle';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import type { Readers } from '#snapshots';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
-
-/** The first store format in which sources fail alone, and a snapshot can have a base. */
-export const SOURCES_FORMAT = 8;
 
 /**
  * Asks the function which form of snapshot it can read. Returns `undefined` if it does not say, and for a cluster that
@@ -23,7 +22,7 @@ export async function formatsOf(fleet: Fleet): Promise<Readers | undefined> {
     const body = parseJson((await fleet.call('/formats')).text);
     const [format, maxBytes] = [valueAt(body, 'documents'), valueAt(body, 'maxFactsBytes')];
     if (typeof format !== 'number') return undefined;
-    return { knowFormat8: format >= SOURCES_FORMAT, ...(typeof maxBytes === 'number' && { maxBytes }) };
+    return { knowFormat8: format >= FIRST_FORMAT.sourceStates, ...(typeof maxBytes === 'number' && { maxBytes }) };
   } catch {
     return undefined;
   }

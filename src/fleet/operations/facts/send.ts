@@ -5,7 +5,7 @@
 
 import type { ClusterClient } from '#cluster-client';
 import { InputError } from '#engine/diagnostics';
-import { type Cluster, canonicalJson, MAX_ROUTED_DOCUMENT_BYTES } from '#runtime/bundle';
+import { type Cluster, canonicalJson, FIRST_FORMAT, MAX_ROUTED_DOCUMENT_BYTES } from '#runtime/bundle';
 import { type FactsScope, isSecret, joinScopes, MAX_PACKED_FACTS_BYTES } from '#runtime/facts';
 import {
   createSendSnapshot,
@@ -112,7 +112,10 @@ export async function sendFacts(
       now: fleet.now(),
       limits: { held: reader.maxBytes, packed: cluster.keys ? MAX_ROUTED_DOCUMENT_BYTES : MAX_PACKED_FACTS_BYTES },
       // The older form drops last states, so a function that does not answer keeps the form that it has.
-      readers: async () => (await readers(cluster)) ?? { knowFormat8: head.version === 8 && service === undefined },
+      readers: async () =>
+        (await readers(cluster)) ?? {
+          knowFormat8: head.version === FIRST_FORMAT.sourceStates && service === undefined,
+        },
       // A sender with its own access to the bucket may write only the key of its snapshot.
       mayHaveBase: mirrors !== undefined && cluster.keys !== undefined,
       isFirstFormat: !cluster.routings,

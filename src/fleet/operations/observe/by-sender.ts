@@ -1,7 +1,7 @@
 /** What the sender of a cluster says of it, for a command that has no access. */
 import { age, oneLine } from '#authoring/output';
 import { type JsonObject, stringAt } from '#engine/values';
-import { type Cluster, StoreError } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT, StoreError } from '#runtime/bundle';
 import type { CopyNotice, SenderReport } from '#runtime/report-schemas';
 import { canDeploySender } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
@@ -52,13 +52,10 @@ export function isRecent(time: string, now: number): boolean {
   return Math.abs(now - Date.parse(time)) <= MAX_REPORT_AGE_MS;
 }
 
-/** The first store format whose senders store nothing in a copy of their cluster. */
-const IDENTITY_FORMAT = 6;
-
 /** The copy that has made a report, if that is recent, of an older sender, and not of the cluster with this `uid`. */
 export function olderCopyIn({ proof, sender }: SenderReport, uid: string, now: number): CopyNotice | undefined {
   if (!proof?.uid || !uid || proof.uid === uid || !isRecent(proof.time, now)) return undefined;
-  if ((sender?.format ?? 0) >= IDENTITY_FORMAT) return undefined;
+  if ((sender?.format ?? 0) >= FIRST_FORMAT.senderIdentity) return undefined;
   return { time: proof.time, since: proof.time, uid: proof.uid, replacesFacts: true };
 }
 

@@ -1,7 +1,7 @@
 /** A channel is written in the newest format that the deployed function is known to read. */
 
 import type { Channel, StoredChannel } from '#runtime/bundle';
-import { bundleFormatOf } from '#runtime/bundle';
+import { bundleFormatOf, FIRST_FORMAT } from '#runtime/bundle';
 import type { Archive } from '../bundles/archive.ts';
 import { unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
@@ -24,15 +24,19 @@ export async function formatFor(
 
   // From 4 on, a format only says that a bundle needs it. Writing it before that would needlessly lock out older
   // commands.
-  if (needed >= 4) return written && restored ? needed : requireDeployed(fleet, needed).then(() => needed);
+  if (needed >= FIRST_FORMAT.bundleFormatInChannel)
+    return written && restored ? needed : requireDeployed(fleet, needed).then(() => needed);
 
-  if (found?.channel.labels) return 3;
+  if (found?.channel.labels) return FIRST_FORMAT.labels;
   // `--deployed` may be left over from an earlier upgrade, so it counts only for a format that is needed.
-  if (!restored && (await reasonToDeploy({ ...fleet, isDeployed: false }, 3)) === undefined) return 3;
+  const readsLabels =
+    !restored && (await reasonToDeploy({ ...fleet, isDeployed: false }, FIRST_FORMAT.labels)) === undefined;
+  if (readsLabels) return FIRST_FORMAT.labels;
 
   const readsPins =
-    [...clusters.values()].some(({ routings }) => routings) || (await reasonToDeploy(fleet, 2)) === undefined;
-  const known = readsPins ? 2 : 1;
+    [...clusters.values()].some(({ routings }) => routings) ||
+    (await reasonToDeploy(fleet, FIRST_FORMAT.routings)) === undefined;
+  const known = readsPins ? FIRST_FORMAT.routings : 1;
   if (needed > known) await requireDeployed(fleet, needed);
   return Math.max(known, needed);
 }
@@ -48,8 +52,8 @@ export async function oldestFormat(
   format: number,
   { digest, candidate, pins = [] }: Channel,
 ): Promise<number> {
-  if (format < 4) return format;
-  let oldest = 3;
+  if (format < FIRST_FORMAT.bundleFormatInChannel) return format;
+  let oldest: number = FIRST_FORMAT.labels;
   for (const one of new Set([digest, candidate?.digest, ...pins.flatMap((pin) => [pin.digest, pin.shadow])])) {
     if (one === undefined) continue;
     const compiled = await unlessLost(archive.policies(one));
@@ -60,8 +64,9 @@ export async function oldestFormat(
 
 /** Converts a channel to a store format, by dropping the fields of later formats or by setting `bundleFormat`. */
 export function inFormat(format: number, channel: Channel): Channel {
-  if (format >= 4) return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
-  if (format === 3) return channel;
+  if (format >= FIRST_FORMAT.bundleFormatInChannel)
+    return { ...channel, bundleFormat: format === 4 || format === 5 || format === 6 ? format : 8 };
+  if (format === FIRST_FORMAT.labels) return channel;
   const { candidate, pins } = channel;
   const rest = without(channel, 'labels', 'relabels', 'rollbacks', 'withdrawn');
   // A function that reads only format 1 would add its own choice of `percent` to the clusters that are named.

@@ -8,7 +8,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import { InputError } from '#engine/diagnostics';
 import { credentialsModeOf, hasAccess } from '#fleet/project';
 import type { Channel, Cluster } from '#runtime/bundle';
-import { clusterFormatOf } from '#runtime/bundle';
+import { clusterFormatOf, FIRST_FORMAT } from '#runtime/bundle';
 import { findNamespaces } from '#snapshots';
 import { newestFeatureOf } from '../bundles/entry-formats.ts';
 import type { Changes } from '../diff/diff.ts';
@@ -75,8 +75,11 @@ export async function planCluster(
 
   // The deployed function must be able to read the cluster's new document.
   const format = clusterFormatOf(plan.document);
-  // A channel with labels shows that the function reads format 3.
-  const known = Math.max(channel.labels ? 3 : 2, before ? clusterFormatOf(before) : 0);
+  // A channel with labels shows that the function reads their format.
+  const known = Math.max(
+    channel.labels ? FIRST_FORMAT.labels : FIRST_FORMAT.routings,
+    before ? clusterFormatOf(before) : 0,
+  );
   const reason = format > known ? await reasonToDeploy(fleet, format) : undefined;
   if (reason === undefined) return plan;
   if (!before || request.credentials.kind === 'derived') throw new InputError(reason);

@@ -13,6 +13,7 @@ import {
   canonicalJson,
   channelKey,
   decodeBundle,
+  FIRST_FORMAT,
   moveChannel,
   nextRevision,
   readChannel,
@@ -111,7 +112,12 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 
   // Make the revision.
   const changesLabels = relabels || relabelled.length > 0;
-  const format = await formatFor(fleet, target, stored, Math.max(changesLabels ? 3 : 1, bundleFormatOf(compiled)));
+  const format = await formatFor(
+    fleet,
+    target,
+    stored,
+    Math.max(changesLabels ? FIRST_FORMAT.labels : 1, bundleFormatOf(compiled)),
+  );
   const next: Channel = {
     revision: await nextRevision(store, intent.channel, current),
     createdAt: iso(fleet.now()),
@@ -126,9 +132,10 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 
   // Add its pins, and choose the oldest format that holds it.
   const effects = await effectsOf(fleet, intent, inFormat(format, next), target, stored);
-  if (format === 1 && effects.needsPins) await requireDeployed(fleet, 2);
+  if (format === 1 && effects.needsPins) await requireDeployed(fleet, FIRST_FORMAT.routings);
   const whole = { ...next, pins: effects.pins };
-  const channel = inFormat(await oldestFormat(archive, effects.needsPins ? Math.max(format, 2) : format, whole), whole);
+  const formatWithPins = effects.needsPins ? Math.max(format, FIRST_FORMAT.routings) : format;
+  const channel = inFormat(await oldestFormat(archive, formatWithPins, whole), whole);
   const held = await readersToHold(fleet, intent.channel, target, channel, stored.clusters);
   return { ...target, ...effects, intent, channel, isUnchanged: false, changes, changesLabels, held, sync };
 }

@@ -9,7 +9,7 @@
 import pMap from 'p-map';
 import { someOf } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Channel, type Cluster, channelFormatOf, moveChannel, readChannel } from '#runtime/bundle';
+import { type Channel, type Cluster, channelFormatOf, FIRST_FORMAT, moveChannel, readChannel } from '#runtime/bundle';
 import { holdingChannelName, iso } from '../documents/channels.ts';
 import { changeCluster, existingCluster } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
@@ -31,9 +31,9 @@ export interface OlderReader {
 export class WaitsForReaders extends InputError {}
 
 /** The format to assume for a sender whose report states none. The first senders that reported did not. */
-const FIRST_REPORTING_FORMAT = 4;
+const FIRST_REPORTING_FORMAT = FIRST_FORMAT.senderReports;
 /** The format to assume for a server whose answer states none. Servers up to this format did not. */
-const LAST_UNSTATED_FORMAT = 7;
+const LAST_UNSTATED_FORMAT = FIRST_FORMAT.formatInProbes - 1;
 
 /**
  * Returns what in a cluster cannot read a store format, according to the sender's last report. `undefined` if all can,

@@ -4,7 +4,14 @@
  */
 import pMap from 'p-map';
 import { InputError } from '#engine/diagnostics';
-import { type Cluster, isInEffect, type PolicySuspension, readChannel, StoreError } from '#runtime/bundle';
+import {
+  type Cluster,
+  FIRST_FORMAT,
+  isInEffect,
+  type PolicySuspension,
+  readChannel,
+  StoreError,
+} from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { iso } from '../documents/channels.ts';
 import { changeSuspensions } from '../documents/clusters.ts';
@@ -12,7 +19,7 @@ import { formatOfFunction, olderFunctionText } from '../documents/deployed.ts';
 import { type Fleet, IN_PARALLEL, requireSigner } from '../fleet.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { type Bundles, checkPolicyName, extentWarnings, policyNamed } from './suspended-name.ts';
-import { localCopyWarnings, SUSPENSION_FORMAT, suspensionGaps } from './suspension-gaps.ts';
+import { localCopyWarnings, suspensionGaps } from './suspension-gaps.ts';
 
 type Clusters = ReadonlyMap<string, Cluster>;
 
@@ -151,7 +158,7 @@ function checkFunction(fleet: Fleet, format: number | string): readonly string[]
   if (typeof format === 'string')
     return [`the function did not tell its version (${format}). Before 0.8.0 it ignores a suspension`];
 
-  if (format < SUSPENSION_FORMAT)
+  if (format < FIRST_FORMAT.suspensions)
     throw new InputError(`${olderFunctionText(fleet.project)}. Until then, use \`postern rollback\``);
   return [];
 }

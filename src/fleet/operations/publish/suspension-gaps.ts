@@ -5,7 +5,7 @@ import { nativeCopiesOf } from '#compiler/native';
 import { outageOf } from '#compiler/webhook';
 import { viewOf } from '#engine/policy';
 import { groupsOf, stringAt } from '#engine/values';
-import { type Cluster, isInEffect, StoreError } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT, isInEffect, StoreError } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { connectionOf, contextOf } from '../documents/connection.ts';
 import { readReport } from '../documents/reports.ts';
@@ -13,9 +13,6 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { nativePolicies } from '../objects/native-copies.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { describeSuspension, suspensionsIn } from '../rollout/suspensions.ts';
-
-/** The first store format whose functions obey a suspension. */
-export const SUSPENSION_FORMAT = 9;
 
 /** One line for each gap, with its clusters. The suspension is stored already, so a `StoreError` becomes a line too. */
 export async function suspensionGaps(
@@ -113,7 +110,7 @@ async function ownServerGap({ store }: Fleet, name: string, cluster: Cluster): P
   if (probed?.kind !== 'answered')
     return `${server} has not reported its version. Before 0.8.0 it ignores a suspension`;
 
-  if ((probed.report.format ?? 0) >= SUSPENSION_FORMAT) return undefined;
+  if ((probed.report.format ?? 0) >= FIRST_FORMAT.suspensions) return undefined;
   return `${server} is too old for a suspension, and still enforces the policy: upgrade it, or use \`postern rollback\``;
 }
 

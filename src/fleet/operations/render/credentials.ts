@@ -1,5 +1,7 @@
 /** Which tokens and keys the function accepts for a cluster, and when a rotation ends the old ones. */
+
 import type { ClusterCredential } from '#fleet/project';
+import { FIRST_FORMAT } from '#runtime/bundle';
 
 import { connectionOf, senderKeyOf } from '../documents/connection.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -19,9 +21,6 @@ export interface AcceptedCredentials {
   /** What a later sync needs in order to finish the change. It completes "it waits for …". */
   readonly waitsFor?: string | undefined;
 }
-
-/** The store format that has a cluster's own keys. */
-export const KEYS_FORMAT = 5;
 
 export function credentialsOf(input: RenderInput): AcceptedCredentials {
   const { credentials } = input.request;
@@ -62,7 +61,7 @@ function ownCredentials(
 
   // `join` has adopted the key of a sender that runs. One of an older release would stop at a document with `keys`.
   const isAdopted = !last?.keys && senderKeyOf(request.name, last) === newest.key;
-  if (isAdopted && (observed.sender?.format ?? 0) < KEYS_FORMAT)
+  if (isAdopted && (observed.sender?.format ?? 0) < FIRST_FORMAT.clusterKeys)
     return {
       ...credentials,
       waitsFor: 'its sender to run an `image` of this version, which needs no access to the bucket',

@@ -5,7 +5,7 @@
 import { oneLine } from '#authoring/output';
 import type { WebhookAddress } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
-import { type Cluster, canonicalJson, isDigest } from '#runtime/bundle';
+import { type Cluster, canonicalJson, FIRST_FORMAT, isDigest } from '#runtime/bundle';
 import { serviceReference } from '../documents/connection.ts';
 import { urlOf } from '../fleet.ts';
 import { type Endpoint, endpointOf, type Installed, reviewPath, serviceAddress } from '../objects/installed.ts';
@@ -15,8 +15,6 @@ import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import type { RenderInput } from './input.ts';
 
 const COPY_ADDRESS = serviceAddress(serviceReference(LOCAL_SERVICE));
-/** The first store format whose senders probe the configuration `postern-preflight`. */
-const PREFLIGHT_FORMAT = 6;
 
 export interface CopyStage {
   /** Whether the cluster's objects have a copy. */
@@ -77,7 +75,7 @@ function missingProof(
   // Without `presentCopy`, the report is about a copy that was removed since.
   if (presentCopy && preflight?.address === address && preflight.failure === undefined) return undefined;
 
-  if ((observed.sender?.format ?? 0) < PREFLIGHT_FORMAT)
+  if ((observed.sender?.format ?? 0) < FIRST_FORMAT.preflight)
     return settings.localCopy
       ? 'a sender with an `image` of this version to report that the local copy answers'
       : undefined;

@@ -3,12 +3,13 @@
  * Two objects cannot change at once. A request that meets neither would be stored without its mutations, so each
  * delivery fills the new configuration before it empties the old one.
  */
+
 import { someOf } from '#authoring/output';
 import { mayDenyFirstConfiguration } from '#compiler/native';
 import { type CommentedDocument, inversionsIn, NO_AKS_EXEMPTIONS, type Routing } from '#compiler/webhook';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
-import { NAME_RANGES_FORMAT } from '../bundles/entry-formats.ts';
+import { FIRST_FORMAT } from '#runtime/bundle';
 import { type Connection, connectionOf } from '../documents/connection.ts';
 import { earlyConfigurations, hasBothNames, mutatingName } from '../objects/installed.ts';
 import { ORDER_PAGE } from '../objects/neighbours.ts';
@@ -42,7 +43,9 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
   // Before format 8, the answer to a probe does not state one.
   const formats = [sender?.format, probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined];
-  return service === undefined || formats.every((format = NAME_RANGES_FORMAT) => format >= NAME_RANGES_FORMAT);
+  return (
+    service === undefined || formats.every((format = FIRST_FORMAT.nameRanges) => format >= FIRST_FORMAT.nameRanges)
+  );
 }
 
 /**

@@ -3,15 +3,13 @@
  * reads the cluster's documents, so no probe fails.
  */
 import { someOf } from '#authoring/output';
-import { type Cluster, isInEffect } from '#runtime/bundle';
+import { type Cluster, FIRST_FORMAT, FIRST_RELEASE, isInEffect } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { type EntryFeature, newestFeatureOf } from '../bundles/entry-formats.ts';
 import { connectionOf } from '../documents/connection.ts';
-import { SOURCES_FORMAT } from '../facts/readers.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Observation } from '../observe/observation.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
-import { SUSPENSION_FORMAT } from '../publish/suspension-gaps.ts';
 
 export interface FormatQuestion {
   readonly name: string;
@@ -44,7 +42,8 @@ export async function olderFunctionProblem(fleet: Fleet, question: FormatQuestio
   if (!newest) return undefined;
 
   const harms = [...new Set(unmet.map(({ harm }) => harm))].join(', and ');
-  return `${serverText(service)} is older than ${newest.release}, so it ${harms}: ${fixFor(service, newest.release)}`;
+  const release = FIRST_RELEASE[newest.format];
+  return `${serverText(service)} is older than ${release}, so it ${harms}: ${fixFor(service, release)}`;
 }
 
 async function webhookNeeds({ archive }: Fleet, { routings }: FormatQuestion): Promise<readonly Need[]> {
@@ -55,18 +54,18 @@ async function webhookNeeds({ archive }: Fleet, { routings }: FormatQuestion): P
 function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly Need[] {
   const policies = suspensions.filter((suspension) => isInEffect(suspension, now)).map(({ policy }) => policy);
   const harm = `ignores the suspension of ${someOf(policies, 'policies')}`;
-  return policies.length === 0 ? [] : [{ format: SUSPENSION_FORMAT, release: '0.8.0', harm }];
+  return policies.length === 0 ? [] : [{ format: FIRST_FORMAT.suspensions, harm }];
 }
 
 /**
- * Returns the newest format that a server inside the cluster reads, according to the probe. Before `SOURCES_FORMAT`, a
+ * Returns the newest format that a server inside the cluster reads, according to the probe. Before `formatInProbes`, a
  * server does not state its format and a sender does not ask. So no answer means an old server only if it was asked.
  */
 function serverFormat({ probed, reported, sender }: Observation): number | undefined {
   if (probed?.kind !== 'answered') return undefined;
 
-  const wasAsked = !reported || (sender?.format ?? 0) >= SOURCES_FORMAT;
-  return probed.report.format ?? (wasAsked ? SOURCES_FORMAT - 1 : undefined);
+  const wasAsked = !reported || (sender?.format ?? 0) >= FIRST_FORMAT.formatInProbes;
+  return probed.report.format ?? (wasAsked ? FIRST_FORMAT.formatInProbes - 1 : undefined);
 }
 
 function serverText(service: string | undefined): string {

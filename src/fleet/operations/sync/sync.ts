@@ -1,7 +1,7 @@
 /** Makes the fleet match the repository: publishes the policies, then brings each declared cluster to its channel. */
 
 import { deliveryTo, hasAccess, modeOf } from '#fleet/project';
-import { type Channel, readChannel } from '#runtime/bundle';
+import { type Channel, FIRST_FORMAT, readChannel } from '#runtime/bundle';
 import type { Transition } from '../audit/audit-views.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { formatForSettings, formatOfFunction, requireDeployed } from '../documents/deployed.ts';
@@ -11,7 +11,6 @@ import { syncCommand } from '../hints.ts';
 import { applyMove, type MovePlan } from '../publish/move.ts';
 import { heldText, holdClusters } from '../publish/older-readers.ts';
 import { suspensionWarnings } from '../publish/suspension-gaps.ts';
-import { KEYS_FORMAT } from '../render/credentials.ts';
 import type { ClusterRequest } from '../render/input.ts';
 import type { Gains } from '../rollout/gains.ts';
 import { type CommitRecorder, requirePublishedCommit } from '../rollout/published-commit.ts';
@@ -158,7 +157,9 @@ async function clusterRequests(
   skippedNames: readonly string[],
 ): Promise<readonly ClusterRequest[]> {
   const hasStoreRoutes =
-    hasAccess(delivery) && fleet.project.image !== undefined && Number(await formatOfFunction(fleet)) >= KEYS_FORMAT;
+    hasAccess(delivery) &&
+    fleet.project.image !== undefined &&
+    Number(await formatOfFunction(fleet)) >= FIRST_FORMAT.clusterKeys;
 
   return selected
     .filter(([name]) => !skippedNames.includes(name))
