@@ -21,10 +21,12 @@ export interface Comparison {
 /** Rejects with `InputError`. */
 export async function compare(targets: Targets, before: PolicySet, after: PolicySet, io: Io): Promise<Comparison> {
   const judge = judgeBoth(await setupFor(targets, before), await setupFor(targets, after), io.err);
+
   const changes: Comparison['changes'][number][] = [];
   const skips: Skipped[] = [];
   let count = 0;
   const assumed = assumptionNote(io);
+
   for await (const subject of targets.subjects()) {
     io.progress(`compared ${count} objects`);
     const { was, now } = await judge(subject);
@@ -37,6 +39,7 @@ export async function compare(targets: Targets, before: PolicySet, after: Policy
     }
   }
   assumed.end();
+
   const statuses = new Set<Status>(skips.map(({ severity }) => severity));
   if (count > 0) statuses.add(changes.length > 0 ? 'denied' : 'allowed');
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };

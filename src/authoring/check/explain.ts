@@ -39,6 +39,8 @@ export async function explainObjects(
   io: Io,
 ): Promise<ExitCode> {
   if (format !== 'text' && format !== 'json') throw new InputError('--explain writes text or json');
+
+  // Record what the policies do with each request that an object causes.
   const engine = explainerOf(policies.compiled);
   const stories: Story[] = [];
   const judge = judgeFor(await setupFor(targets, policies), io.err, {
@@ -48,10 +50,12 @@ export async function explainObjects(
       stories.push({ dependent, isRestart, admission, applications: admission ? storyOf(engine, admission) : [] });
     },
   });
+
   const believe = believingRealPods();
   const rows: object[] = [];
   const statuses = new Set<Status>();
   const assumed = assumptionNote(io);
+
   for await (const subject of replay ? [replay.subject] : targets.subjects()) {
     const simulated = await judge(subject);
     const result = believe(subject, simulated);
@@ -62,10 +66,12 @@ export async function explainObjects(
     if (comparison && format === 'text') io.out(`${comparisonLines(comparison).join('\n')}\n`);
     if (format === 'json') rows.push({ ...comparison, ...rowOf(reportCopy(result, policies), stories.splice(0)) });
     else io.out(`${statuses.size === 0 ? '' : '\n\n'}${linesOf(result, stories.splice(0), isWhole, io).join('\n')}\n`);
+
     statuses.add(statusOf(result));
     assumed.add(result);
   }
   assumed.end();
+
   if (statuses.size === 0) throw new InputError('found no Kubernetes object to check');
   if (format === 'json') io.out(json(rows));
   return exitCodeFor(statuses);

@@ -75,11 +75,13 @@ export function causeOf(
       reason: `it complies only through a patch of postern; without it, ${violation.policy} says: ${violation.message}`,
       fix: 'write what the patch adds into the manifest, or give the workload an exception',
     };
+
   if (!hasPrefilter)
     return {
       reason: '`failClosed` is set, and without a prefilter each request that a policy matches needs the function',
       fix: 'set `prefilter: true`, or unset `failClosed`',
     };
+
   if (refusal.policy.startsWith('mutate')) {
     const reason = 'a mutating policy must see it, and `failClosed` is set';
     const fix =
@@ -89,11 +91,13 @@ export function causeOf(
     const names = someOf(mutating, 'bindings');
     return { reason, fix: `${fix}. Each request is sent for ${names}: see \`posternNeedsPatch\` and \`postern lint\`` };
   }
+
   if (ofWriter && applying.includes(ofWriter.policy))
     return {
       reason: `its writer is not known, and ${ofWriter.policy} ${ofWriter.message}`,
       fix: 'check again with --as and the user who writes it',
     };
+
   if (validating.length === 0)
     return {
       reason: TOO_LARGE,

@@ -10,7 +10,8 @@ import { editAt, type JsonObject, once, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, type ImageSource, scopeOf } from '#runtime/facts';
 import { appliedUpdate } from './judge/applied-update.ts';
 import type { MissingFacts } from './judge/missing-facts.ts';
-import { openRepository, type Repository, type RepositoryOptions } from './repository/repository.ts';
+import { openRepository, type Repository } from './repository/repository.ts';
+import type { RepositoryOptions } from './repository/survey.ts';
 import { failsCheck, isSkipped, type ObjectToJudge, type Previous, type Skipped, skipped } from './results.ts';
 import { type ClusterScope, needsDefaultsOf, objectsInCluster, pluginObjects } from './stored/cluster-objects.ts';
 import { storedRules } from './stored/stored-requests.ts';
@@ -99,9 +100,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   /** A skip for each resource whose defaults `surroundings` could not read. `subjects` reports them at its end. */
   const unread = new Map<string, Skipped>();
   const resources = once(async () => cluster?.reader.resources());
+
   return {
     user,
     isOfApplication: options.render === true && options.missingFacts !== undefined,
+
     async *subjects() {
       const judged = cluster?.isOnlyContext ? undefined : cluster;
       const all = judged ? (judged.subjects ?? subjectsInCluster(judged, namespace, sets, io)) : repository();
@@ -113,9 +116,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
         // An object of a cluster is whole, and needs no merge.
         yield previous && oldObject ? { ...subject, ...(judged ? { oldObject } : { previous }) } : subject;
       }
+
       if (!judged?.subjects) yield* unread.values();
       else for (const { name, reason } of unread.values()) io.err(`${name}: ${reason}\n`);
     },
+
     async namespaces() {
       if (cluster) return cluster.reader.list({ resource: 'namespaces' });
       const all = [...repository(CONTEXT_KINDS.namespaces)].flatMap((document) =>
@@ -123,6 +128,7 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       );
       return all.filter(({ kind }) => kind === 'Namespace');
     },
+
     async storedObject({ kind, namespace, name }) {
       const { served = [] } = (await resources()) ?? {};
       for (const candidate of served.filter(({ resource }) => pluralsOf(kind).includes(resource))) {
@@ -132,15 +138,18 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       }
       return undefined;
     },
+
     async surroundings(compiled) {
       const policies = loadPolicies(compiled, { lazy: true });
       if ('error' in policies) throw new InputError(policies.error);
       const needed = requirements(policies);
+
       // Of two objects with one name the later counts, so the files come last.
       if (!cluster) {
         const objects = [...clusterObjects, ...contextIn(repository, needed).map(afterApply)];
         return { objects, clusterObjects, missingFacts: options.missingFacts };
       }
+
       return {
         isInventory: cluster.isInventory,
         facts: await cluster.facts(scopeOf(policies.compiled)),

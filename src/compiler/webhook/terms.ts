@@ -77,39 +77,48 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
   const [ofPolicy, ofBinding] = matches.map(({ resourceRules = [] }) =>
     resourceRules.length === 0 ? [EVERYTHING] : resourceRules,
   );
-  return (ofPolicy ?? []).flatMap((one) =>
-    (ofBinding ?? []).flatMap((other): readonly Term[] => {
-      const both = commonRule(one, other);
+  return (ofPolicy ?? []).flatMap((policyRule) =>
+    (ofBinding ?? []).flatMap((bindingRule): readonly Term[] => {
+      const both = commonRule(policyRule, bindingRule);
       const rule = both && 'mutations' in policy ? commonRule(both, MUTATED) : both;
       if (!rule) return [];
 
-      const exact = [one, other].filter((_, index) => matches[index]?.matchPolicy === 'Exact');
       const conditions = [
-        ...condition(
-          'object-name',
-          [one, other].map(({ resourceNames = [] }) => nameText(resourceNames)),
-        ),
-        ...condition(
-          'api-version',
-          exact.flatMap(({ apiVersions = [] }) => among('request.resource.version', apiVersions)),
-        ),
-        ...condition('not-excluded', [
-          none(
-            matches.flatMap(({ excludeResourceRules = [], matchPolicy }) =>
-              excludeResourceRules
-                .filter((excluded) => commonRule(rule, excluded))
-                .map((excluded) => exclusionText(excluded, matchPolicy === 'Exact', rule)),
-            ),
-          ),
-        ]),
-        ...condition(NOT_SYSTEM_TRAFFIC, [
-          none(systemTraffic(rule, [one, other]).map((spared) => ruleText(restOfRule(spared, rule), false))),
-        ]),
+        ...ruleConditions(rule, [policyRule, bindingRule], matches),
         ...liftedConditions(policy, binding, rule),
       ];
       return [{ rule, ...shared, conditions }];
     }),
   );
+}
+
+/**
+ * Writes the conditions for what a webhook's `rule` cannot say of the `sources` that it was made from: the names of
+ * objects, exact versions, exclusions, and the system traffic that is spared. `matches` has the match of each source.
+ */
+function ruleConditions(
+  rule: Rule,
+  sources: readonly [NamedRule, NamedRule],
+  matches: ReturnType<typeof matchesOf>,
+): readonly MatchCondition[] {
+  const names = sources.map(({ resourceNames = [] }) => nameText(resourceNames));
+
+  const exact = sources.filter((_, index) => matches[index]?.matchPolicy === 'Exact');
+  const versions = exact.flatMap(({ apiVersions = [] }) => among('request.resource.version', apiVersions));
+
+  const exclusions = matches.flatMap(({ excludeResourceRules = [], matchPolicy }) =>
+    excludeResourceRules
+      .filter((excluded) => commonRule(rule, excluded))
+      .map((excluded) => exclusionText(excluded, matchPolicy === 'Exact', rule)),
+  );
+  const spared = systemTraffic(rule, sources).map((traffic) => ruleText(restOfRule(traffic, rule), false));
+
+  return [
+    ...condition('object-name', names),
+    ...condition('api-version', versions),
+    ...condition('not-excluded', [none(exclusions)]),
+    ...condition(NOT_SYSTEM_TRAFFIC, [none(spared)]),
+  ];
 }
 
 /** Removes the excluded namespaces from the values of a requirement on the namespace's name. */

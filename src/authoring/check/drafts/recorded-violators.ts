@@ -30,9 +30,12 @@ export function goneViolators(
 ): readonly Violator[] {
   const { validating, customResources, activeExceptions = [] } = compiled;
   const kinds = new Map([...BUILTIN_RESOURCES, ...customResources].map((row) => [groupResourceText(row), row]));
+
   const gone = records.filter(wasStored).flatMap((record) => {
     const { namespace = '', name = '' } = record;
     const [resource = ''] = record.resource.split('.');
+
+    // Leave out what still exists, is excepted already, or belongs to a policy or a check that is gone.
     const policy = validating.find((one) => one.name === record.policy && one.bindings.length > 0);
     if (!policy || isNamedAfter(existing.get(namespace) ?? [], resource, name)) return [];
     const check = record.check ?? checkByMessage(policy, record.message);
@@ -40,6 +43,8 @@ export function goneViolators(
       exemptsByName(one, { policy: policy.name, check, namespace, resource, name }),
     );
     if (isExcepted || (check !== undefined && !checksOf(policy).includes(check))) return [];
+
+    // Say why an exception cannot be drafted, or is wider than usual.
     const [served, subject] = [kinds.get(record.resource), `${record.resource} ${namespace && `${namespace}/`}${name}`];
     if (dependsOnWriter(compiled, { policy: policy.name, ...(check && { check }) })) {
       note(`recorded, but ${policy.name} depends on the writer, so it gets no exception: ${subject}`);
@@ -54,10 +59,13 @@ export function goneViolators(
       note(`recorded, but no API server would have sent it, so it gets no exception from ${policy.name}: ${subject}`);
       return [];
     }
+
     if (check === undefined && policy.validations.length > 1)
       note(`recorded without its check, so its exception is for all of ${policy.name}: ${subject}`);
     return [{ policy: policy.name, ...(check === undefined ? {} : { check }), namespace, resource, kind, name }];
   });
+
+  // An object that is named after another gone one is taken to belong to it.
   const owners = gone.filter(({ kind }) => kind !== 'Pod');
   return gone.map(({ resource, ...violator }) => {
     const owner = owners.find(

@@ -64,6 +64,7 @@ export function assumptionNote(io: Io): { add(result: Result): void; end(): void
   let [count, first] = [0, ''];
   const unlabelled = new Set<string>();
   const hints = new Set<string>();
+
   return {
     add(result) {
       if (isSkipped(result)) return;
@@ -77,10 +78,12 @@ export function assumptionNote(io: Io): { add(result: Result): void; end(): void
         io.err(
           `assumed the namespace \`default\` for ${objects}; the verdict can differ in another: give --namespace\n`,
         );
+
       if (unlabelled.size > 0)
         io.err(
           `assumed no labels on the namespace ${someOf([...unlabelled], 'namespaces')}; the verdict can depend on them: add the output of \`kubectl get namespace <name> -o yaml\` to the files, or give --missing-facts skip\n`,
         );
+
       for (const hint of [...hints].slice(0, MOST_HINTS)) io.err(`${hint}\n`);
       if (hints.size > MOST_HINTS) io.err(`and ${plural(hints.size - MOST_HINTS, 'more such hint')}\n`);
     },

@@ -39,9 +39,11 @@ export function textReporter(io: Io): Reporter {
   const skips: Skipped[] = [];
   const changes = new Map<string, number>();
   let count = 0;
+
   return {
     add(more) {
       skips.push(...structuredClone(more.filter(isSkipped)));
+
       const judged = more.filter((result) => result.result !== 'skipped');
       count += judged.length;
       for (const result of judged) {
@@ -49,15 +51,18 @@ export function textReporter(io: Io): Reporter {
         countFindings(result, policies);
         for (const change of changeLabels(result)) changes.set(change, (changes.get(change) ?? 0) + 1);
       }
+
       const text = judged.map((result) => findingsText(result, io)).join('');
       if (text !== '') io.out(text);
     },
     end() {
       io.out(skippedText(skips, io));
+
       const rows = [...policies.keys()]
         .sort()
         .map((name) => [name || '(none)', ...(policies.get(name) ?? []).map(String)]);
       if (rows.length > 0) io.out(`\n${table([['POLICY', 'DENIES', 'WARNS', 'AUDITS'], ...rows])}\n`);
+
       const parts = Object.keys(COLOURS).flatMap((word) => (results.has(word) ? [`${results.get(word)} ${word}`] : []));
       const changed = [...changes.keys()]
         .sort()

@@ -1,22 +1,8 @@
 /** The objects of a repository: its manifests, and what its kustomizations and charts render. */
 
-import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import {
-  excluding,
-  type FoundFile,
-  findManifests,
-  findPackages,
-  MANIFESTS,
-  OWN_OUTPUT,
-  openText,
-  ownOutputAmong,
-  type Package,
-  renderCommand,
-  withParents,
-} from '#authoring/files';
+import { excluding, type FoundFile } from '#authoring/files';
 import type { Io } from '#authoring/output';
-import { InputError } from '#engine/diagnostics';
 import { isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
 import { chartLookups } from './chart-lookups.ts';
 import {
@@ -29,17 +15,9 @@ import {
 } from './destinations.ts';
 import { documentsIn } from './documents.ts';
 import { deliveriesIn, GITOPS_GROUPS, isOfGitOpsTool } from './gitops.ts';
-import { TEMPLATE_NAMES, unrenderedTemplates } from './other-tools.ts';
-import { type ChartOptions, renderPlan } from './render.ts';
-import { type RenderedInput, renderedInput } from './rendered-input.ts';
-import { type RoleFinder, unusedRoles } from './unused-files.ts';
-
-export interface RepositoryOptions extends ChartOptions {
-  readonly paths: readonly string[];
-  readonly exclude: readonly string[];
-  /** Runs `kubectl kustomize` and `helm template`. */
-  readonly render?: boolean;
-}
+import { unrenderedTemplates } from './other-tools.ts';
+import { type FileInput, type Input, readInput } from './read-input.ts';
+import { type RepositoryOptions, type Survey, surveyRepository } from './survey.ts';
 
 /**
  * Yields the objects of the files, which it reads anew at each call. With `kinds` (`<apiVersion>/<kind>`) it may leave
@@ -47,17 +25,7 @@ export interface RepositoryOptions extends ChartOptions {
  */
 export type Repository = (kinds?: readonly string[]) => Iterable<ObjectToJudge | Skipped>;
 
-interface FileInput extends RenderedInput {
-  readonly deliveries: readonly Located[];
-  readonly roleOf?: RoleFinder | undefined;
-}
-
-type Input = FileInput | Skipped;
-
-const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_NAMES.source}`);
-
-const PART = { chart: 'part of a Helm chart', kustomization: 'a patch or other input of a kustomization' };
-const ONLY_AS_PART = 'judged only as a part of the kustomization that includes it; check it alone to judge it as it is';
+type ReadFile = (file: FoundFile, deliveries?: readonly Located[]) => Promise<Input | undefined>;
 
 /**
  * Finds the files of `paths`, and with `render` renders their charts and kustomizations. Throws `InputError` for a path
@@ -67,15 +35,18 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
   const inputs = await inputsOf(options, io);
   const { namespace } = options;
   const isExcluded = excluding(options.exclude);
+
   return function* (kinds) {
     // Parse only documents whose text could have a wanted kind. A document can also spell that with an escape or a tag.
     const names = kinds?.map((kind) => basename(kind).replace(/\W/g, '.'));
     const wanted = names && new RegExp([...names, String.raw`\\[xuU\r\n]|!!|!<`].join('|'));
+
     for (const input of inputs) {
       if ('reason' in input) {
         yield input;
         continue;
       }
+
       for (const documents of [documentsIn(input, wanted), input.onUpgrade ?? []]) {
         for (const document of documents) {
           const { place } = document;
@@ -111,109 +82,55 @@ function withDestinations(
 
 /** Decides for each file whether it is read, rendered or skipped, and which deliveries of Flux or Argo CD deploy it. */
 async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly Input[]> {
-  const skips: Skipped[] = [];
-  const ignores = (file: string): boolean => {
-    if (basename(file) === 'node_modules') skips.push(skipped('harmless', 'packages of npm', { file, line: 1 }));
-    const isGoVendor = basename(file) === 'vendor' && existsSync(resolve(file, 'modules.txt'));
-    if (isGoVendor) skips.push(skipped('harmless', 'modules of Go', { file, line: 1 }));
-    return isGoVendor || ['.git', '.postern', 'node_modules'].includes(basename(file));
-  };
-
-  // Find the files, and sort out templates of other tools and postern's own output.
-  const candidates = await findManifests(options.paths, options.exclude, ignores, FILE_NAMES);
-  const isTemplate = ({ path, isDiscovered }: FoundFile): boolean => isDiscovered && TEMPLATE_NAMES.test(path);
-  const found = candidates.filter((file) => !isTemplate(file));
-  const own = await ownOutputAmong(found);
-  for (const file of own) skips.push(skipped('harmless', OWN_OUTPUT, { file, line: 1 }));
-  const files = found.filter(({ path }) => !own.has(path));
-
-  // Find the charts and kustomizations, and choose those to render.
-  const packages = await findPackages(files.map(({ path }) => path));
-  const present = files.flatMap(({ path }) => (packages.ownerOf(path) ? [] : (packages.definedBy(path) ?? [])));
-  const { roots, included } = renderPlan(options.render ? present : []);
-  const named = new Set(options.paths.map((path) => resolve(path)));
-  const valuesFiles = new Set(options.values?.map((path) => resolve(path)));
-  const byFolder = new Map((options.render ? present : []).map((source) => [source.folder, source]));
-  const isInUnusedComponent = ({ folder }: Package): boolean =>
-    !named.has(folder) && withParents(folder).some((above) => byFolder.get(above)?.isLibrary);
-  const paths = found.map(({ path }) => resolve(path));
-  const atHand = new Set([
-    ...paths,
-    ...present.map(({ folder }) => folder),
-    ...[...own].map((file) => resolve(file, '..')),
-  ]);
-
-  /**
-   * Reads, renders or skips one file. Returns `undefined` if the output of another package covers it. With `deliveries`
-   * the file is applied by itself, even if a kustomization includes it too.
-   */
-  const read = async (
-    { path: file, isDiscovered }: FoundFile,
-    deliveries: readonly Located[] = [],
-  ): Promise<Input | undefined> => {
-    io.progress(`reading ${file}`);
-    const [owner, defined, place] = [packages.ownerOf(file), packages.definedBy(file), { file, line: 1 }];
-    const [delivery] = deliveries;
-    try {
-      if (owner)
-        return present.includes(owner)
-          ? skipped('harmless', PART[owner.kind], place)
-          : unrendered(owner, file, `${PART[owner.kind]}: run`);
-      if (valuesFiles.has(resolve(file))) return skipped('harmless', PART.chart, place);
-      if (defined && (roots.includes(defined) || (delivery && !defined.isLibrary))) {
-        const namespace = delivery?.namespace ?? options.namespace;
-        const release = delivery?.release ?? options.release;
-        return { ...(await renderedInput(defined, file, { ...options, namespace, release }, io)), deliveries };
-      }
-      if (included.has(resolve(file)) && (defined || !delivery))
-        return defined && named.has(defined.folder) ? skipped('harmless', ONLY_AS_PART, place) : undefined;
-      if (!defined) {
-        const origin = isDiscovered ? 'discovered' : 'named';
-        return {
-          file,
-          deliveries,
-          origin,
-          roleOf: unusedRoles(file, byFolder, named),
-          chunks: await openText(file, io),
-        };
-      }
-      if (defined.isPlain && defined.resources.every((resource) => atHand.has(resource)))
-        return skipped('harmless', `a ${defined.kind} that adds and changes no object`, place);
-      if (isInUnusedComponent(defined)) return skipped('harmless', 'a component that no kustomization uses', place);
-      return unrendered(defined, file, `a ${defined.kind}: ${options.render ? 'run' : 'use --render, or'}`);
-    } catch (error) {
-      if (!(error instanceof InputError) || (!isDiscovered && !defined)) throw error;
-      return skipped('invalid', error.message, place);
-    }
-  };
+  const survey = await surveyRepository(options);
+  const read: ReadFile = (file, deliveries = []) => readInput(file, deliveries, survey, options, io);
 
   // Charts and overlays can hold the objects of Flux and Argo CD, so these are known only after a first rendering.
   const first = new Map<FoundFile, Input | undefined>();
-  for (const file of files) first.set(file, await read(file));
-  const all = await locate(deliveriesIn(gitOpsObjects(first.values())));
-  const byFile = deliveriesByFile(
-    all,
-    paths.filter((path) => path !== resolve('-')),
-    present,
-    options.render ?? false,
-  );
+  for (const file of survey.files) first.set(file, await read(file));
+  const deliveries = await locate(deliveriesIn(gitOpsObjects(first.values())));
 
-  // Add the deliveries to the inputs. A chart is rendered again for each namespace and release that it is delivered as.
-  const inputs: (Input | undefined)[] = skips;
+  const paths = survey.paths.filter((path) => path !== resolve('-'));
+  const byFile = deliveriesByFile(deliveries, paths, survey.present, options.render ?? false);
+  const inputs = await withDeliveries(first, byFile, survey, read);
+
+  return [...survey.skips, ...inputs, ...(await renderingGaps(inputs, deliveries, survey, options, io))];
+}
+
+/** Adds the deliveries to the inputs. A chart is rendered again for each namespace and release that it is deployed as. */
+async function withDeliveries(
+  first: ReadonlyMap<FoundFile, Input | undefined>,
+  byFile: ReadonlyMap<string, readonly Located[]>,
+  { packages }: Survey,
+  read: ReadFile,
+): Promise<readonly Input[]> {
+  const inputs: (Input | undefined)[] = [];
   for (const [file, input] of first) {
     const deliveries = byFile.get(resolve(file.path));
-    if (!deliveries || (input && 'reason' in input)) inputs.push(input);
-    else if (packages.definedBy(file.path)?.kind === 'chart') {
-      for (const delivery of new Map(deliveries.map((each) => [`${each.namespace}/${each.release}`, each])).values())
-        inputs.push(await read(file, [delivery]));
-    } else inputs.push(input ? { ...input, deliveries } : await read(file, deliveries));
+    if (!deliveries || (input && 'reason' in input)) {
+      inputs.push(input);
+    } else if (packages.definedBy(file.path)?.kind === 'chart') {
+      const releases = new Map(deliveries.map((delivery) => [`${delivery.namespace}/${delivery.release}`, delivery]));
+      for (const delivery of releases.values()) inputs.push(await read(file, [delivery]));
+    } else {
+      inputs.push(input ? { ...input, deliveries } : await read(file, deliveries));
+    }
   }
+  return inputs.filter((input) => input !== undefined);
+}
 
-  // Collect the skips for what could not be rendered as it is deployed.
-  const rendered = new Set(inputs.flatMap((input) => (input && 'chunks' in input ? [resolve(input.file)] : [])));
-  const isExcluded = excluding(options.exclude);
-  const reported = all.filter(({ by: { place } }) => !(place?.kustomization && isExcluded(place.file)));
-  const templates = candidates.filter((file) => isTemplate(file) && !packages.ownerOf(file.path));
+/** Returns the skips for what could not be rendered as it is deployed. */
+async function renderingGaps(
+  inputs: readonly Input[],
+  deliveries: readonly Located[],
+  { files, packages, templates }: Survey,
+  { exclude }: RepositoryOptions,
+  io: Io,
+): Promise<readonly Skipped[]> {
+  const rendered = new Set(inputs.flatMap((input) => ('chunks' in input ? [resolve(input.file)] : [])));
+  const isExcluded = excluding(exclude);
+  const reported = deliveries.filter(({ by: { place } }) => !(place?.kustomization && isExcluded(place.file)));
+
   const lookups: Skipped[] = [];
   for (const { path } of files) {
     if (packages.definedBy(path)?.kind === 'chart' && rendered.has(resolve(path)))
@@ -221,14 +138,10 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   }
 
   return [
-    ...inputs.filter((input) => input !== undefined),
     ...lookups,
     ...(await unrenderedCharts(reported, rendered)),
     ...unappliedChanges(reported),
-    ...(await unrenderedTemplates(
-      templates.map(({ path }) => path),
-      io,
-    )),
+    ...(await unrenderedTemplates(templates, io)),
   ];
 }
 
@@ -237,8 +150,4 @@ function* gitOpsObjects(inputs: Iterable<Input | undefined>): Generator<ObjectTo
     if (!input || 'reason' in input) continue;
     for (const document of documentsIn(input, GITOPS_GROUPS)) if (!isSkipped(document)) yield document;
   }
-}
-
-function unrendered(one: Package, file: string, advice: string): Skipped {
-  return skipped('unchecked', `${advice} \`${renderCommand(one)} | postern check -\``, { file, line: 1 });
 }

@@ -59,6 +59,7 @@ export function readTree(
       case 'ident':
         // k8s: a name whose value is a type is the name of a type, also where a loop binds it
         return (checked.types.get(id)?.kind !== 'type' && scope.get(expr.name)) || made('ident', expr.name);
+
       case 'select': {
         const of = inner(expr.operand);
         if (of.text !== 'variables') return made(expr.test ? 'has' : 'select', expr.field, [of]);
@@ -66,10 +67,12 @@ export function readTree(
         // k8s: `has(variables.x)` evaluates the variable. It fails where that does, and is true elsewhere.
         return expr.test ? call('_>_', call('size', list(variable)), constant(0)) : variable;
       }
+
       case 'call': {
         // k8s: `a in []` is false and never fails, because `a` is not evaluated. This applies only to the literal `[]`.
         const [, among] = expr.name === '@in' ? expr.args : [];
         if (among?.kind === 'list' && among.elements.length === 0) return constant(false);
+
         const [overload, other] = checked.overloads.get(id) ?? [];
         const args = (expr.target ? [expr.target, ...expr.args] : expr.args).map(inner);
         const [first, field] = args;
@@ -77,6 +80,7 @@ export function readTree(
           return made('call', 'optional.of', [made('ident', `variables.${field?.value}`)]);
         return made(expr.target ? 'method' : 'call', expr.name, args, other ? undefined : overload);
       }
+
       case 'list':
         return made(
           'list',

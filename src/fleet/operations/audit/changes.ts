@@ -46,12 +46,14 @@ export function differenceOf(present: CompiledPolicies, next: CompiledPolicies):
   const names = [...before.keys(), ...after.keys()];
   const changed = names.filter((name) => before.get(name) !== after.get(name));
   const policies = new Set([...changed, ...reordered(present, next, changed)]);
+
   const rules = [present, next].flatMap(({ validating, mutating }) =>
     storedRules({
       validating: validating.filter(({ name }) => policies.has(name)),
       mutating: mutating.filter(({ name }) => policies.has(name)),
     }),
   );
+
   const unjudged = [...policies].sort().flatMap((policy) => {
     const named = [present, next].flatMap(({ validating, mutating }) =>
       boundRules({
@@ -62,6 +64,7 @@ export function differenceOf(present: CompiledPolicies, next: CompiledPolicies):
     const requests = unjudgedRequests(named);
     return requests.length > 0 ? [{ policy, requests }] : [];
   });
+
   const mutating = new Set([...present.mutating, ...next.mutating].map(({ name }) => name));
   return { policies, rules, mutating, unjudged };
 }

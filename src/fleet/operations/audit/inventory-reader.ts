@@ -25,21 +25,26 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
       .filter((one) => has(one, 'namespace', query.namespace) && has(one, 'name', query.name))
       .map(cutterFor(query));
   };
+
   return {
     isInventory: true,
     resources: async () => ({ served: resources.map(({ objects, failure, ...served }) => served), unavailable }),
+
     async page({ served, namespace }) {
       refuseSecrets(served);
       const found = resources.find((one) => groupResourceText(one) === groupResourceText(served));
       // The inventory names all that the cluster serves, so it has no objects of another resource.
       if (!found) return { objects: [], size: 0 };
+
       const isInVersion = found.objects?.every((one) => `/${one['apiVersion']}`.endsWith(`/${served.version}`));
       // In place of the preferred version it gives the one that it has. A policy that needs another is then undecided.
       if (isInVersion === false && served.version !== found.version)
         throw new InputError(`the inventory lacks the version ${served.version}`);
+
       const objects = objectsOf(found, groupResourceText(served));
       return { objects: objects.filter((one) => !served.namespaced || has(one, 'namespace', namespace)), size: 0 };
     },
+
     async list(query) {
       const recorded = facts.find((one) => one.query === canonicalJson(query));
       const objects = recorded ? objectsOf(recorded, query.resource) : fromResources(query);

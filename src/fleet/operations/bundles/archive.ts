@@ -64,63 +64,41 @@ export interface Archive {
 }
 
 export function createArchive(store: BundleStore): Archive {
+  // What this command has made comes first, because it may not be stored yet.
   const added = new Map<string, CompiledPolicies>();
   const made = new Map<string, MadeRouting>();
   const storedPolicies = memoized(async (digest: string) => (await fetchBundle(store, digest)).bundle.compiled);
   const storedRouting = memoized((id: string) => fetchRouting(store, id));
   const policies: Archive['policies'] = async (digest) => added.get(digest) ?? storedPolicies(digest);
   const routing: Archive['routing'] = async (id) => made.get(id)?.routing ?? storedRouting(id);
+
+  const makeOnce = createRoutingMaker();
   const storeOnce = memoized(async (id: string) => {
-    const one = made.get(id);
-    if (one) await storeRouting(store, one);
+    const unstored = made.get(id);
+    if (unstored) await storeRouting(store, unstored);
   });
-  const seen = async ({ digest, labels }: View): Promise<CompiledPolicies> =>
-    viewOf(await policies(digest), { labels });
+
   const isCovered = memoized(async (id: string, { digest, labels = {} }: View) =>
     covers(await routing(id), await policies(digest), labels),
   );
+
   // Exceptions depend on the cluster and the time, so all of them count.
-  const whole = async (view: View): Promise<CompiledPolicies> => ({
-    ...(await policies(view.digest)),
-    ...(await seen(view)),
-  });
-  const changes = memoized(async (id: string, before: View, after: View) =>
-    changesSeveralEntries(await routing(id), await whole(before), await whole(after)),
-  );
-  const byInputs = new Map<string, MadeRouting>();
-  // Labels affect the entries only through what they select. So `region: eu` and `region: us` usually share one
-  // prefilter.
-  const byContent = new Map<string, MadeRouting>();
-  const sharedRouting = (...[main, others, request, known]: Parameters<MakeRouting>): MadeRouting => {
-    const selected = [{ ...main, labels: request.labels }, ...others].map((one) => [
-      one.digest,
-      viewKey(one.compiled, one),
-    ]);
-    const content = JSON.stringify([selected, without(request, 'labels')]);
-    const same = byContent.get(content);
-    if (same) return withLabels(same, request.labels);
-    const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
-    const one = makeRouting(main.compiled, views, { ...request, knownEntries: known?.entries });
-    byContent.set(content, one);
-    return one;
+  const withAllExceptions = async ({ digest, labels }: View): Promise<CompiledPolicies> => {
+    const compiled = await policies(digest);
+    return { ...compiled, ...viewOf(compiled, { labels }) };
   };
+  const changes = memoized(async (id: string, before: View, after: View) =>
+    changesSeveralEntries(await routing(id), await withAllExceptions(before), await withAllExceptions(after)),
+  );
+
   return {
     policies,
     routing,
     addPolicies: (digest, compiled) => void added.set(digest, compiled),
-    makeRouting(main, others, request, last) {
-      const text = JSON.stringify([
-        RELEASE,
-        main.digest,
-        others.map(({ digest, labels }) => ({ digest, labels })),
-        request,
-      ]);
-      const inputs = `sha256-${createHash('sha256').update(text).digest('hex')}`;
-      const one =
-        byInputs.get(inputs) ?? sharedRouting(main, others, request, last?.inputs === inputs ? last : undefined);
-      byInputs.set(inputs, one);
-      made.set(one.id, one);
-      return { ...one, recipe: { routing: one.id, inputs } };
+    makeRouting(...inputs) {
+      const result = makeOnce(...inputs);
+      made.set(result.id, result);
+      return result;
     },
     async storeRoutings(ids) {
       for (const id of ids) if (made.has(id)) await storeOnce(id);
@@ -130,7 +108,43 @@ export function createArchive(store: BundleStore): Archive {
   };
 }
 
-/** `undefined` for an object that is missing or damaged. A store that does not answer still rejects. */
+/** Creates a `MakeRouting` that does the work only once for clusters whose routings have the same entries. */
+function createRoutingMaker(): MakeRouting {
+  const byInputs = new Map<string, MadeRouting>();
+  // Labels affect the entries only through what they select. So `region: eu` and `region: us` usually share one
+  // prefilter.
+  const byContent = new Map<string, MadeRouting>();
+
+  const sharedRouting = (...[main, others, request, known]: Parameters<MakeRouting>): MadeRouting => {
+    const all = [{ ...main, labels: request.labels }, ...others];
+    const selected = all.map((view) => [view.digest, viewKey(view.compiled, view)]);
+    const content = JSON.stringify([selected, without(request, 'labels')]);
+    const same = byContent.get(content);
+    if (same) return withLabels(same, request.labels);
+
+    const views = others.map(({ compiled, labels }) => viewOf(compiled, { labels }));
+    const made = makeRouting(main.compiled, views, { ...request, knownEntries: known?.entries });
+    byContent.set(content, made);
+    return made;
+  };
+
+  return (main, others, request, last) => {
+    const text = JSON.stringify([
+      RELEASE,
+      main.digest,
+      others.map(({ digest, labels }) => ({ digest, labels })),
+      request,
+    ]);
+    const inputs = `sha256-${createHash('sha256').update(text).digest('hex')}`;
+
+    const known = last?.inputs === inputs ? last : undefined;
+    const made = byInputs.get(inputs) ?? sharedRouting(main, others, request, known);
+    byInputs.set(inputs, made);
+    return { ...made, recipe: { routing: made.id, inputs } };
+  };
+}
+
+/** Turns the error for a missing or damaged object into `undefined`. A store that does not answer still rejects. */
 export function unlessLost<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((error: unknown) => {
     if (error instanceof BundleError) return undefined;
@@ -138,7 +152,7 @@ export function unlessLost<T>(reading: Promise<T>): Promise<T | undefined> {
   });
 }
 
-/** Failures are not kept. */
+/** Caches a function's results by the JSON of its arguments. Failures are not kept. */
 function memoized<Arguments extends readonly unknown[], T>(
   compute: (...args: Arguments) => Promise<T>,
 ): (...args: Arguments) => Promise<T> {

@@ -65,9 +65,11 @@ export function outageDelivery(plan: Plan): OutageDelivery {
   const { before, present } = plan;
   // A local copy keeps deciding in an outage, but cannot learn of new webhooks.
   if (!before || !present.installed || !present.routing || plan.callsCopy) return { isPossible: false, advice: '' };
+
   // Otherwise any merge would take back the last resort while the function is still down.
   if (isSuspended(present.installed))
     return { isPossible: false, advice: '. It stays suspended until a sync reaches the function' };
+
   const waiting = changesThatNeedProbe(plan, before, present.installed, present.routing);
   if (waiting.length === 0) return { isPossible: true, advice: '' };
   return {
@@ -90,6 +92,7 @@ function changesThatNeedProbe(
   const token = hasAccess(request.delivery) ? secrets.token : tokenPlaceholder(request.credentials);
   const isSameToken =
     installed.tokens.every((inUse) => inUse === token) && before.tokens.includes(document.tokens.at(-1) ?? '');
+
   const needed = providedScope(
     (document.routings ?? []).filter((pin) => pin.routing === served.routing),
     true,

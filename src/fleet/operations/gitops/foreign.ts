@@ -29,6 +29,8 @@ export async function checkExportFolder(
   const folder = join(out, name);
   const known = new Map(Object.entries(last.files).map(([file, text]) => [join(folder, file), text]));
   const readFile: Disk['readFile'] = async (path) => known.get(path) ?? disk.readFile(path);
+
+  // Look for the manifests of others in the cluster's folder. After the first export, they are only a warning.
   const hidden = await foreignManifestBelow({ ...disk, readFile }, folder);
   if (last.files[KUSTOMIZATION] !== undefined) {
     const message = `\`${shown(hidden ?? '')}\` is not applied, because postern's ${KUSTOMIZATION} lists only postern's files`;
@@ -40,11 +42,14 @@ export async function checkExportFolder(
     throw new InputError(
       `\`${shown(hidden)}\` is not postern's. A ${KUSTOMIZATION} in \`${shown(folder)}\` would hide it, and Flux would delete its objects: ${FIX}`,
     );
+
+  // Before the first export, also refuse a place where something else would apply these files.
   const root = await fluxRootAbove(disk, folder);
   if (root !== undefined)
     throw new InputError(
       `Flux applies everything below \`${shown(root)}\`, and would apply these files there without their token: ${FIX}`,
     );
+
   const neighbour = (await hasKustomization(disk, out)) ? undefined : await foreignManifestIn(disk, out);
   if (neighbour !== undefined && !(await hasExport(disk, out)))
     throw new InputError(

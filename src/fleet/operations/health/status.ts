@@ -77,79 +77,18 @@ export interface ClusterStatus extends Health {
  */
 export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetStatus> {
   const { store, project } = fleet;
-  const channels = new Map<string, FleetStatus['channels'][string]>();
-  for (const name of await relevantChannelNames(store)) {
-    const found = await readChannel(store, name).catch(({ message }: Error) => ({ channel: { problem: message } }));
-    if (found) channels.set(name, found.channel);
-  }
 
+  // Read what all clusters share.
+  const channels = await readChannelsOrProblems(fleet);
   const [stored, instance, outage] = await Promise.all([
     readClusters(store),
     askFunction(fleet),
     functionOutage(fleet),
   ]);
   const functionFormat = once(async () => outage ?? formatOfFunction(fleet));
+  const survey = { probes, channels, instance, outage, functionFormat };
 
-  const statusOf = async ([name, cluster]: readonly [string, Cluster]): Promise<ClusterStatus> => {
-    fleet.progress(`probing ${name}`);
-    const { isRotating, labels = {}, record, sender } = connectionOf(name, cluster);
-    const channel = channels.get(cluster.channel) ?? { problem: `the channel ${cluster.channel} does not exist` };
-    if (hasLeft(project, name, cluster))
-      return {
-        name,
-        channel: cluster.channel,
-        tokens: 1,
-        kubernetes: cluster.kubernetes,
-        labels,
-        state: 'not verified',
-        reason: removedText(name),
-        removed: true,
-      };
-
-    const context = contextOf(project, name, cluster);
-    // A sender's report replaces kubectl's error, so do not start kubectl for each such cluster just to see it fail.
-    const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
-    const running = typeof instance === 'string' ? undefined : instance.get(name);
-    const request = {
-      name,
-      cluster,
-      client,
-      functionOutage: outage,
-      functionFailure: running?.failure,
-      functionFormat,
-    };
-    const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
-    const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
-
-    const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
-    const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
-    const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
-    const status = {
-      name,
-      channel: cluster.channel,
-      tokens,
-      kubernetes: cluster.kubernetes,
-      failClosed: found.failClosed ?? (await lastFailMode(fleet, name, cluster)),
-      labels,
-      ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
-      connection: connectionSummary(name, cluster),
-      running,
-      ...(missing.length > 0 && { missingParams: missing }),
-      ...(suspensions.length > 0 && { suspensions }),
-      ...found,
-      ...(probes && unanswered(fleet, name, cluster, found)),
-    };
-
-    // A sender reports through the function. So in an outage, only the files can show a suspension.
-    const problem = 'problem' in state ? undefined : state.functionProblem;
-    if (problem === undefined || !found.sender) return status;
-    const delivery = deliveryFor(project, [[name, cluster]]);
-    if (delivery.kind !== 'export' || !(await isExportSuspended(fleet, join(delivery.folder, name)))) return status;
-    const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
-    const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
-    return { ...rest, state: 'failing', failClosed: false, suspended: true, reason };
-  };
-
+  // Examine each usable cluster. The others get a row too.
   const unconnected = Object.entries(project.clusters).filter(
     ([name]) => !stored.clusters.has(name) && !stored.unreadable.has(name),
   );
@@ -158,12 +97,13 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
   const unusable = new Map([...stored.unreadable, ...(project.broken ?? [])]);
   const usable = [...stored.clusters].filter(([name]) => !unusable.has(name));
   const all: readonly ClusterStatus[] = [
-    ...(await pMap(usable, statusOf, IN_PARALLEL)),
+    ...(await pMap(usable, ([name, cluster]) => examineCluster(fleet, name, cluster, survey), IN_PARALLEL)),
     ...[...unusable].map(([name, why]) => ({ name, channel: '-', tokens: 0, ...failing(why) })),
     ...unconnected.map(([name, { channel = project.channel }]) => ({ name, channel, tokens: 0, ...notConnected })),
   ];
   const clusters = all.map((status) => (status.state === 'failing' ? { ...status, problem: status.reason } : status));
 
+  // Sum up.
   const hasNoFailure =
     channels.size > 0 &&
     [...channels.values()].every((channel) => !('problem' in channel)) &&
@@ -183,6 +123,103 @@ export async function fleetStatus(fleet: Fleet, probes: boolean): Promise<FleetS
     healthy: hasNoFailure && !isUndecided,
     ...(isUndecided && { undecided: true }),
   };
+}
+
+type ChannelsOrProblems = ReadonlyMap<string, FleetStatus['channels'][string]>;
+
+async function readChannelsOrProblems({ store }: Fleet): Promise<ChannelsOrProblems> {
+  const channels = new Map<string, FleetStatus['channels'][string]>();
+  for (const name of await relevantChannelNames(store)) {
+    const found = await readChannel(store, name).catch(({ message }: Error) => ({ channel: { problem: message } }));
+    if (found) channels.set(name, found.channel);
+  }
+  return channels;
+}
+
+/** What is read once for all clusters. */
+interface FleetSurvey {
+  /** Whether clusters are asked through kubectl. */
+  readonly probes: boolean;
+  readonly channels: ChannelsOrProblems;
+  readonly instance: Awaited<ReturnType<typeof askFunction>>;
+  readonly outage: Awaited<ReturnType<typeof functionOutage>>;
+  readonly functionFormat: () => Promise<number | string>;
+}
+
+/** Builds the status of one cluster that has a usable document. */
+async function examineCluster(
+  fleet: Fleet,
+  name: string,
+  cluster: Cluster,
+  survey: FleetSurvey,
+): Promise<ClusterStatus> {
+  fleet.progress(`probing ${name}`);
+  const { project } = fleet;
+  const { probes, channels, instance, outage, functionFormat } = survey;
+  const { isRotating, labels = {}, record, sender } = connectionOf(name, cluster);
+  const channel = channels.get(cluster.channel) ?? { problem: `the channel ${cluster.channel} does not exist` };
+  if (hasLeft(project, name, cluster))
+    return {
+      name,
+      channel: cluster.channel,
+      tokens: 1,
+      kubernetes: cluster.kubernetes,
+      labels,
+      state: 'not verified',
+      reason: removedText(name),
+      removed: true,
+    };
+
+  const context = contextOf(project, name, cluster);
+  // A sender's report replaces kubectl's error, so do not start kubectl for each such cluster just to see it fail.
+  const client = probes && !(sender && (await fleet.lacksContext(context))) ? fleet.cluster(context) : undefined;
+  const running = typeof instance === 'string' ? undefined : instance.get(name);
+  const request = {
+    name,
+    cluster,
+    client,
+    functionOutage: outage,
+    functionFailure: running?.failure,
+    functionFormat,
+  };
+  const state = 'problem' in channel ? channel : await readState(fleet, { ...request, channel });
+  const found = 'problem' in state ? failing(state.problem) : await healthOf(fleet, state);
+
+  const tokens = isRotating ? cluster.tokens.filter((token) => token !== record.callerDigest).length : 1;
+  const missing = 'problem' in state ? [] : await missingParams(fleet, state, client);
+  const suspensions = cluster.suspensions?.filter((suspension) => isInEffect(suspension, fleet.now())) ?? [];
+  const status = {
+    name,
+    channel: cluster.channel,
+    tokens,
+    kubernetes: cluster.kubernetes,
+    failClosed: found.failClosed ?? (await lastFailMode(fleet, name, cluster)),
+    labels,
+    ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
+    connection: connectionSummary(name, cluster),
+    running,
+    ...(missing.length > 0 && { missingParams: missing }),
+    ...(suspensions.length > 0 && { suspensions }),
+    ...found,
+    ...(probes && unanswered(fleet, name, cluster, found)),
+  };
+
+  // A sender reports through the function. So in an outage, only the files can show a suspension.
+  const problem = 'problem' in state ? undefined : state.functionProblem;
+  if (problem === undefined || !found.sender) return status;
+  return (await areFilesSuspended(fleet, name, cluster)) ? asSuspended(status, problem) : status;
+}
+
+async function areFilesSuspended(fleet: Fleet, name: string, cluster: Cluster): Promise<boolean> {
+  const delivery = deliveryFor(fleet.project, [[name, cluster]]);
+  return delivery.kind === 'export' && isExportSuspended(fleet, join(delivery.folder, name));
+}
+
+/** Rewrites the status of a cluster whose files are suspended. `problem` is that of the function. */
+function asSuspended(status: ClusterStatus, problem: string): ClusterStatus {
+  const reason = `its files admit everything since \`postern suspend\`, and ${problem}`;
+  const rest = without(status, 'outage', 'denyBindings', 'outageWarnings', 'unmet');
+  return { ...rest, state: 'failing', failClosed: false, suspended: true, reason };
 }
 
 /**

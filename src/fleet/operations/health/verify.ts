@@ -13,44 +13,54 @@ import { presentPins } from '../rollout/pins.ts';
 import { needsFacts, snapshotProblem } from '../state/facts-condition.ts';
 import { type Check, type Finding, runChecks } from './checks.ts';
 
-/** One finding for each channel and each cluster. */
+/** Loads each channel and each cluster with their bundles and facts, and returns one finding for each. */
 export async function verifyStore({ store, archive, now, progress, project }: Fleet): Promise<readonly Finding[]> {
   const decider = createDecider();
   const checked = new Set<string>();
   const channels = new Map<string, Channel>();
+
   const checkBundle = async (digest: string): Promise<void> => {
     if (checked.has(digest)) return;
     await decider.loadBundle(digest, (await fetchBundle(store, digest)).bytes);
     await decider.checkBundle(digest);
     checked.add(digest);
   };
+
   const checkChannel = async (name: string): Promise<string> => {
     const { channel } = await existingChannel(store, name);
     if (isExpired(channel, now())) throw new Error(`it expired at ${channel.expires}: publish it again`);
+
     await checkBundle(channel.digest);
     if (channel.candidate) await checkBundle(channel.candidate.digest);
     channels.set(name, channel);
     return `revision ${channel.revision}`;
   };
+
   const checkCluster = async (name: string): Promise<string> => {
     const cluster = await readCluster(store, name);
     if (!cluster || hasLeft(project, name, cluster)) return 'removed';
     const channel = channels.get(cluster.channel);
     if (!channel) throw new Error(`the channel \`${cluster.channel}\` is missing or cannot be used`);
+
     const pins = await presentPins(archive, channel, name, cluster);
     for (const { routing, digest } of pins) await Promise.all([archive.routing(routing), checkBundle(digest)]);
     const newest = pins.at(-1);
     const pending =
       newest && newest.digest !== digestFor(channel, name) ? `, pending at revision ${newest.revision}` : '';
+
     const snapshot = needsFacts(name, cluster) ? await observeSnapshot(store, name, cluster) : undefined;
     if (snapshot && snapshot.kind !== 'stored')
       throw new Error(snapshotProblem({ name, cluster, now: now() }, snapshot));
     const facts = snapshot ? `, facts from ${iso(snapshot.time)}` : '';
+
     const audit = isAudited(connectionOf(name, cluster)) ? await readAudit(store, name, cluster) : undefined;
     if (audit instanceof Error)
       throw new Error(`its audit cannot be used until the next one replaces it: ${audit.message}`);
+
     return `channel ${cluster.channel}${pending}${facts}`;
   };
+
+  // Channels come first, because `checkCluster` reads those that have passed.
   const checks = [
     ...(await relevantChannelNames(store)).map((name): Check => [`channel ${name}`, () => checkChannel(name)]),
     ...(await clusterNames(store)).map((name): Check => [`cluster ${name}`, () => checkCluster(name)]),

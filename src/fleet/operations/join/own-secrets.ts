@@ -72,12 +72,16 @@ export async function ownSecrets(
   const [key, previousKey] = [CLUSTER_KEY_FILES.newest, CLUSTER_KEY_FILES.previous].map(
     (field) => secretField(found.key, field) || undefined,
   );
+
+  // Refuse a cluster that has none of the declared tokens.
   const digests = [...tokens.values()].map(tokenDigest);
   const kept = declared.filter(({ token }) => digests.includes(token));
   if (newest && kept.length === 0 && !rotates)
     throw new InputError(
       `this cluster does not have the credentials that Git has for \`${name}\`. Check --context; if the cluster was rebuilt, add --rotate`,
     );
+
+  // Compare its newest pair with Git, and decide which halves to replace.
   const generation = Math.max(1, ...tokens.keys());
   const token = tokens.get(generation);
   const present = await pairOf(token, key, generation);
@@ -96,6 +100,7 @@ export async function ownSecrets(
     return state === 'settled' || state === 'not in Git';
   };
 
+  // Make the next pair. One earlier generation stays.
   const nextGeneration = replaces('token') ? generation + 1 : generation;
   const nextToken = tokens.get(nextGeneration) ?? newToken();
   const nextKey = key === undefined || replaces('key') ? await createSigningKey() : key;

@@ -3,8 +3,8 @@
 import { clusterWarnings } from '#compiler/compile';
 import type { Diagnostic } from '#engine/diagnostics';
 import { viewKey, viewOf } from '#engine/policy';
-import type { Channel, Pin } from '#runtime/bundle';
-import { unlessLost } from '../bundles/archive.ts';
+import type { Channel, Cluster, Pin } from '#runtime/bundle';
+import { type LoadedView, unlessLost } from '../bundles/archive.ts';
 import type { StoredClusters } from '../documents/clusters.ts';
 import { connectionOf } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
@@ -31,7 +31,10 @@ export interface Effects {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-/** Throws `InputError` when two params apply to one cluster, or one would lose a Deny binding by accident. */
+/**
+ * Computes the pins of a new revision, and which clusters need a sync to get it. Throws `InputError` when two params
+ * apply to one cluster, or one would lose a Deny binding by accident.
+ */
 export async function effectsOf(
   fleet: Fleet,
   { channel: channelName, allowRemoval }: Intent,
@@ -41,9 +44,12 @@ export async function effectsOf(
 ): Promise<Effects> {
   const { archive } = fleet;
   const current = found?.channel;
-  const groups = new Map<string, Pin & { readonly clusters: string[] }>();
-  const [pending, unconfirmed, nativeCopiesDue]: [string[], string[], string[]] = [[], [], []];
-  const warnings = new Map<string, readonly Diagnostic[]>();
+  const shadow = channel.candidate?.shadow ? channel.candidate.digest : undefined;
+
+  const groups: PinGroups = new Map();
+  const warnings: WarningCache = new Map();
+  const behind: Record<Lag, string[]> = { pending: [], unconfirmed: [] };
+  const nativeCopiesDue: string[] = [];
   let needsPins = (current?.pins?.length ?? 0) > 0;
 
   for (const [name, cluster] of clusters) {
@@ -55,53 +61,85 @@ export async function effectsOf(
     // The guards and warnings for this cluster.
     if (current && !restored && !allowRemoval)
       refuseLostDenials(name, view, await lostDenials(fleet, wantedView(current, name, first), view));
-    const shadow = channel.candidate?.shadow ? channel.candidate.digest : undefined;
     const compiled = await unlessLost(archive.policies(shadow ?? wanted));
     // A rollback is never refused. A routing does not cover a bundle with such params.
     if (compiled && !restored) refuseConflicts(compiled, name, labels);
-    if (compiled && cluster.kubernetes) {
-      const key = `${wanted} ${cluster.kubernetes} ${viewKey(compiled, { labels })}`;
-      if (!warnings.has(key)) warnings.set(key, clusterWarnings(viewOf(compiled, { labels }), cluster.kubernetes));
-    }
-    if (compiled && connectionOf(name, cluster).mutateFirst) {
-      const key = `${wanted} mutateFirst ${viewKey(compiled, { labels })}`;
-      if (!warnings.has(key)) warnings.set(key, placeholderWarnings(viewOf(compiled, { labels })));
-    }
+    if (compiled) addWarnings(warnings, name, cluster, { ...view, compiled });
 
-    // Move its pins. Clusters with equal pins share an entry.
+    // Move its pins.
     const present = await presentPins(archive, current, name, cluster);
     const target = { channel, name, wanted: view, restored, movedAt: channel.createdAt, keepsLabels: !channel.labels };
     const pins = channel === current ? present : await Promise.all(present.map((pin) => nextPin(archive, pin, target)));
     for (const pin of pins) {
-      const key = JSON.stringify(pin);
-      const group = groups.get(key) ?? { ...pin, clusters: [] };
-      group.clusters.push(name);
-      groups.set(key, group);
+      addToGroup(groups, pin, name);
       needsPins ||= pin.digest !== wanted || pin.routing !== (await assumedRouting(archive, name, cluster, wanted));
     }
 
     // See whether it needs a sync to get the revision.
     const isBehind = (pin: Pin): boolean => !isSameView(pin, view) || pin.shadow !== shadow;
-    const { applied } = connectionOf(name, cluster).record;
-    const possible = pins.slice(
-      Math.max(
-        0,
-        pins.findIndex(({ routing }) => routing === applied),
-      ),
-    );
-    const mayBeRetired = possible.length >= MOST_ROUTINGS;
-    if (pins.slice(-1).some(isBehind)) pending.push(name);
-    else if (mayBeRetired || possible.some(isBehind)) unconfirmed.push(name);
+    const lag = lagOfPins(pins, connectionOf(name, cluster).record.applied, isBehind);
+    if (lag) behind[lag].push(name);
     if (await areNativeCopiesDue(fleet, name, cluster, view)) nativeCopiesDue.push(name);
   }
 
-  // A cluster whose document cannot be read keeps its pins.
-  const kept = (current?.pins ?? []).map((pin) => ({
-    ...pin,
-    clusters: pin.clusters.filter((name) => unreadable.has(name)),
-  }));
-  const pins = [...groups.values(), ...kept.filter((pin) => pin.clusters.length > 0)];
-
+  const pins = [...groups.values(), ...pinsOfUnreadable(current, unreadable)];
   const diagnostics = [...new Map([...warnings.values()].flat().map((warning) => [warning.message, warning])).values()];
-  return { pins, needsPins, pending, unconfirmed, nativeCopiesDue, unreadable, diagnostics };
+  return { pins, needsPins, ...behind, nativeCopiesDue, unreadable, diagnostics };
+}
+
+/** Warnings by all that they depend on, so that clusters which are alike compute them once. */
+type WarningCache = Map<string, readonly Diagnostic[]>;
+
+/** Adds the warnings that depend on the cluster's version of Kubernetes, and those for `mutateFirst`. */
+function addWarnings(
+  warnings: WarningCache,
+  name: string,
+  cluster: Cluster,
+  { digest, labels, compiled }: LoadedView,
+): void {
+  if (cluster.kubernetes) {
+    const key = `${digest} ${cluster.kubernetes} ${viewKey(compiled, { labels })}`;
+    if (!warnings.has(key)) warnings.set(key, clusterWarnings(viewOf(compiled, { labels }), cluster.kubernetes));
+  }
+
+  if (connectionOf(name, cluster).mutateFirst) {
+    const key = `${digest} mutateFirst ${viewKey(compiled, { labels })}`;
+    if (!warnings.has(key)) warnings.set(key, placeholderWarnings(viewOf(compiled, { labels })));
+  }
+}
+
+/** Clusters with equal pins share an entry of the channel. */
+type PinGroups = Map<string, Pin & { readonly clusters: string[] }>;
+
+function addToGroup(groups: PinGroups, pin: Pin, cluster: string): void {
+  const key = JSON.stringify(pin);
+  const group = groups.get(key) ?? { ...pin, clusters: [] };
+  group.clusters.push(cluster);
+  groups.set(key, group);
+}
+
+type Lag = 'pending' | 'unconfirmed';
+
+/**
+ * Says in which list of `Effects` a cluster belongs, if in any. Its `pins` have the newest last. It may still use any of
+ * them since the routing that was last seen `applied`.
+ */
+function lagOfPins(
+  pins: readonly Pin[],
+  applied: string | undefined,
+  isBehind: (pin: Pin) => boolean,
+): Lag | undefined {
+  if (pins.slice(-1).some(isBehind)) return 'pending';
+
+  const appliedAt = pins.findIndex(({ routing }) => routing === applied);
+  const possible = pins.slice(Math.max(0, appliedAt));
+  const mayBeRetired = possible.length >= MOST_ROUTINGS;
+  return mayBeRetired || possible.some(isBehind) ? 'unconfirmed' : undefined;
+}
+
+/** Returns the present pins of the clusters whose documents cannot be read. They keep them. */
+function pinsOfUnreadable(current: Channel | undefined, unreadable: Effects['unreadable']): Effects['pins'] {
+  return (current?.pins ?? [])
+    .map((pin) => ({ ...pin, clusters: pin.clusters.filter((name) => unreadable.has(name)) }))
+    .filter((pin) => pin.clusters.length > 0);
 }

@@ -23,6 +23,7 @@ export function nextConnection(input: RenderInput, { isRotating }: AcceptedCrede
   const last = connectionOf(name, published.last);
   const known = { ...last, provider: observed.provider ?? last.provider };
   const declared = declaredConnection(project, name, settings, known, published.wanted.labels);
+
   const failsClosed = declared.failClosed === true && mayFailClosed(input);
   // Whoever applies a file by hand has asked for it. A sync that applies the objects itself notes it after its probe.
   const isAllowedToClose =

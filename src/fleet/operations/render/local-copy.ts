@@ -31,6 +31,7 @@ export function copyStageOf(input: RenderInput): CopyStage {
   const { request, project, observed, given, presentCopy } = input;
   const { localCopy = false, service, sender = false } = request.settings;
   if (!localCopy && !presentCopy) return { hasCopy: false, callsCopy: false };
+
   const declared = localCopy ? LOCAL_SERVICE : service;
   const wanted = declared === undefined ? urlOf(project) : serviceAddress(serviceReference(declared));
   // A server of the user's own can take over the Service. And without an image, no manifest can keep the copy.

@@ -120,6 +120,8 @@ function installationGrants(
   const isJoined = credentialsModeOf(settings).kind === 'joined';
   const stores = project.image === undefined || project.url === undefined ? [undefined] : [undefined, ['']];
   const audited = isAudited(settings) ? views : undefined;
+
+  // Render the objects for each source of facts and each store that the sender could get.
   const objects = sources.flatMap((source) =>
     stores.flatMap((keys) => {
       const credentials = { senderKey: '', derivedKey: { salt: '', pem: '' }, keys };
@@ -139,6 +141,7 @@ function installationGrants(
       return [...installedObjects(installation, scope), ...installedSecrets(installation)];
     }),
   );
+
   return [
     ...[...objects, ...(sources.includes('snapshot') ? snapshotRoles(scope, []) : [])].flatMap(grantsIn),
     ...[...objects.map(referenceOf), ...made].map(writeGrant),

@@ -52,6 +52,7 @@ export async function requirePublishedCommit(
 ): Promise<CommitRecorder> {
   const checkout = await fleet.checkout().catch((error: unknown) => (allowStale ? undefined : refuseGitFailure(error)));
   if (!checkout || !isName(channel)) return NO_COMMIT;
+
   const { head, branch } = checkout;
   const [note, trial] = await readNotes(fleet, channel);
   const missing = allowStale ? undefined : await missingCommit(fleet, channel, checkout, note.value, trial.value);
@@ -59,6 +60,7 @@ export async function requirePublishedCommit(
     throw new InputError(
       `this checkout lacks the commit ${missing.id.slice(0, 12)}, from which ${channel} was last published, and would undo it: pull or merge it first, or add --allow-stale`,
     );
+
   const tried = async (candidate: string | undefined): Promise<void> => {
     if (trial.value?.commit.id === head.id && trial.value.candidate === candidate) return;
     const isDirty = candidate !== undefined && (await fleet.origin()).commit?.endsWith('-dirty');
@@ -69,6 +71,7 @@ export async function requirePublishedCommit(
       ...(isDirty && { isDirty }),
     });
   };
+
   return {
     tried,
     async isOtherWork(candidate) {

@@ -20,9 +20,11 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
   const { project, cluster, observed, fix } = state;
   const { installed, probed } = observed;
   if (!installed) return byStoreAlone(state);
+
   if (isSuspended(installed)) return failing(`it admits everything since \`postern suspend\`: ${fix}`);
   if (isExempting(state, installed))
     return failing(`AKS exempts each namespace with the label control-plane=true from its webhooks: ${fix}`);
+
   if (hasOldWebhooks(installed)) {
     const problem = oldWebhooksProblem(project, cluster, installed);
     return problem === undefined ? byStoreAlone(state) : failing(`${problem}: ${fix}`);
@@ -56,6 +58,8 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
     return pending(`its mutations run twice, in the configurations ${FIRST} and postern: ${fix}`);
   if (installed.routings.length > 1)
     return pending(`its two webhook configurations are of different revisions: ${fix}`);
+
+  // The revision that the webhooks get.
   const pin = pinFor(channel, name, cluster, report?.routing ?? installed.routings[0] ?? '');
   if (!pin) return pending(`its webhooks are old ones, which no longer follow the channel: ${fix}`);
   if (drift?.edited) return failing(editText(state, drift.edited));
@@ -66,10 +70,14 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
         ? `its sender has not seen revision ${channel.revision} yet, and probes again within a minute`
         : `the function switches to revision ${channel.revision} within seconds`,
     );
+
+  // The settings and the labels.
   if (drift?.setting !== undefined) return pending(`${drift.setting}: ${settingFix(state)}`);
   const declared = declaredIn(project, name);
   if (declared && !isSameLabels(declared.labels, wanted.labels))
     return pending(`it has other labels than postern.yaml: ${fix}, or after a rollback revert them in Git`);
+
+  // What matters in an outage.
   if (drift?.native)
     return pending(`${referenceText(drift.native)} is out of date in the cluster: ${nativeCopyFix(state)}`);
   if (state.outage?.outdated && state.lacksFiles)
