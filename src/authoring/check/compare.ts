@@ -18,7 +18,7 @@ export interface Comparison {
   readonly exitCode: ExitCode;
 }
 
-/** Rejects with `InputError`. */
+/** Judges each object with both sets of policies, and returns those whose answers differ. Rejects with `InputError`. */
 export async function compare(targets: Targets, before: PolicySet, after: PolicySet, io: Io): Promise<Comparison> {
   const judge = judgeBoth(await setupFor(targets, before), await setupFor(targets, after), io.err);
 
@@ -86,7 +86,7 @@ export const COMPARISON_REPORTS: Readonly<
     }),
 };
 
-/** Each cell is a list of lines. Empty without rows. */
+/** Formats a table in Markdown, or returns an empty string if there are no rows. Each cell is a list of lines. */
 function markdownTable(head: readonly string[], rows: readonly (readonly (readonly string[])[])[]): string {
   const body = rows.map((row) => `| ${row.map((lines) => lines.map(markdownCell).join('<br>')).join(' | ')} |\n`);
   return rows.length === 0 ? '' : `\n| ${head.join(' | ')} |\n|${'---|'.repeat(head.length)}\n${body.join('')}`;

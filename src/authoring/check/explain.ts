@@ -31,7 +31,7 @@ interface ExplainOptions {
   readonly replay?: Replay | undefined;
 }
 
-/** Rejects with `InputError`. */
+/** Judges each object, and prints what each policy did with it. Rejects with `InputError`. */
 export async function explainObjects(
   targets: Targets,
   policies: PolicySet,
@@ -99,7 +99,10 @@ function linesOf(one: Result, stories: readonly Story[], isWhole: boolean, io: I
   ];
 }
 
-/** Also for a denied object, because the validations have seen these changes. */
+/**
+ * Formats all that the mutations changed. It does so for a denied object too, because the validations have seen these
+ * changes.
+ */
 function changeLines({ original, mutated }: Admission, io: Io): readonly string[] {
   if (!original || !mutated?.object || mutated.patch.length === 0) return [];
 

@@ -12,7 +12,10 @@ export type InCluster<Found> =
 /** As many as `sync` works on. */
 const CONCURRENCY = 8;
 
-/** In the order of `clusters`. `work` gets streams whose notes begin with the name of its cluster. */
+/**
+ * Runs `work` in several clusters at once, and returns the results in the order of `clusters`. An `InputError` becomes
+ * that cluster's `failure`. `work` gets streams whose notes begin with the name of its cluster.
+ */
 export async function inClusters<Found>(
   clusters: readonly string[],
   work: (cluster: string, io: Io) => Promise<Found>,
@@ -44,7 +47,7 @@ export function failuresText(all: readonly InCluster<unknown>[]): string {
     .join('');
 }
 
-/** As for one cluster. A cluster without a result counts as unchecked. */
+/** Returns the exit code for the results of all clusters together. A cluster without a result counts as unchecked. */
 export function fleetExitCode(all: readonly InCluster<{ readonly statuses: ReadonlySet<Status> }>[]): ExitCode {
   return exitCodeFor(
     new Set(all.flatMap((one) => ('failure' in one ? ['unchecked' as const] : [...one.found.statuses]))),

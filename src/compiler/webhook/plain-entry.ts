@@ -45,6 +45,17 @@ const MOST_CONDITION_TEXT = 8_000;
  */
 const MOST_CONDITIONS = 63;
 
+/**
+ * Builds the entry of each plan. For a validating policy that matches CREATE of Pods, the webhook is:
+ *
+ *   name: validation.policy.admission.k8s.io
+ *   rules: [{ apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods] }]
+ *   matchPolicy: Equivalent
+ *   namespaceSelector: <all but the excluded namespaces>
+ *   failurePolicy: <that of the plan>
+ *
+ * It also has `timeoutSeconds`, `sideEffects` and `admissionReviewVersions`. `generate.ts` adds the address.
+ */
 export function plainEntries(
   phase: Phase,
   plans: readonly EntryPlan[],

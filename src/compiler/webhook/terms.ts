@@ -44,6 +44,9 @@ export interface Term {
 /**
  * Returns the terms of a policy and one of its bindings, for requests outside of the excluded namespaces. They leave
  * out what `checksOf` returns, because an entry checks that once for all its policies.
+ *
+ * For example, a policy for CREATE and UPDATE of Pods and Services, with a binding for CREATE of the Pod `web`, has one
+ * term. Its rule is CREATE of `pods`, and its condition `object-name` tests for `web`, which a webhook's rule cannot.
  */
 export function termsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
   const conditions = policy.matchConditions.map(({ name, expression }) => [

@@ -6,7 +6,10 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** GitHub Actions sends the next signal after 7.5 seconds. */
 const PATIENCE_MS = 5_000;
 
-/** After `cleanUp`, the signal has its usual effect. A second signal has it at once. Returns how to stop listening. */
+/**
+ * Runs `cleanUp` when a signal arrives, and then lets the signal have its usual effect. A second signal has it at once.
+ * Returns a function that stops listening.
+ */
 export function onSignal(cleanUp: () => Promise<unknown>): () => void {
   const stop = (): void => {
     for (const signal of SIGNALS) process.off(signal, listener);

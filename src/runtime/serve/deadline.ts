@@ -39,7 +39,10 @@ export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
 }
 
-/** Rejects with `DeadlineError` when the signal comes first. The work behind the promise goes on. */
+/**
+ * Waits for a promise, or rejects with `DeadlineError` when the signal comes first. The work behind the promise goes
+ * on.
+ */
 export async function withDeadline<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   try {
     return await abortable(promise, signal);

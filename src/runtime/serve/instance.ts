@@ -23,6 +23,7 @@ export interface Instance extends Omit<AppOptions, 'clusters'> {
 
 const timer: Instance['sleep'] = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
+/** Fills in the defaults of the options, and creates the metrics, the clusters' states and the log of violations. */
 export function createInstance(options: AppOptions): Instance {
   const { store, decider, log, platform = {}, now = Date.now, sleep = timer } = options;
   const { clusters: expectedClusters = [], refreshSeconds = REFRESH_SECONDS } = options;

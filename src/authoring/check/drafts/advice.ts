@@ -40,7 +40,10 @@ export function paramAdvice(drafts: readonly DraftedException[]): ReadonlyMap<st
   return advice;
 }
 
-/** `registry.k8s.io/`, `quay.io/cilium/`, or `docker.io/library/` for `nginx`. */
+/**
+ * Returns the prefix to trust for an image's repository: its registry, and on an open registry also its owner. For
+ * example `registry.k8s.io/`, `quay.io/cilium/`, or `docker.io/library/` for `nginx`.
+ */
 function trustablePrefix(repository: string): string {
   const hasRegistry = /^(?:[^/]*[.:][^/]*|localhost)\//.test(repository);
   const [registry = '', ...path] = (hasRegistry ? repository : `docker.io/${repository}`).split('/');

@@ -15,7 +15,7 @@ const READS_IMAGE = /[.?'"]image\b/;
 /** An image, with its repository in the group 1. A placeholder such as `${IMAGE}` does not match. */
 const IMAGE = /^(\w[\w.:/-]*?)(?::[\w.-]+)?(?:@[\w:]+)?$/;
 
-/** For the failures of one request. */
+/** Returns a function that finds the containers, images and values behind a failure of one request. */
 export function failureCauses(
   object: JsonObject | null,
   compiled: CompiledPolicies,
@@ -53,7 +53,10 @@ export function failureCauses(
   };
 }
 
-/** `undefined` unless each of these containers has an image that an exception can name. */
+/**
+ * Returns the image repositories of the named containers, or `undefined` if one has an image that an exception cannot
+ * name.
+ */
 function repositoriesOf(object: JsonObject | null, names: readonly string[]): readonly string[] | undefined {
   const repositories = containersIn(object)
     .filter((container) => names.includes(stringAt(container, 'name')))

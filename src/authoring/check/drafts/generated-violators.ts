@@ -47,7 +47,9 @@ export async function forNextRuns(
 }
 
 /**
- * `build-*-image` for the TaskRun `build-x7k2p-image` of the PipelineRun `build-x7k2p`. `undefined` if it is not known.
+ * Returns a pattern that also matches the workload's name in later runs, or `undefined` if none is known. For the
+ * TaskRun `build-x7k2p-image` of the PipelineRun `build-x7k2p`, that is `build-*-image`. It follows at most
+ * `ownersLeft` owners.
  */
 async function lastingName(
   workload: Omit<Workload, 'apiVersion'>,

@@ -9,7 +9,10 @@ const SCOPE_FIELDS: readonly string[] = ['clusters', 'namespaces', 'objects'];
 /** Each draft has these. The most frequent value is shared, and other drafts keep their own. */
 const REQUIRED_FIELDS: readonly string[] = ['reason', 'owner', 'expires'];
 
-/** All drafts of one command have the same annotations. */
+/**
+ * Builds an ExceptionList whose `shared` has the fields that the drafts have in common. It takes the annotations of the
+ * first draft, because all drafts of one command have the same.
+ */
 export function exceptionList(drafts: readonly DraftedException[]): object {
   const fields = drafts.flatMap(({ spec }) => Object.entries(spec));
   const shared = [...SCOPE_FIELDS, ...REQUIRED_FIELDS].flatMap((name) => {

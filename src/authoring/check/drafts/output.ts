@@ -15,7 +15,10 @@ export interface DraftFiles {
   readonly isByOwner: boolean;
 }
 
-/** It overwrites no file. Rejects with `InputError` if it cannot write one. */
+/**
+ * Writes the drafts into `files`, or to standard output if there are none. It overwrites no file. Rejects with
+ * `InputError` if it cannot write one.
+ */
 export async function writeDrafts(
   drafts: readonly DraftedException[],
   files: DraftFiles | undefined,

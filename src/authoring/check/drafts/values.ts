@@ -11,7 +11,7 @@ export interface Values {
   readonly areOnlyCause: boolean;
 }
 
-/** It looks where the condition of `allow` looks. */
+/** Finds the Pod spec of a Pod or a workload. It looks where the condition of `allow` looks. */
 export function podSpecOf(object: JsonObject | null): JsonObject | undefined {
   const paths = [['template'], ['spec', 'template'], ['spec', 'jobTemplate', 'spec', 'template']];
   const spec = objectAt(paths.map((path) => objectAt(object, ...path)).find(Boolean) ?? object, 'spec');
@@ -52,7 +52,10 @@ export function widenedSubPaths(all: readonly Values[]): readonly string[] {
   return distinct(paths.filter(Boolean));
 }
 
-/** For each path, one entry for the containers that only read it, and one for those that can write. */
+/**
+ * Lists the mounted host paths. A path has one entry for the containers that only read it, and one for those that can
+ * write.
+ */
 function hostPathsOf(specs: readonly JsonObject[]): readonly AllowedHostPath[] {
   const mounts = specs.flatMap(hostMountsOf);
   mounts.sort((a, b) => order(a.path, b.path) || Number(a.writable) - Number(b.writable));

@@ -7,7 +7,10 @@ import type { FactSource } from '#runtime/facts';
 import type { Engine } from '#runtime/review';
 import { checkPatch } from './check-patch.ts';
 
-/** `admission` of `#simulate`. Throws for a patch that does not lead to the mutated object: a bug of postern. */
+/**
+ * Runs `admission` of `#simulate`, and checks its patch. Throws for a patch that does not lead to the mutated object: a
+ * bug of postern.
+ */
 export async function admission(
   engine: Engine,
   request: AdmissionRequest,

@@ -12,7 +12,10 @@ interface PolicyClass {
 /** By the name of the policy. */
 export type PolicyClasses = ReadonlyMap<string, PolicyClass>;
 
-/** From the annotations of the policies' manifests, or else from their bundle. */
+/**
+ * Returns each policy's severity, category and URL for help. The annotations of its manifest win over what its bundle
+ * says.
+ */
 export function policyClasses({ compiled, objects = [] }: PolicySet): PolicyClasses {
   const annotated = classesIn(objects);
   const classes = new Map<string, PolicyClass>(annotated);

@@ -13,7 +13,7 @@ export interface Change {
   readonly after: Json | undefined;
 }
 
-/** `base` with the values of `stored` at each field that one of `changes` has touched. */
+/** Returns `base` with the values of `stored` at each field that one of `changes` has touched. */
 export function withChangedFields(base: JsonObject, stored: JsonObject, changes: readonly Change[]): JsonObject {
   const names = [...new Set([...Object.keys(base), ...Object.keys(stored)])];
 

@@ -71,7 +71,10 @@ function faulty(
   return skipped('invalid', `cannot be read: ${fault}; fix it, or leave it out with --exclude`, place);
 }
 
-/** For a text that cannot be parsed. An editor's JSON with comments can have a `kind` too, but none of Kubernetes. */
+/**
+ * Whether a text that cannot be parsed was probably meant as a Kubernetes object. An editor's JSON with comments can
+ * have a `kind` too, but none of Kubernetes.
+ */
 function looksLikeObject(text: string): boolean {
   if (/^(?:apiVersion|kind)\s*:|apiVersion["']?\s*:\s*["']?(?:[\w.-]+\/)?v\d/m.test(text)) return true;
   return [...text.matchAll(/\bkind["']?\s*:\s*["']?(\w+)/g)].some(([, kind]) => isBuiltin(kind));
@@ -89,6 +92,7 @@ function looksLikeValues(document: JsonObject, file: string): boolean {
   return basename(file).includes('values') || (hasSettings && !Object.hasOwn(document, 'apiVersion'));
 }
 
+/** Decides whether a document is an object to judge, an invalid one, or not meant for Kubernetes at all. */
 function classified(value: Json, place: FileLine, { origin }: TextInput): ObjectToJudge | Skipped {
   if (!isObject(value)) {
     return isList(value) && value.some((item: Json) => stringAt(item, 'kind') !== '' && objectAt(item, 'metadata'))

@@ -17,7 +17,10 @@ export interface RenderedInput extends TextInput {
   readonly onUpgrade?: readonly (ObjectToJudge | Skipped)[];
 }
 
-/** `file` is the package's own, as the report names it. Rejects with `InputError`. */
+/**
+ * Renders a chart or a kustomization. A chart is also rendered as an upgrade, if that could differ. `file` is the
+ * package's own, as the report names it. Rejects with `InputError`.
+ */
 export async function renderedInput(
   source: Package,
   file: string,
@@ -42,6 +45,7 @@ export async function renderedInput(
   }
 }
 
+/** Returns the documents that an upgrade of the chart renders differently, each with its installed form. */
 async function upgradeOf(
   chart: Package,
   install: TextInput,

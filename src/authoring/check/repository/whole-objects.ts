@@ -34,7 +34,10 @@ const POD_SPECS: Readonly<Record<string, readonly string[]>> = {
   StatefulSet: TEMPLATE,
 };
 
-/** In doubt the answer is yes, so that the object is judged. */
+/**
+ * Whether an object has the fields that its kind requires, unlike a patch. In doubt the answer is yes, so that the
+ * object is judged.
+ */
 export function isWholeObject(object: JsonObject): boolean {
   const kind = stringAt(object, 'kind');
   const has = (field: string): boolean => (valueAt(object, ...field.split('.')) ?? null) !== null;
@@ -56,7 +59,7 @@ function hasImages(podSpec: JsonObject | undefined): boolean {
   return containers.length > 0 && containers.every((container) => stringAt(container, 'image') !== '');
 }
 
-/** `$patch: delete` of a strategic merge patch, at any depth. */
+/** Whether a value has a directive of a strategic merge patch, such as `$patch: delete`, at any depth. */
 function hasDirective(value: Json): boolean {
   if (isList(value)) return value.some(hasDirective);
   return isObject(value) && (Object.hasOwn(value, '$patch') || Object.values(value).some(hasDirective));

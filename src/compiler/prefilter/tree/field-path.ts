@@ -1,7 +1,7 @@
 /** Reads a chain of fields in the parser's tree. */
 import { type Expr, selectionOf } from '#engine/cel';
 
-/** `['a', 'b', 'c', 'd']` for `a.b.?c['d']`; empty for what is no such chain. */
+/** Returns the names in a chain of fields: `['a', 'b', 'c', 'd']` for `a.b.?c['d']`. Empty for any other expression. */
 export function fieldPathOf(expr: Expr): readonly string[] {
   if (expr.kind === 'ident') return [expr.name];
 

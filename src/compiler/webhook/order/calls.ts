@@ -6,7 +6,10 @@ import type { RoutingEntry } from '../routing-entry.ts';
 
 export type NamedEntry = Pick<RoutingEntry, 'phase' | 'name' | 'share'>;
 
-/** For each call, the names of the bindings that it runs. Entries that share their requests are one call. */
+/**
+ * Returns for each mutating call the names of the bindings that it runs. Entries that share their requests are one
+ * call.
+ */
 export function bindingsByCall(
   entries: readonly NamedEntry[],
   compiled: CompiledPolicies,

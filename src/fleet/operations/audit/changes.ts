@@ -40,7 +40,7 @@ export interface Difference {
   readonly unjudged: readonly Unjudged[];
 }
 
-/** Both are views of one cluster. */
+/** Finds the policies that differ between two views of one cluster, and the rules of the objects that they match. */
 export function differenceOf(present: CompiledPolicies, next: CompiledPolicies): Difference {
   const [before, after] = [contentsOf(present), contentsOf(next)];
   const names = [...before.keys(), ...after.keys()];
@@ -77,7 +77,10 @@ function reordered(present: CompiledPolicies, next: CompiledPolicies, changed: r
   return after.filter((name, index) => name !== before[index]);
 }
 
-/** By name, which a validating and a mutating policy can share. */
+/**
+ * Returns, for each bound policy, a text of it and of the params, exceptions, attestors and definitions that affect it.
+ * A validating and a mutating policy of one name share a text.
+ */
 function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
   const { validating, mutating, params, attestors, customResources, activeExceptions = [] } = view;
   const contents = new Map<string, string>();

@@ -32,7 +32,7 @@ const ENTRY_FEATURES: readonly EntryFeature[] = [
   },
 ];
 
-/** `undefined` if every function can serve the entries. */
+/** Returns the newest feature that the entries use, or `undefined` if every function can serve them. */
 export function newestFeatureOf(entries: readonly RoutingEntry[]): EntryFeature | undefined {
   return ENTRY_FEATURES.find(({ isUsedBy }) => entries.some(isUsedBy));
 }

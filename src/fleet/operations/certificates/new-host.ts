@@ -20,8 +20,8 @@ export interface Reissue {
 }
 
 /**
- * `undefined` if the certificate has the host, or if this machine does not hold the function's files. Throws
- * `InputError`.
+ * Returns what is needed to issue the certificate again for the host of `url`. Returns `undefined` if it has that host
+ * already, or if this machine does not hold the function's files. Throws `InputError`.
  */
 export async function neededReissue({ project, readFile }: Fleet): Promise<Reissue | undefined> {
   const { url, store, certificate: path } = project;

@@ -19,7 +19,9 @@ export interface FactsCheck {
   readonly isRenewed: boolean;
 }
 
-/** As the kubeconfig and the cluster have them now. Throws `InputError`. */
+/**
+ * Reads the credentials for live facts from the kubeconfig and the cluster, and seals the token. Throws `InputError`.
+ */
 export async function liveFacts({ project, cluster }: Fleet, context: string): Promise<LiveFacts> {
   const { token, ...api } = await cluster(context).credentials(FACTS_ACCOUNT.namespace, FACTS_ACCOUNT.name);
   return { source: 'live', ...api, token: await seal(project.sealingKey ?? '', token) };

@@ -57,6 +57,8 @@ export interface OutageDelivery {
 }
 
 /**
+ * Decides whether a plan can be delivered although the function does not answer, and what to advise if not.
+ *
  * New webhooks can replace the present ones while the function does not answer if they call the same address with the
  * same token, need no other facts, and refuse no more kinds of request. So an exception, a revert or a fix arrives in
  * an outage too.
@@ -83,6 +85,7 @@ const NEW_CREDENTIALS: Readonly<Record<CredentialsMode['kind'], string>> = {
   joined: 'the new `credentials` of the cluster',
 };
 
+/** Describes each change of a plan that must not be delivered before a probe has passed. */
 function changesThatNeedProbe(
   { request, secrets, changes, served, document, keepsWebhooks }: Plan,
   before: Cluster,

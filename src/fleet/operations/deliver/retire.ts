@@ -16,6 +16,10 @@ import { Overtaken } from '../documents/lease.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import type { Plan } from '../plan/plan.ts';
 
+/**
+ * Stores the pin of each routing that the plan retires. After a change of the signing key, it first signs the cluster's
+ * earlier ones again.
+ */
 export async function retireRoutings(
   fleet: Fleet,
   { request: { name }, before, retired, hasLostRoutings }: Plan,

@@ -25,7 +25,10 @@ import type { Delivery } from './prepare.ts';
 import { prepareFunction, probeFromHere } from './prepare.ts';
 import { record, saveCluster } from './record.ts';
 
-/** `exported` is what the plan found in the folder. Throws `InputError`. */
+/**
+ * Prepares the function for a plan, and writes the cluster's files. If the probe fails, it writes only what is safe
+ * without one. `exported` is what the plan found in the folder. Throws `InputError`.
+ */
 export async function writePlan(fleet: Fleet, planned: Plan, exported: Exported): Promise<Delivery> {
   const { plan, cluster, failure } = await prepareFunction(fleet, planned);
   if (!failure || (failure.isFacts && plan.lacksFacts))
@@ -84,7 +87,7 @@ async function writeFiles(fleet: Fleet, { request }: Plan, files: readonly FileC
   }
 }
 
-/** Failing open, and the native policies of a rollback. */
+/** Returns the changed files that need no probe: webhooks that now fail open, and the native policies of a rollback. */
 function looseningFiles(plan: Plan, exported: Exported): readonly FileChange[] {
   const webhooks = keptWebhooks(plan, exported, plan.present.routing);
   const isRollback = exported.chart !== undefined && plan.published.channel.restored !== undefined;

@@ -32,6 +32,7 @@ export interface Changes {
   readonly files: readonly FileChange[];
 }
 
+/** Lists the settings, objects and files that must change so that the cluster has what `target` says. */
 export function diff(target: ClusterTarget, present: Present): Changes {
   const { objects, natives, exported } = present;
   const { provider, record } = target.connection;
@@ -66,6 +67,7 @@ export function ownedWebhooks({ configurations }: Pick<Wanted, 'configurations'>
   return [...configurations.map(({ object }) => referenceOf(asObject(object))), PREFLIGHT_REFERENCE];
 }
 
+/** Compares the objects and Secrets of `target.facts`, such as the sender and its roles, with those in the cluster. */
 export function rightsChanges(
   target: ClusterTarget,
   present: Present & { readonly objects: ExistingObjects },

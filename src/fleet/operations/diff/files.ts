@@ -36,7 +36,10 @@ export interface FileChange {
   readonly text: string | undefined;
 }
 
-/** `keptNative` are native policies that must stay although they are no longer wanted. */
+/**
+ * Renders each file of a cluster's export, and returns those whose text differs. A file to delete has no text.
+ * `keptNative` are native policies that must stay although they are no longer wanted.
+ */
 export function fileChanges(
   target: ClusterTarget,
   { exported, routing }: Pick<Present, 'routing'> & { readonly exported: Exported },
@@ -93,6 +96,8 @@ function newWebhooks({ request, connection, configurations, secrets }: ClusterTa
 }
 
 /**
+ * Writes the Helm template that fails for a token which the function does not know. Empty unless the cluster is joined.
+ *
  * Argo CD gives the chart a new token at once, also before the sync that tells the function about it. The chart then
  * fails, and Argo CD keeps the webhooks that work. Flux needs no such guard, because each token has its own variable.
  */

@@ -107,6 +107,7 @@ type SettingName = keyof typeof SETTINGS;
 /** The line of a plan. */
 export const RENEW_CREDENTIALS = 'renew the credentials for live facts';
 
+/** Describes, for the plan, each setting that changes. For a new cluster, it says how that is connected. */
 export function settingChanges(target: ClusterTarget, present: Present): readonly SettingChange[] {
   const { request, document, connection, configurations } = target;
   const { document: before, installed, routing } = present;
@@ -160,6 +161,7 @@ function tableChanges(old: Side, next: Side): readonly SettingChange[] {
   });
 }
 
+/** Describes each namespace that becomes excluded, or stops being so. */
 function namespaceChanges(old: Side, next: Side): readonly SettingChange[] {
   const was = old.routing?.excluded ?? excludedNamespacesOf(routingOptionsOf(old.connection));
   const is = excludedNamespacesOf(routingOptionsOf(next.connection));
@@ -180,6 +182,10 @@ function namespaceChanges(old: Side, next: Side): readonly SettingChange[] {
   ];
 }
 
+/**
+ * Describes what changes about the cluster's token, its uid, its sender's key and store, and its credentials for live
+ * facts.
+ */
 function credentialChanges(
   { request, document, connection, facts }: ClusterTarget,
   before: Cluster,

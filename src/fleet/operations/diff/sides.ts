@@ -30,7 +30,10 @@ export interface Present {
   readonly exported?: Exported | undefined;
 }
 
-/** Throws `InputError` when a guard refuses. */
+/**
+ * Renders what a cluster should have, and adds the inputs that the diff needs too. Throws `InputError` when a guard
+ * refuses.
+ */
 export function renderTarget(input: RenderInput): ClusterTarget {
   const { request, secrets, observed } = input;
   return { ...render(input), request, secrets, observed };

@@ -29,7 +29,7 @@ export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<stri
   return `deploy first: the store is of an older postern, and the function cannot be asked for its version (${format}). ${STEPS}; add --deployed if this machine cannot reach it`;
 }
 
-/** Throws `InputError`. */
+/** Throws `InputError` unless the format `needed` may be written. `reasonToDeploy` decides that. */
 export async function requireDeployed(fleet: Fleet, needed: number): Promise<void> {
   const reason = await reasonToDeploy(fleet, needed);
   if (reason !== undefined) throw new InputError(reason);
@@ -45,7 +45,7 @@ export function olderFunctionText({ url }: Project): string {
   return `deploy first: the function at ${url} is older than this command. ${STEPS}`;
 }
 
-/** The newest format that it reads, or why it did not say. */
+/** Asks the function for the newest store format that it reads. A string is the reason why it did not say. */
 export async function formatOfFunction(fleet: Fleet): Promise<number | string> {
   try {
     const { status, text } = await fleet.call('/formats');

@@ -20,7 +20,10 @@ export interface Note<Value> {
   replace(value: Value): Promise<boolean>;
 }
 
-/** Rejects with `StoreError`, or with `BundleError` for a newer format. */
+/**
+ * Reads a note. The result's `replace` stores a new value, unless somebody else has written one since. Rejects with
+ * `StoreError`, or with `BundleError` for a newer format.
+ */
 export async function readNote<Schema extends GenericSchema<unknown, object>>(
   store: BundleStore,
   name: string,

@@ -20,7 +20,7 @@ const frameAsYaml = sharedByClusters(ADDRESS_PARTS);
 const expressionAsJson = memo<string | undefined>(MOST_EXPRESSIONS);
 const expressionAsYaml = memo<string>(MOST_EXPRESSIONS);
 
-/** None if the file is missing or damaged. */
+/** Parses the file's webhook configurations. Returns none if the file is missing or damaged. */
 export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
   const expressions: (string | undefined)[] = [];
   const frame = text.replace(EXPRESSION_FIELD, (field) => {
@@ -35,6 +35,9 @@ export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
   return JSON.parse(areAllFields ? interleaved(pieces, expressions) : jsonOf(text));
 }
 
+/**
+ * Formats webhook configurations as YAML. The expressions and the rest are converted apart, so that each can be cached.
+ */
 export function webhooksText(configurations: readonly CommentedDocument[]): string {
   const expressions: string[] = [];
   const frame = JSON.stringify(configurations, (key, value) => {

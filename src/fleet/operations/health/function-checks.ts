@@ -26,7 +26,10 @@ const TLS_FIXES: Readonly<Record<string, string>> = {
 /** These need a new certificate. */
 const OUTDATED = ['CERT_HAS_EXPIRED', 'ERR_TLS_CERT_ALTNAME_INVALID'];
 
-/** `isReachedByCluster`: a probe has passed through `url`. Throws `InputError` for a project without `url`. */
+/**
+ * Returns the checks of the function's address, certificate, clock and latency. `isReachedByCluster` says that a probe
+ * has passed through `url`. Throws `InputError` for a project without `url`.
+ */
 export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean): Promise<readonly Check[]> {
   const url = new URL(urlOf(fleet.project));
 
@@ -56,7 +59,10 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
   ];
 }
 
-/** For a function behind a Service, which this machine cannot call: only the end of what the clusters trust. */
+/**
+ * Returns the check of when the certificate that the clusters trust expires. Nothing more can be checked of a function
+ * that this machine cannot call.
+ */
 export function trustChecks(fleet: Fleet): readonly Check[] {
   const check = async (): Promise<string> => {
     const trusted = await fleet.certificate().catch(({ message }: Error) => Promise.reject(new Skipped(message)));

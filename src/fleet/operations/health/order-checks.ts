@@ -15,7 +15,10 @@ import {
 import type { ClusterState } from '../state/cluster-state.ts';
 import { type Check, Skipped, warningCheck } from './checks.ts';
 
-/** For a cluster that this machine cannot reach, its sender's report takes the place of `client`. */
+/**
+ * Returns warnings about the webhooks and LimitRanges that affect the result of postern's mutations. For a cluster that
+ * this machine cannot reach, its sender's report takes the place of `client`.
+ */
 export async function orderChecks(fleet: Fleet, state: ClusterState, client: ClusterReader): Promise<readonly Check[]> {
   const { installed, reported, neighbours: ofSender } = state.observed;
   if (!installed || earlyConfigurations(installed).length === 0) return [];

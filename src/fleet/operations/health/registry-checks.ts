@@ -23,7 +23,7 @@ export function registryChecks(attestors: readonly CompiledAttestor[], client: C
   );
 }
 
-/** `now` is in milliseconds since the epoch. */
+/** Returns the checks of whether the attestors' trusted roots are current. `now` is in milliseconds since the epoch. */
 export function rootChecks(attestors: readonly CompiledAttestor[], now: number): readonly Check[] {
   const roots = attestors.flatMap((attestor) => rootStateOf(attestor, now) ?? []);
   return [...new Map(roots.map(({ message, state }) => [message, state]))].map(([message, state]) => [

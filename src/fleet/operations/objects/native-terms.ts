@@ -39,6 +39,7 @@ export interface Restriction {
   readonly description: string;
 }
 
+/** Reduces a policy and its bindings to their rules, and to digests of their expressions, restrictions and params. */
 export function termsOf(policy: PolicyFields, bindings: readonly BindingFields[]): PolicyTerms {
   return {
     rules: rulesOf(policy.matchConstraints),
@@ -53,6 +54,7 @@ export function termsOf(policy: PolicyFields, bindings: readonly BindingFields[]
   };
 }
 
+/** Lists what makes a binding enforce less than its rules say, such as match conditions or `failurePolicy: Ignore`. */
 export function restrictionsOf(policy: PolicyFields, binding: BindingFields): readonly Restriction[] {
   const conditions = policy.matchConditions.map(({ name, expression }) =>
     restriction(`the match condition \`${name}\``, ['condition', expression.trim()]),
@@ -83,7 +85,9 @@ function matchRestrictions(match: MatchResources = {}): readonly Restriction[] {
   return [...selectors, ...exclusions, ...exact];
 }
 
-/** Equal requirements get equal forms: `matchLabels: {a: b}` is `a In [b]`. */
+/**
+ * Lists the requirements of a label selector. Equal requirements get equal forms: `matchLabels: {a: b}` is `a In [b]`.
+ */
 function requirementsIn({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}) {
   return [
     ...Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] })),

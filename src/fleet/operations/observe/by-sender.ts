@@ -17,6 +17,9 @@ const MAX_SKEW_MS = 60_000;
 type Context = Pick<Fleet, 'project' | 'now'>;
 
 /**
+ * Turns a sender's report into an observation. Of a silent sender, only the version of Kubernetes and the time of its
+ * report count.
+ *
  * `report` is from `readReport`. With `isCutOff`, the sender cannot reach its store, so its last report can be recent
  * and still wrong: the cluster may have applied an urgent exception since.
  */

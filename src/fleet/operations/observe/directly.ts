@@ -23,13 +23,13 @@ export interface Observed extends ClusterInfo {
   readonly isOpenShift: boolean;
 }
 
-/** Empty where it cannot be read. Throws `InputError`. */
+/** Reads the cluster's uid, which is that of `kube-system`. Empty if that is not listed. Throws `InputError`. */
 export async function uidOf(client: ClusterReader): Promise<string> {
   const [system] = await client.list(KUBE_SYSTEM);
   return stringAt(system, 'metadata', 'uid');
 }
 
-/** Throws `InputError`. */
+/** Reads a cluster's version, provider, uid and webhook configurations. Throws `InputError`. */
 export async function observe(client: ClusterClient, name: string): Promise<Observed> {
   const info = await client.info();
   const [system, webhooks] = await Promise.all([client.list(KUBE_SYSTEM), allWebhooks(client)]);

@@ -15,8 +15,8 @@ export interface StoredObservations {
 }
 
 /**
- * `isFunctionDown` matters for a sender that reports through the function. Rejects with `StoreError` when the store
- * does not answer.
+ * Reads the report, the notice of a copy and the snapshot that the store has for a cluster. `isFunctionDown` matters
+ * for a sender that reports through the function. Rejects with `StoreError` when the store does not answer.
  */
 export async function observeInStore(
   fleet: Fleet,

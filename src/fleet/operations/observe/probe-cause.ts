@@ -35,7 +35,7 @@ export async function explainFailure(
   return probed.code === 'server-error' ? `the API server cannot use the function: ${probed.reason}` : reason;
 }
 
-/** False also when the store does not answer. */
+/** Whether a routing is neither in the cluster's document nor in the store. False when the store does not answer. */
 async function isRoutingLost({ archive }: Fleet, { routings }: Cluster, id: string | undefined): Promise<boolean> {
   if (id === undefined || !routings || routings.some(({ routing }) => routing === id)) return false;
   return unlessLost(archive.routing(id)).then(

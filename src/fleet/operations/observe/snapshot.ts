@@ -6,7 +6,10 @@ import { namedNamespaces, readStored } from '#snapshots';
 import { unusable } from '../documents/reports.ts';
 import type { SnapshotState } from './observation.ts';
 
-/** `undefined` for a cluster without snapshots. Rejects with `StoreError` when the store does not answer. */
+/**
+ * Reads a cluster's stored snapshot, and says whether it is missing, unusable or stored. Returns `undefined` for a
+ * cluster without snapshots. Rejects with `StoreError` when the store does not answer.
+ */
 export async function observeSnapshot(
   store: BundleStore,
   name: string,

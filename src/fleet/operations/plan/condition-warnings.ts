@@ -10,7 +10,10 @@ import { fixFor } from '../hints.ts';
 import type { Observation } from '../observe/observation.ts';
 import { unmetBeforeSync } from '../state/conditions.ts';
 
-/** Empty until the cluster's sender has probed once: a new cluster waits for its files, and that is no fault. */
+/**
+ * Returns a warning for each condition that the cluster does not meet before this sync. There are none until its sender
+ * has probed once: a new cluster waits for its files, and that is no fault.
+ */
 export async function conditionWarnings(
   fleet: Fleet,
   name: string,

@@ -24,8 +24,11 @@ import { copyInCluster, copyInFiles } from './present-copy.ts';
 export type ClusterKnowledge = Pick<RenderInput, 'observed' | 'given' | 'presentCopy'>;
 
 /**
- * A command with access provides the facts, probes, and applies the objects, all in one run. It refuses another cluster
- * than before, unless the user has named its context just now. Throws `InputError`.
+ * Observes a cluster through kubectl. Such a command provides the facts, probes, and applies the objects in one run, so
+ * all preconditions count as met.
+ *
+ * Throws `InputError` if the context leads to another cluster than before, unless the user has named it just now, or if
+ * the webhooks belong to another project, unless the request takes them over.
  */
 export async function observeWithAccess(
   fleet: Fleet,
@@ -62,8 +65,8 @@ export async function observeWithAccess(
 }
 
 /**
- * Flux or Argo CD applies the files, so only what is there already counts. Rejects with `StoreError` when the store
- * does not answer.
+ * Observes a cluster by its exported files and by what its sender has stored. Flux or Argo CD applies the files, so
+ * only what is there already counts. Rejects with `StoreError` when the store does not answer.
  */
 export async function observeWithoutAccess(
   fleet: Fleet,
@@ -103,7 +106,7 @@ export async function observeWithoutAccess(
   };
 }
 
-/** Only the Roles are parsed: they are the same in most clusters. */
+/** Returns the namespaces of the exported Roles. Only the Roles are parsed: they are the same in most clusters. */
 function exportedRoleNamespaces({ files }: Exported): readonly string[] {
   const roles = (files[FACTS] ?? '').split(/^---\r?\n/m).filter((text) => /^kind: Role\r?$/m.test(text));
   return roleNamespaces(roles.flatMap((text) => sharedObjectsIn(text)));
@@ -122,7 +125,10 @@ function newerVersion(version: string | undefined, other: string | undefined): s
   return version === undefined || (other !== undefined && minorOf(other) > minorOf(version)) ? other : version;
 }
 
-/** Without webhooks of this cluster, the context may be that of another one. */
+/**
+ * Reads the cluster's webhooks, if its context answers and has any. Without webhooks of this cluster, the context may
+ * be that of another one.
+ */
 async function webhooksIfReached(client: ClusterClient, name: string): Promise<Installed | undefined> {
   const installed = await installedIn(client, name).catch(() => undefined);
   return installed?.configurations.length ? installed : undefined;

@@ -11,7 +11,10 @@ import { isExcluded } from '#engine/webhook';
 import { type Connection, routingOptionsOf } from '../documents/connection.ts';
 import type { Observation } from '../observe/observation.ts';
 
-/** Throws `InputError` when the namespaces cannot be listed. */
+/**
+ * Warns of the namespaces of AKS or OpenShift that are not excluded from policies. Throws `InputError` when the
+ * namespaces cannot be listed.
+ */
 export async function platformWarnings(
   client: ClusterClient,
   connection: Connection,

@@ -10,7 +10,8 @@ const CONFIG_MAP: ObjectReference = { apiVersion: 'v1', kind: 'ConfigMap', names
 const isConfigMap = (reference: ObjectReference): boolean => referenceText(reference) === referenceText(CONFIG_MAP);
 
 /**
- * It asks only a cluster that has got a copy, because the roles for another may lack the right. Throws `InputError`.
+ * Reads the local copy's reserve from its ConfigMap. It asks only a cluster that has got a copy, because the roles for
+ * another may lack the right. Throws `InputError`.
  */
 export async function copyInCluster(
   client: ClusterReader,
@@ -20,7 +21,10 @@ export async function copyInCluster(
   return found && reserveIn(found);
 }
 
-/** Parsing YAML is slow for a large fleet, so it parses only the documents that can be the one. */
+/**
+ * Reads the local copy's reserve from the exported files. Parsing YAML is slow for a large fleet, so it parses only the
+ * documents that can be the one.
+ */
 export function copyInFiles({ files }: Exported): CopyReserve | undefined {
   const found = (files[FACTS] ?? '')
     .split(/^---$/m)

@@ -16,7 +16,10 @@ import type { Preconditions } from '../render/input.ts';
 import type { Wanted } from '../render/wanted.ts';
 import { routingOf } from './observation.ts';
 
-/** Throws `InputError`. A dry run reads no Secret, and `connect` only what it applies itself. */
+/**
+ * Reads the objects that the cluster has of those that postern wants or owns. A dry run reads no Secret, and `connect`
+ * only what it applies itself. Throws `InputError`.
+ */
 export async function readPresent(
   fleet: Fleet,
   target: ClusterTarget,
@@ -45,12 +48,19 @@ export async function readPresent(
   };
 }
 
-/** Without the right to list them, the record must do. Throws `InputError`. */
+/**
+ * Lists the cluster's native copies. Without the right to do so it returns none, and the record must do. Throws
+ * `InputError`.
+ */
 export function nativesIfListed(client: ClusterReader): Promise<readonly ObjectReference[]> {
   return nativeIn(client).catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
 }
 
-/** Roles that an older release has printed lack these rights. That must not stop the sync. Throws `InputError`. */
+/**
+ * Finds out whether the command lacks the rights for API Priority and Fairness, or for the quota and the NetworkPolicy
+ * of postern's Pods. Roles that an older release has printed lack them, and that must not stop the sync. Throws
+ * `InputError`.
+ */
 export async function missingRights(
   client: ClusterReader,
   { facts: { objects } }: Wanted,
@@ -68,8 +78,8 @@ export async function missingRights(
 }
 
 /**
- * The role of 0.7.0 may not write `0-postern`. A switch with it would stop halfway, so it must not begin. Throws
- * `ClusterError`.
+ * Checks the right to write `0-postern` before a change of `mutateFirst`. The role of 0.7.0 may not write `0-postern`.
+ * A switch with it would stop halfway, so it must not begin. Throws `ClusterError`.
  */
 export async function requireSwitchRights(
   client: ClusterClient,

@@ -16,7 +16,10 @@ import { nextPin, presentPins } from '../rollout/pins.ts';
 import type { Side } from '../rollout/views.ts';
 import { firstLabels, sideView, wantedView } from '../rollout/views.ts';
 
-/** `channel` is the one that the cluster should follow. Rejects with `StoreError` or `BundleError`. */
+/**
+ * Reads the bundles and pins that a cluster's plan depends on. `channel` is the one that the cluster should follow.
+ * Rejects with `StoreError` or `BundleError`.
+ */
 export async function readPublished(
   fleet: Fleet,
   { name, settings }: ClusterRequest,
@@ -65,7 +68,9 @@ export async function readPublished(
 /** A command plans all clusters of a channel with one `Channel` object, so it reads the history once for them. */
 const rollbackTargets = new WeakMap<Channel, Promise<Channel | undefined>>();
 
-/** A failure is not kept, so the next cluster asks the store again. */
+/**
+ * Returns the revision that a rollback would restore. A failure is not kept, so the next cluster asks the store again.
+ */
 function previousOf(fleet: Fleet, name: string, channel: Channel): Promise<Channel | undefined> {
   const target = rollbackTargets.get(channel) ?? rollbackTarget(fleet, name, channel);
   rollbackTargets.set(channel, target);
@@ -75,6 +80,7 @@ function previousOf(fleet: Fleet, name: string, channel: Channel): Promise<Chann
 
 const NO_PINS: Pick<Published, 'pins' | 'restored'> = { pins: [], restored: [] };
 
+/** Reads the cluster's pins, and advances each to the wanted revision where its routing allows that. */
 async function readPins(
   { archive, store, now }: Fleet,
   name: string,

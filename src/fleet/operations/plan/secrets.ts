@@ -20,7 +20,10 @@ import {
 
 type ChosenToken = Pick<Secrets, 'token' | 'callerToken' | 'tokens' | 'salt'>;
 
-/** A dry run reads no Secret of the cluster. Throws `InputError`. */
+/**
+ * Chooses the tokens and the sender's key of a cluster's plan. A dry run reads no Secret of the cluster. Throws
+ * `InputError`.
+ */
 export async function secretsFor(
   fleet: Fleet,
   request: ClusterRequest,
@@ -48,8 +51,8 @@ export async function secretsFor(
 }
 
 /**
- * A sync with access writes a joined cluster's token into its webhooks. In files and plans, the digest stands in for
- * it.
+ * Finds a joined cluster's token in its webhooks or its Secrets, because a sync with access writes it into the
+ * webhooks. Without access, or in a dry run that does not find it in the webhooks, the digest stands in for it.
  */
 async function ownToken(
   fleet: Fleet,
@@ -70,8 +73,8 @@ async function ownToken(
 }
 
 /**
- * The command does not know a joined cluster's token. So the function also accepts a derived one, which only probes
- * from here use.
+ * Adds a derived token to that of a joined cluster. The command does not know a joined cluster's token. So the function
+ * also accepts a derived one, which only probes from here use.
  */
 async function joinedToken(
   { signer }: Fleet,
@@ -117,7 +120,10 @@ async function derivedTokenFor(
   return { token: made, callerToken: made, tokens: [...kept, tokenDigest(made)], salt: fresh };
 }
 
-/** A sender that runs keeps its key. Only a rotation ends one that an earlier signing key can derive. */
+/**
+ * Chooses the sender's public key, and returns the private one too if it is derived here. A sender that runs keeps its
+ * key. Only a rotation ends one that an earlier signing key can derive.
+ */
 async function senderKeyFor(
   { signer }: Fleet,
   { name, rotates }: ClusterRequest,

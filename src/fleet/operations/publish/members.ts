@@ -13,7 +13,7 @@ export interface Member {
   readonly declared: Labels | undefined;
 }
 
-/** Those that follow the channel, and those that will after a sync. */
+/** Returns the clusters that follow the channel, and those that will after a sync, sorted by name. */
 export function membersOf(
   project: Project,
   channel: string,

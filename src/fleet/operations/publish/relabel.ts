@@ -26,7 +26,10 @@ export interface ChannelPlan {
   readonly warnings?: readonly string[];
 }
 
-/** Throws `InputError`. */
+/**
+ * Plans a revision that gives clusters their declared labels. It is withheld if it would undo a rollback. Throws
+ * `InputError`.
+ */
 export async function planRelabel(
   fleet: Fleet,
   name: string,
@@ -57,7 +60,7 @@ export async function planRelabel(
   return { warnings, move: await planMove(fleet, { kind: 'relabel', channel: name, clusters, allowRemoval }) };
 }
 
-/** `sync` is from `syncCommand`, with the flag `--republish`. */
+/** Says why a change was not published, and how to go on. `sync` is from `syncCommand`, with the flag `--republish`. */
 export function withheldText(channel: string, rolledBack: readonly string[], sync: string): string {
   return `${channel} has rolled back ${someOf(rolledBack, 'objects')}: revert the change in Git, or publish it again with ${sync}`;
 }

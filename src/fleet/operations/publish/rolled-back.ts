@@ -59,7 +59,10 @@ export async function rolledBackIn(
   return [...found].sort();
 }
 
-/** What a move would bring back of that. A shadow enforces nothing, so it brings back nothing. */
+/**
+ * Returns the objects and labels that a move would bring back after a rollback. A shadow enforces nothing, so it brings
+ * back nothing.
+ */
 export async function republishedBy(
   fleet: Fleet,
   name: string,

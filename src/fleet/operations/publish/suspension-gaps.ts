@@ -38,7 +38,10 @@ export async function suspensionGaps(
   );
 }
 
-/** For a function that does not answer. A local copy reads the store through it. */
+/**
+ * Warns that local copies cannot learn of a suspension, or of its end, while the function does not answer. They read
+ * the store through it.
+ */
 export function localCopyWarnings(
   clusters: ReadonlyMap<string, Cluster>,
   change: 'suspension' | 'end',
@@ -73,6 +76,7 @@ export function suspensionWarnings(
   );
 }
 
+/** Says how to stop the policy's native copy, if the cluster has one. A suspension does not affect that. */
 async function nativeCopyGap(
   fleet: Fleet,
   name: string,
@@ -117,6 +121,7 @@ async function ownServerGap({ store }: Fleet, name: string, cluster: Cluster): P
 const REFUSES_VIOLATORS = 'the prefilter still has the policy, so an outage of the function can refuse its violators';
 const REFUSES_ALL = 'the webhooks fail closed, so an outage of the function still refuses requests';
 
+/** Says what an outage of the function would still refuse because of the policy, if anything. */
 async function outageGap(
   { archive }: Fleet,
   name: string,

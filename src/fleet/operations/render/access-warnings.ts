@@ -5,6 +5,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { carriesAllChecks, policiesOfEntry } from '#engine/webhook';
 import { scopeOf } from '#runtime/facts';
 
+/** Returns a warning for each policy with an `authorizer` check that its webhook does not carry. */
 export function accessWarnings({ entries, lacks }: Routing, view: CompiledPolicies): readonly Diagnostic[] {
   if (!scopeOf(view).access) return [];
 

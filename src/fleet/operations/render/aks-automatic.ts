@@ -19,7 +19,10 @@ const REFUSED: readonly (readonly [group: string, resource: string])[] = [
 
 const KEEP_AWAY = 'on AKS Automatic, keep those mutating bindings from this cluster with `postern/clusters`';
 
-/** With `isByHand`, the cluster also gets a configuration that has no webhooks. `kubernetes` is like `1.36`. */
+/**
+ * Warns if AKS Automatic would refuse the mutating configurations. With `isByHand`, the cluster also gets a
+ * configuration that has no webhooks. `kubernetes` is like `1.36`.
+ */
 export function aksAutomaticWarnings(
   configurations: readonly CommentedDocument[],
   kubernetes: string | undefined,

@@ -23,7 +23,10 @@ interface Caller extends Pick<RenderInput, 'project' | 'certificate'>, Pick<Clus
   readonly token: string;
 }
 
-/** Throws `InputError` for a project without `url`. */
+/**
+ * Builds the address that a cluster's webhooks call: the function's URL, or a Service. Throws `InputError` for a
+ * project without `url`.
+ */
 export function addressOf(
   { name, settings, project, certificate, token }: Caller,
   { service }: Connection,
@@ -40,7 +43,7 @@ export function addressOf(
   };
 }
 
-/** In the order in which to apply them: see `validatesFirst`. */
+/** Builds the cluster's webhook configurations, in the order in which to apply them: see `validatesFirst`. */
 export function orderedConfigurations(
   input: RenderInput,
   routing: Routing,
@@ -55,8 +58,8 @@ export function orderedConfigurations(
 }
 
 /**
- * The configurations in the order of `configurationsOf`. A mutating one can be without entries: applying it then
- * removes the old ones.
+ * Builds the configurations of `configurationsOf`, in that order, and adds the probe's webhook to the validating one. A
+ * mutating one can be without entries: applying it then removes the old ones.
  */
 export function clusterConfigurations(
   routing: Routing,
@@ -78,7 +81,10 @@ export function clusterConfigurations(
   });
 }
 
-/** Gets only probes. It tests an address, a token and a routing before any real request depends on them. */
+/**
+ * Builds a configuration that gets only probes. It tests an address, a token and a routing before any real request
+ * depends on them.
+ */
 export function preflightConfiguration(address: WebhookAddress, { timeoutSeconds }: Connection): WebhookConfiguration {
   return {
     apiVersion: 'admissionregistration.k8s.io/v1',
@@ -88,12 +94,15 @@ export function preflightConfiguration(address: WebhookAddress, { timeoutSeconds
   };
 }
 
-/** A probe waits as long as real requests do, so that it proves that their timeout is enough. */
+/**
+ * Builds the webhook for one kind of probe. A probe waits as long as real requests do, so that it proves that their
+ * timeout is enough.
+ */
 export function probeEntry(kind: ProbeKind, address: WebhookAddress, timeoutSeconds: number | undefined): Webhook {
   return { ...probeWebhook(kind, address), ...(timeoutSeconds !== undefined && { timeoutSeconds }) };
 }
 
-/** In seconds. `undefined` for a routing without entries. */
+/** Returns the timeout of a routing's webhooks in seconds, or `undefined` if it has none. */
 export function timeoutOf({ entries }: Routing): number | undefined {
   return entries[0]?.webhook.timeoutSeconds;
 }

@@ -17,6 +17,10 @@ import { isSwitchingOrder, waitsForNativeCopies } from './mutation-order.ts';
 
 type StoredSettings = Pick<DeclaredCluster, keyof typeof CONNECTION_FIELDS>;
 
+/**
+ * Builds the `connection` of the cluster's next document. It lacks `failClosed` and `mutateFirst` while those must
+ * wait.
+ */
 export function nextConnection(input: RenderInput, { isRotating }: AcceptedCredentials): Connection {
   const { request, project, published, observed, given } = input;
   const { name, settings, delivery } = request;
@@ -78,8 +82,9 @@ export function declaredConnection(
 }
 
 /**
- * If the API server cannot reach the function, `failClosed` refuses every request. So a probe through that API server
- * must pass first. A prefilter needs no such proof, because it refuses only violators.
+ * Whether `failClosed` may take effect. If the API server cannot reach the function, `failClosed` refuses every
+ * request. So a probe through that API server must pass first. A prefilter needs no such proof, because it refuses only
+ * violators.
  */
 function mayFailClosed({ request, published: { before, last }, given }: RenderInput): boolean {
   const known = connectionOf(request.name, last);
@@ -90,7 +95,7 @@ function mayFailClosed({ request, published: { before, last }, given }: RenderIn
   );
 }
 
-/** Without what depends on the routing. `render` adds that. */
+/** Builds the cluster's next record, except for what depends on the routing. `render` adds that. */
 function nextRecord(input: RenderInput, known: ClusterRecord): ClusterRecord {
   const { request, project, published, observed, secrets } = input;
   const uid = nextUid(input, known);

@@ -22,6 +22,7 @@ export interface AcceptedCredentials {
   readonly waitsFor?: string | undefined;
 }
 
+/** Decides which tokens and keys the cluster's next document accepts. */
 export function credentialsOf(input: RenderInput): AcceptedCredentials {
   const { credentials } = input.request;
 
@@ -34,8 +35,8 @@ export function credentialsOf(input: RenderInput): AcceptedCredentials {
 }
 
 /**
- * A joined cluster. Its older pair ends when the cluster is seen to use the newest, and stays ended although Git still
- * lists it.
+ * Chooses the credentials of a joined cluster, which makes its own. Its older pair ends when the cluster is seen to use
+ * the newest, and stays ended although Git still lists it.
  */
 function ownCredentials(
   { request, published: { before, last }, observed, secrets }: RenderInput,
@@ -77,8 +78,8 @@ function ownCredentials(
 }
 
 /**
- * A cluster whose secrets come from the signing key. `isExplicit`: `credentials: []` is the way back to the bucket, and
- * so to an older release.
+ * Chooses the credentials of a cluster whose secrets come from the signing key. `isExplicit` means that it declares
+ * `credentials: []`, which is the way back to the bucket, and so to an older release.
  */
 function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
   const { request, published, observed, given, secrets } = input;
@@ -101,7 +102,10 @@ function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCr
   };
 }
 
-/** A sender keeps the store that it has. One that `sync` deploys itself needs no `join` to do without the bucket. */
+/**
+ * Whether the sender writes through the function, and not to the bucket. A sender keeps the store that it has. One that
+ * `sync` deploys itself needs no `join` to do without the bucket.
+ */
 function usesFunctionAsStore({ request, published: { last } }: RenderInput): boolean {
   return last?.keys !== undefined || (request.hasStoreRoutes === true && senderKeyOf(request.name, last) === undefined);
 }

@@ -52,7 +52,7 @@ export interface Installation {
   readonly lacksPodRights?: boolean | undefined;
 }
 
-/** `routings` are those of the cluster's next document. */
+/** Decides how the function gets the cluster's facts. `routings` are those of the cluster's next document. */
 export function factsSource(
   input: RenderInput,
   connection: Connection,
@@ -98,7 +98,10 @@ export function hasSenderManifests({ project, settings, source, credentials: { k
   return settings.sender === true && canDeploySender(project, keys !== undefined);
 }
 
-/** In the order in which to apply them. Their roles allow reading `scope`, and nothing else of the facts. */
+/**
+ * Builds what postern installs besides webhooks, native copies and Secrets, in the order in which to apply it. The
+ * roles allow reading `scope`, and nothing else of the facts.
+ */
 export function installedObjects(installation: Installation, scope: FactsScope): readonly JsonObject[] {
   return unmarkedObjects(installation, scope).map(marked);
 }

@@ -27,6 +27,7 @@ export interface CopyStage {
   readonly waitsFor?: string;
 }
 
+/** Decides whether this sync deploys the local copy, whether the webhooks call it, and what the next step waits for. */
 export function copyStageOf(input: RenderInput): CopyStage {
   const { request, project, observed, given, presentCopy } = input;
   const { localCopy = false, service, sender = false } = request.settings;
@@ -128,6 +129,7 @@ export function reserveOf(
   return keepsWebhooks || stamp === stampOf(source, text) ? { text, stamp } : { text, stamp: 'due', dueFor: source };
 }
 
+/** Warns if the copy's reserve is too large, or if the last probe of the webhooks' new address has failed. */
 export function copyWarnings(
   { observed: { preflight } }: RenderInput,
   { heldEndpoint }: CopyStage,

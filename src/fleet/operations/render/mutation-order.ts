@@ -22,6 +22,7 @@ function hasOtherName({ observed, given }: RenderInput, { mutateFirst }: Connect
     .some(({ metadata }) => metadata.name === mutatingName(!mutateFirst));
 }
 
+/** Whether `mutateFirst` changes now, or webhooks are left under the name that it no longer uses. */
 export function isSwitchingOrder(input: RenderInput, connection: Connection): boolean {
   const { before } = input.published;
   const isChanged = before && connectionOf(input.request.name, before).mutateFirst !== connection.mutateFirst;
@@ -29,6 +30,8 @@ export function isSwitchingOrder(input: RenderInput, connection: Connection): bo
 }
 
 /**
+ * Whether `mutateFirst` must wait for a later export.
+ *
  * Flux tries all files as a dry run before it applies any. If a native copy denied `0-postern`, the new copy that
  * allows it would never arrive. So that copy goes first, in an export of its own.
  */
@@ -39,7 +42,10 @@ export function waitsForNativeCopies({ request, project, published, observed, gi
   return (observed.natives ?? given.exportedNatives ?? []).some(mayDenyFirstConfiguration);
 }
 
-/** A server in the cluster can be older than the function. The sync that upgrades it must not wait for that. */
+/**
+ * Whether the cluster's webhooks may have ranges of policy names. False if it calls a server in the cluster, and that
+ * server or the sender is known to be too old. The sync that upgrades them must not wait for that.
+ */
 export function readsNameRanges({ observed: { sender, probed } }: RenderInput, { service }: Connection): boolean {
   // Before format 8, the answer to a probe does not state one.
   const formats = [sender?.format, probed?.kind === 'answered' ? (probed.report.format ?? 0) : undefined];
@@ -72,6 +78,8 @@ export function vacatedConfiguration(input: RenderInput, connection: Connection)
 }
 
 /**
+ * Whether the vacated configuration is pruned, and not applied without webhooks.
+ *
  * Flux applies objects by name, so it would empty `0-postern` before it fills `postern`. And its server-side apply
  * cannot remove webhooks that `sync` has applied too. If a cluster is seen with both configurations, the way that was
  * chosen has failed, as pruning does with `kubectl apply -k`. The other way is then safe.
@@ -82,6 +90,7 @@ function isPrunedByFlux({ observed }: RenderInput, { mutateFirst, record }: Conn
   return hasBothNames(observed.installed) ? !prefersPruning : prefersPruning;
 }
 
+/** Warns of the mutations that can run twice while both mutating configurations exist. */
 export function switchWarning(
   input: RenderInput,
   connection: Connection,
@@ -102,6 +111,7 @@ export function switchWarning(
   ];
 }
 
+/** Warns of each mutation that runs before one with an earlier name, if both can use the same fields. */
 export function inversionWarnings(
   input: RenderInput,
   connection: Connection,

@@ -17,7 +17,7 @@ export function roleNamespaces(objects: readonly JsonObject[]): readonly string[
   return [...new Set(roles.map(({ namespace }) => namespace).filter(mayBeAbsent))];
 }
 
-/** Those of them that the cluster is not known to have. */
+/** Returns the namespaces of the Roles among `objects` that the cluster is not known to have. */
 export function unseenNamespaces(
   input: RenderInput,
   source: FactsSource,
@@ -39,7 +39,11 @@ export function isReportedBySender({ given }: RenderInput, source: FactsSource):
   return given.mayLag && source === 'snapshot';
 }
 
-/** With `asksSender`, the sender may read the namespaces of the Roles, to tell which exist. */
+/**
+ * Drops the objects in `unseen` namespaces. The rules of such a Role, except those for Secrets, move into the
+ * ClusterRole of the same name. With `asksSender`, the sender may read the namespaces of the Roles, to tell which
+ * exist.
+ */
 export function withApplicableRoles(
   objects: readonly JsonObject[],
   unseen: readonly string[],

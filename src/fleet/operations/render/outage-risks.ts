@@ -24,7 +24,10 @@ const PATCH_REMEDIES = [
   'or run a local copy (docs/guides/fail-modes.md#a-denial-that-depends-on-a-patch)',
 ].join(', ');
 
-/** Empty when the routing or the bundle is lost. Rejects with `StoreError`. */
+/**
+ * Returns the counts of Deny bindings and the warnings that matter in an outage. The result is empty when the routing
+ * or the bundle is lost. Rejects with `StoreError`.
+ */
 export async function outageRisksIn(
   fleet: Fleet,
   name: string,

@@ -7,7 +7,10 @@ import { narrowScopeOf } from '../bundles/narrow-scope.ts';
 
 const PODS = 'v1/pods';
 
-/** For a cluster with snapshots. `scope` is that of all its routings, and `view` has the policies that it gets. */
+/**
+ * Warns if a cluster's snapshot holds all Pods. `scope` is that of all its routings, and `view` has the policies that
+ * it gets.
+ */
 export function podLookupWarning(scope: FactsScope, view: CompiledPolicies): readonly Diagnostic[] {
   const coversAllPods = ({ lookups = [] }: Pick<FactsScope, 'lookups'>): boolean =>
     lookups.some(

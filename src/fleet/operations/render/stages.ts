@@ -31,6 +31,7 @@ export interface Stage {
 
 const NEEDS_PROOF = 'it fails open until a probe has passed';
 
+/** Decides what a sync must leave to a later one, and what that waits for. */
 export function stageOf(
   input: RenderInput,
   connection: Connection,
@@ -65,6 +66,7 @@ export function waitingText(waitsFor: readonly string[]): string {
   return `waits for ${waitsFor.join(', and for ')}`;
 }
 
+/** Whether the function has the `needed` facts of a routing, as far as this command can tell. */
 function isProvided(
   { request, published: { before, wanted }, given: { facts }, observed: { snapshot } }: RenderInput,
   routing: string,
@@ -81,8 +83,8 @@ function isProvided(
 }
 
 /**
- * Webhooks that need the same facts are no better off. So in an outage, when every snapshot grows stale, an exception
- * still arrives.
+ * Whether to keep the exported webhooks while facts are missing. Webhooks that need the same facts are no better off,
+ * so they are replaced. That way an exception still arrives in an outage, when every snapshot grows stale.
  */
 function arePresentWebhooksSafer({ lastRendered: last }: Preconditions, needed: FactsScope): boolean {
   if (!last || last.installed.configurations.length === 0) return false;

@@ -54,7 +54,7 @@ export const TOKEN_GRANT: Grant = {
   rule: rule('', ['serviceaccounts/token'], ['create'], [FACTS_ACCOUNT.name]),
 };
 
-/** To apply and prune one of the objects for facts. All their kinds have a regular plural. */
+/** Returns the right to apply and prune one of the objects for facts. All their kinds have a regular plural. */
 export function writeGrant({ apiVersion, kind, namespace, name }: ObjectReference): Grant {
   return {
     namespace,

@@ -15,7 +15,7 @@ export interface Change {
   readonly decides: boolean;
 }
 
-/** In the order of their kinds and names. */
+/** Lists the objects that are new, changed or gone, in the order of their kinds and names. */
 export function changesBetween(before: CompiledPolicies | undefined, after: CompiledPolicies): readonly Change[] {
   const [old, current] = [objectsOf(before), objectsOf(after)];
   const deciding = new Set([...decidersOf(before).keys(), ...decidersOf(after).keys()]);
@@ -29,7 +29,7 @@ export function changesBetween(before: CompiledPolicies | undefined, after: Comp
     }));
 }
 
-/** `+ ValidatingAdmissionPolicy a`. */
+/** Formats a change: `+ ValidatingAdmissionPolicy a`. */
 export function changeText({ sign, object }: Change): string {
   return `${sign} ${object}`;
 }
@@ -59,7 +59,10 @@ export function objectsOf(policies: CompiledPolicies | undefined): ReadonlyMap<s
 /** By kind and name: the last two objects, of the revisions before and after, each with its JSON. */
 const recentDeciders = memo<{ readonly object: object; readonly text: string }[]>(2_000);
 
-/** Each view has a shallow copy of a policy, and comparing that is much faster than writing it again. */
+/**
+ * Returns an object's canonical JSON, from a cache if possible. Each view has a shallow copy of a policy, and comparing
+ * that is much faster than writing it again.
+ */
 function deciderText(name: string, object: object): string {
   const recent = recentDeciders(name, () => []);
   const same = recent.findLast((known) => isShallowCopy(known.object, object));

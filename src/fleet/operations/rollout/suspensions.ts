@@ -8,7 +8,9 @@ export interface FleetSuspension extends PolicySuspension {
 
 type Clusters = Iterable<readonly [name: string, cluster: Pick<Cluster, 'suspensions'>]>;
 
-/** Also those that have ended. What one command did in several clusters is one entry. */
+/**
+ * Lists the clusters' suspensions, also those that have ended. What one command did in several clusters is one entry.
+ */
 export function suspensionsIn(clusters: Clusters): readonly FleetSuspension[] {
   const rows = [...clusters].flatMap(([name, { suspensions = [] }]) =>
     suspensions.map((suspension) => ({ name, suspension })),
@@ -19,7 +21,7 @@ export function suspensionsIn(clusters: Clusters): readonly FleetSuspension[] {
   }));
 }
 
-/** Like "strict is suspended in prod until …, by alice". `now` is in milliseconds since the epoch. */
+/** Formats a suspension: "strict is suspended in prod until …, by alice". `now` is in milliseconds since the epoch. */
 export function describeSuspension(suspension: FleetSuspension, now: number): string {
   const { policy, clusters, since, until, endedAt = until, author } = suspension;
   const place = clusters.join(', ');

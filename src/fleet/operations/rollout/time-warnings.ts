@@ -36,7 +36,10 @@ export async function endingExceptions(
   return [...ending.values()];
 }
 
-/** Like "node-agent of team-a in stable ends at …". `now` is in milliseconds since the epoch. */
+/**
+ * Formats the end of an exception: "node-agent of team-a in stable ends at …". `now` is in milliseconds since the
+ * epoch.
+ */
 export function describeEnding({ name, channel, owner, expires }: EndingException, now: number): string {
   return `${name} of ${owner} in ${channel} ${Date.parse(expires) > now ? 'ends' : 'ended'} at ${expires}`;
 }

@@ -36,7 +36,7 @@ export function isSameLabels(one: Labels = {}, other: Labels = {}): boolean {
   return canonicalJson(one) === canonicalJson(other);
 }
 
-/** `env=prod,ring=1`. */
+/** Formats labels as `env=prod,ring=1`, or as `none`. */
 export function labelsText(labels: Labels = {}): string {
   return (
     Object.entries(labels)

@@ -47,7 +47,7 @@ export async function otherOwnerOf(
   return address === project.url ? undefined : address;
 }
 
-/** For a command without a store. A clone may lack the file of the certificate. */
+/** Builds the `Claimant` of a command that has no store. A clone may lack the file of the certificate. */
 export function claimantOf(project: Project): Claimant {
   const certificate = async (): Promise<string | undefined> =>
     (await trustOf(project).catch(() => undefined))?.certificate;
@@ -55,8 +55,8 @@ export function claimantOf(project: Project): Claimant {
 }
 
 /**
- * For after a suspension, which no doubt may stop: without the store, a project with a new URL looks like another one.
- * Never rejects.
+ * Returns a warning if the cluster's webhooks seem to belong to another project. It is for after a suspension, which no
+ * doubt may stop: without the store, a project with a new URL looks like another one. Never rejects.
  */
 export async function otherOwnerWarning(
   project: Project,
@@ -73,7 +73,10 @@ export async function otherOwnerWarning(
   );
 }
 
-/** `owner` is from `otherOwnerOf`. `fix` says what the command offers. */
+/**
+ * Builds the error for a cluster of another project. `owner` is from `otherOwnerOf`. `fix` says what the command
+ * offers.
+ */
 export function otherOwnerError(owner: string, fix: string): InputError {
   return new InputError(
     `the cluster belongs to another project, whose function is ${owner}. Check the context. ${fix}`,
@@ -90,7 +93,10 @@ async function knowsToken({ project, store }: Claimant, name: string, { tokenDig
   return stored?.tokens.some((token) => tokenDigests.includes(token)) ?? false;
 }
 
-/** Both are PEM. During a renewal, one of them has the old and the new certificate. */
+/**
+ * Whether two texts in PEM have no certificate in common. False if one is missing. During a renewal, one of them has
+ * the old and the new certificate.
+ */
 function areUnrelated(trusted: string | undefined, own: string | undefined): boolean {
   if (!trusted || !own) return false;
 

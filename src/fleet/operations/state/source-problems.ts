@@ -19,7 +19,9 @@ export function sourceReadersOf(view: CompiledPolicies): SourceReaders {
   return readers;
 }
 
-/** ` (read by a, b)` for the sources that a text names in quotes. Empty if no policy is known to read one. */
+/**
+ * Formats the policies that read the sources which a text names in quotes: ` (read by a, b)`. Empty if none is known.
+ */
 export function readersText(text: string, readers: SourceReaders | undefined): string {
   const named = [...(readers ?? [])].filter(([source]) => text.includes(`"${source}"`));
   const policies = [...new Set(named.flatMap(([, names]) => names))];
@@ -47,7 +49,10 @@ export function withNextStep(failure: string, syncFix: string): string {
   return `${oneLine(failure)}. ${step} ${OLD_FACTS_RUNBOOK}`;
 }
 
-/** Empty for a source that is only being listed again. */
+/**
+ * Describes why a source is old, too large or too deeply nested. Returns nothing for one that is only being listed
+ * again.
+ */
 export function sourceProblems(
   state: SourceState,
   { now, maxAgeSeconds, readers, fix }: SourceContext,

@@ -19,7 +19,10 @@ export interface WebhookEdit {
   readonly additions: readonly string[];
 }
 
-/** `changed` is the one of the `wanted` configurations that the cluster does not have as it should. */
+/**
+ * Finds the fields in which an installed configuration differs from the wanted one. `changed` is the one of the
+ * `wanted` configurations that the cluster does not have as it should.
+ */
 export function editOf(
   changed: ObjectReference,
   wanted: readonly WebhookConfiguration[],

@@ -16,6 +16,7 @@ import { failing, type Problem, pending } from './condition.ts';
 import { hasOldWebhooks, oldWebhooksProblem } from './older-webhooks.ts';
 import type { WebhookEdit } from './webhook-edit.ts';
 
+/** Returns the first thing that is wrong with a cluster's webhooks, or `undefined`. */
 export function webhooksProblem(state: ClusterState): Problem | undefined {
   const { project, cluster, observed, fix } = state;
   const { installed, probed } = observed;
@@ -37,7 +38,10 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
   return (probed?.kind === 'failed' ? undefined : byWebhooks(state, installed)) ?? byStoreAlone(state);
 }
 
-/** Without a probe entry, the selector of a policy could look the same. */
+/**
+ * Whether AKS has added its exemptions to the webhooks. Without a probe entry, the selector of a policy could look the
+ * same.
+ */
 function isExempting({ name, cluster }: ClusterState, { configurations }: Installed): boolean {
   const isAks = connectionOf(name, cluster).provider === 'aks';
   return configurations.some(
@@ -51,7 +55,10 @@ function byStoreAlone({ channel, wanted, newest, areNativeCopiesDue, fix }: Clus
   return areNativeCopiesDue ? pending(`its native policies are out of date: ${fix}`) : undefined;
 }
 
-/** `report` is absent when the probe was not answered, as when another policy refuses it. */
+/**
+ * Compares the installed webhooks with the wanted revision and settings, and returns the first difference. `report` is
+ * absent when the probe was not answered, as when another policy refuses it.
+ */
 function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeReport): Problem | undefined {
   const { project, name, cluster, channel, observed, wanted, drift, fix } = state;
   if (hasBothNames(installed))
@@ -85,7 +92,10 @@ function byWebhooks(state: ClusterState, installed: Installed, report?: ProbeRep
   return undefined;
 }
 
-/** Somebody may have deleted the copy on purpose, as `suspend --policy` advises. */
+/**
+ * Says how to update a native copy, with a caution during a suspension. Somebody may have deleted the copy on purpose,
+ * as `suspend --policy` advises.
+ */
 function nativeCopyFix({ cluster, now, fix }: ClusterState): string {
   const hasSuspension = cluster.suspensions?.some((suspension) => isInEffect(suspension, now));
   return hasSuspension ? `${fix}. After that, any native copy of a suspended policy denies again` : fix;
@@ -101,7 +111,7 @@ function editText(state: ClusterState, { kind, name, fields, additions }: Webhoo
   return `${what}: an apply keeps what was added, so run \`${command}\` in the cluster`;
 }
 
-/** If the files are right already, a sync alone changes nothing. */
+/** Says how to get the webhooks back. If the files are right already, a sync alone changes nothing. */
 function restoreFix(state: ClusterState): string {
   return state.delivery.kind === 'export' && !state.lacksFiles
     ? `let Flux or Argo CD apply its files again. If those were edited, ${state.fix}`

@@ -33,6 +33,7 @@ export function connectCluster(
 
 type Options = Pick<ClusterRequest, 'rotates' | 'forgets'>;
 
+/** Plans a cluster with its present settings and `changes`, and prepares the function for it. */
 async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, options: Options): Promise<Preparation> {
   const before = await readCluster(fleet.store, name);
   const wanted = {
@@ -54,7 +55,7 @@ async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, opt
   return connected;
 }
 
-/** Other labels in postern.yaml make a revision. */
+/** Publishes a revision if postern.yaml gives the cluster other labels than its channel does. */
 async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName: string): Promise<void> {
   const { channel } = await existingChannel(fleet.store, channelName);
   const members = membersOf(fleet.project, channelName, new Map([[name, cluster]])).filter(

@@ -9,6 +9,7 @@ const VERIFYING = ['images.verify', 'images.attestations'];
 /** The host in the attestors that `postern add` copies. */
 const PLACEHOLDER = 'registry.invalid';
 
+/** Warns of missing attestors, of those that still have the placeholder, and of image policies that fail open. */
 export function imageWarnings(
   compiled: CompiledPolicies,
   clusters: Readonly<Record<string, DeclaredCluster>>,
@@ -26,8 +27,8 @@ export function imageWarnings(
 }
 
 /**
- * No native copy can verify an image, so only a webhook that fails closed keeps unsigned ones out while the function is
- * down.
+ * Warns of each policy that verifies images, with the clusters in which an outage would skip it. No native copy can
+ * verify an image, so only a webhook that fails closed keeps unsigned ones out while the function is down.
  */
 function openImagePolicies(
   compiled: CompiledPolicies,

@@ -53,7 +53,10 @@ async function isDue(fleet: Fleet, name: string, cluster: Cluster, delivery: Syn
   return isWaiting || (routing !== undefined && (await hasExpiredException(fleet, name, cluster, routing)));
 }
 
-/** `undefined` for a cluster that does not answer. It may be suspended, and `doctor` reports it. */
+/**
+ * Reads a cluster's webhooks from its exported file, or through kubectl. Returns `undefined` for a cluster that does
+ * not answer: it may be suspended, and `doctor` reports it.
+ */
 async function readWebhooks(
   fleet: Fleet,
   name: string,

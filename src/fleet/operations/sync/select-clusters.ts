@@ -22,7 +22,10 @@ export interface ClusterSelection {
   readonly broken: readonly ClusterResult[];
 }
 
-/** Throws `InputError` if the project declares no cluster, or the selector matches none. */
+/**
+ * Chooses the declared clusters that the job names or selects, and lists the undeclared and the broken ones. Throws
+ * `InputError` if the project declares no cluster, or the selector matches none.
+ */
 export async function selectClusters(
   fleet: Fleet,
   { selector, only, delivery }: SyncJob,

@@ -57,8 +57,9 @@ interface LazyPlans {
 }
 
 /**
- * With `checksRights`, all clusters are planned now, and each change is tried as a dry run. Otherwise a cluster is
- * planned when its turn comes, so that only a few plans are in memory: each holds its old and its new webhooks.
+ * Returns a function for each cluster that yields its plan. With `checksRights`, all clusters are planned now, and each
+ * change is tried as a dry run. Otherwise a cluster is planned when its turn comes, so that only a few plans are in
+ * memory: each holds its old and its new webhooks.
  */
 export async function planClusters(
   fleet: Fleet,
@@ -103,8 +104,8 @@ export async function planClusters(
 }
 
 /**
- * `channelOf` gives the channels as they were written. A dry run only describes the plans. A cluster that fails does
- * not stop the others.
+ * Applies each plan, or writes its files. `channelOf` gives the channels as they were written. A dry run only describes
+ * the plans. A cluster that fails does not stop the others.
  */
 export function deliverClusters(
   fleet: Fleet,
@@ -136,6 +137,7 @@ export function deliverClusters(
   return pMap(plans, deliverOne, IN_PARALLEL);
 }
 
+/** Builds the row of a cluster in the sync's report. */
 async function resultOf(fleet: Fleet, { plan, actions, ...outcome }: Delivery): Promise<ClusterResult> {
   const {
     request: { name, joinFailure },

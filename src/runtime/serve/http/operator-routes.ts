@@ -7,6 +7,7 @@ import type { Instance } from '../instance.ts';
 import { gaugesOf, statusOf } from '../telemetry/status-report.ts';
 import { createTokenCheck, NO_TOKENS } from './token.ts';
 
+/** Adds the routes to `hono`. `/status` and `/metrics` need a status token, and answer 404 without one. */
 export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   const { clusters, metrics, platform, now, statusTokens = [] } = instance;
   const startedAt = now();

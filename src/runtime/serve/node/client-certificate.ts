@@ -12,6 +12,7 @@ const NO_CERTIFICATE = reject(403, 'reviews need a client certificate that POSTE
 /** Reviews are POSTs. Only the store routes take a PUT, and their requests are signed. */
 const UNCERTIFIED_METHODS = ['GET', 'HEAD', 'PUT'];
 
+/** Wraps `fetch`, so that a connection without a verified certificate may use only the `UNCERTIFIED_METHODS`. */
 export function requireClientCertificate(
   fetch: App['fetch'],
 ): (request: Request, bindings: HttpBindings | Http2Bindings) => Response | Promise<Response> {

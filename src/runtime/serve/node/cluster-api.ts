@@ -6,7 +6,9 @@ import type { ConnectApi } from '../decide/fact-sources.ts';
 
 const MAX_CONNECTIONS = 16;
 
-/** `unsealingKey` is the private key of the function, in PEM. */
+/**
+ * Returns a function that opens a client for one API server. `unsealingKey` is the private key of the function, in PEM.
+ */
 export function clusterApi(unsealingKey: string): ConnectApi {
   return ({ server, certificate, token }) => {
     const trust = certificate === undefined ? {} : { ca: certificate };

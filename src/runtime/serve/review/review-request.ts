@@ -30,7 +30,10 @@ export interface ReviewResult extends ReviewAnswer {
 /** Takes work that may go on after the response. Where the platform cannot do that, the result waits for the work. */
 export type InBackground = (work: Promise<unknown>) => unknown;
 
-/** Without a routing, `probe` is a name like any other: somebody may have given it to an entry by hand. */
+/**
+ * Whether a call comes through the webhook for probes. Without a routing, `probe` is a name like any other: somebody
+ * may have given it to an entry by hand.
+ */
 export function isProbe({ routing, entry }: Caller): boolean {
   return routing !== undefined && entry === PROBE;
 }

@@ -9,6 +9,9 @@ import { isProbe, type ReviewRequest } from './review-request.ts';
 /** So long after its store has last failed, an instance still tells probes that it began with its reserve. */
 const RESERVE_NOTE_MS = 24 * 3_600_000;
 
+/**
+ * Copies what the decider needs from a review and from its cluster's state. Only suspensions in effect are included.
+ */
 export function taskOf(
   review: ReviewRequest,
   state: ClusterState,
@@ -37,6 +40,7 @@ export function taskOf(
   };
 }
 
+/** Builds the report with which a probe is answered, and names the facts that its routing needs. */
 function probeTaskOf(
   { cluster, routing }: ReviewRequest,
   state: ClusterState,
