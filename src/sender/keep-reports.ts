@@ -20,7 +20,7 @@ import { contentDigest, type NamespaceReports, namespaceReports } from './namesp
  */
 const RETRY = { firstMs: 5_000, longestMs: 300_000 };
 
-const NO_DEFINITION = `the cluster lacks the CustomResourceDefinitions ${REPORT_RESOURCES.map((one) => `${one}.${REPORTS_GROUP}`).join(' and ')}: install them (docs/guides/audit.md#reports-in-each-namespace), or turn \`reports\` off`;
+const NO_DEFINITION = `the cluster lacks the CustomResourceDefinitions ${REPORT_RESOURCES.map((resource) => `${resource}.${REPORTS_GROUP}`).join(' and ')}: install them (docs/guides/audit.md#reports-in-each-namespace), or turn \`reports\` off`;
 
 const NO_REPORTS: NamespaceReports = { namespaces: [], reportOf: () => undefined };
 

@@ -101,7 +101,7 @@ function withinLimit(entries: readonly JsonObject[]): readonly JsonObject[] {
  * fit. `pass` is 0, because an audit does not count what passes.
  */
 function report(namespace: string, results: readonly JsonObject[], all: readonly JsonObject[]): JsonObject {
-  const counts = RESULT_ORDER.map((result) => [result, all.filter((one) => one['result'] === result).length]);
+  const counts = RESULT_ORDER.map((result) => [result, all.filter((entry) => entry['result'] === result).length]);
   return {
     apiVersion: `${REPORTS_GROUP}/v1alpha1`,
     kind: namespace === '' ? 'ClusterReport' : 'Report',

@@ -12,7 +12,7 @@ export const LEAST_PAUSE_MS = 1_000;
 /** The backoff stays short, because after an outage reviews decide by the old snapshot until the next turn. */
 const AFTER_FAILURES: Backoff = { firstMs: 2_000, longestMs: 8_000 };
 
-interface Turn {
+interface LoopTurn {
   readonly error: Error | undefined;
   /** Failed turns in a row, with this one. */
   readonly failures: number;
@@ -23,7 +23,7 @@ interface Turn {
 }
 
 /** Returns the pause after a turn, counted from its end: `leastMs` if something changes, `mostMs` if nothing does. */
-export function pausesAfter(turn: Turn): { readonly leastMs: number; readonly mostMs: number } {
+export function pausesAfter(turn: LoopTurn): { readonly leastMs: number; readonly mostMs: number } {
   const { error, failures, isUnsettled, untilRegularMs } = turn;
 
   // `OtherCluster` gets no quick retry: a copy of a cluster stays one until somebody merges a change.

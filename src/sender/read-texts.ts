@@ -36,7 +36,7 @@ export async function readTexts(
   const traced = (object: JsonObject, resource: string): JsonObject =>
     withoutFreeText(object, { resource, fields, replace: tracerOf });
   const list = async (query: Query): Promise<readonly JsonObject[]> =>
-    (await reader.list(query)).map((one) => (query.lookup ? one : traced(one, query.resource)));
+    (await reader.list(query)).map((object) => (query.lookup ? object : traced(object, query.resource)));
 
   const { facts, objects } = await readSurroundings({ ...reader, list, pages: undefined }, sets, provider, '');
   const setup = { facts, objects, user: undefined, isDraft: false, withoutDetails: true };

@@ -56,7 +56,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
   const writeFacts = async (write: typeof entry): Promise<readonly string[]> => {
     const written: string[] = [];
     for (const query of queriesOf(auditScope(sets)))
-      written.push(await write({ query: canonicalJson(query) }, factsOf(reader, query, texts)));
+      written.push(await write({ query: canonicalJson(query) }, redactedFacts(reader, query, texts)));
     return written;
   };
 
@@ -71,7 +71,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
     if (signal?.aborted) return;
     const isKept = isAlways(candidate) || couldMatch(rules, candidate.group, candidate.resource);
     resources.push(
-      isKept ? await entry(candidate, objectsOf(reader, candidate, rules, texts)) : JSON.stringify(candidate),
+      isKept ? await entry(candidate, redactedObjects(reader, candidate, rules, texts)) : JSON.stringify(candidate),
     );
   }
 
@@ -114,7 +114,7 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
 }
 
 /** Yields the facts of one query, redacted. A look-up is cut to the fields that it reads, so its free text stays. */
-async function* factsOf(reader: AuditReader, query: Query, texts: ReadTexts): AsyncGenerator<JsonObject> {
+async function* redactedFacts(reader: AuditReader, query: Query, texts: ReadTexts): AsyncGenerator<JsonObject> {
   const cut = cutterFor(query);
   for (const object of await reader.list(query)) {
     const kept = cut(query.lookup ? object : texts.redacted(object, query.resource));
@@ -127,7 +127,7 @@ async function* factsOf(reader: AuditReader, query: Query, texts: ReadTexts): As
  * Yields the objects of one resource, redacted, in the version that the rules name. Of the Pods of one template it
  * yields only one. Each object is judged first, to learn which of its texts the policies read.
  */
-async function* objectsOf(
+async function* redactedObjects(
   reader: AuditReader,
   served: ServedResource,
   rules: readonly NamedRule[],

@@ -3,13 +3,13 @@
  * whoever exceeds it.
  */
 import { SNAPSHOT_LIMITS } from '#cluster-client';
-import type { Part } from './lists.ts';
+import type { ListPart } from './lists.ts';
 import type { ObjectTable } from './table.ts';
 
 /** A limit in bytes of JSON, shared by all tables that are being filled or kept. */
 export class Budget {
   readonly maxBytes: number;
-  readonly #tables = new Map<Part, ObjectTable>();
+  readonly #tables = new Map<ListPart, ObjectTable>();
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
@@ -20,7 +20,7 @@ export class Budget {
     for (const table of tables) this.#tables.set(table.part, table);
   }
 
-  release(parts: readonly Part[]): void {
+  release(parts: readonly ListPart[]): void {
     for (const part of parts) this.#tables.delete(part);
   }
 

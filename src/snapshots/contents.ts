@@ -5,12 +5,12 @@ import { parseApiVersion } from '#engine/kubernetes';
 import type { CompiledLookup } from '#engine/policy';
 import { FactError, type FactsScope } from '#runtime/facts';
 import type { Lister, ListState } from './listing.ts';
-import type { Part } from './lists.ts';
+import type { ListPart } from './lists.ts';
 import { ObjectTable } from './table.ts';
 
 /** What is known of one entry of the scope: its objects, how recent they are, and why they cannot be renewed. */
 export interface Content {
-  readonly part: Part;
+  readonly part: ListPart;
   /** The objects. Absent if nothing is known of them, which differs from an empty table. */
   readonly table?: ObjectTable | undefined;
   /** The table has every change before this time, in milliseconds since the epoch. */
@@ -72,9 +72,9 @@ export async function contentsOf(
 }
 
 /** One empty table for each part, reused. To a writer, a new table instance means that everything in it has changed. */
-const emptyTables = new WeakMap<Part, ObjectTable>();
+const emptyTables = new WeakMap<ListPart, ObjectTable>();
 
-function emptyTableOf(part: Part): ObjectTable {
+function emptyTableOf(part: ListPart): ObjectTable {
   const table = emptyTables.get(part) ?? new ObjectTable(part);
   emptyTables.set(part, table);
   return table;

@@ -16,7 +16,7 @@ import {
   UNSERVED_KINDS,
 } from '#runtime/facts';
 import { type Content, isTooLarge } from './contents.ts';
-import { type ByteText, type Entry, fromByteText, type ObjectTable, toByteText } from './table.ts';
+import { type ByteText, fromByteText, type ObjectTable, type TableEntry, toByteText } from './table.ts';
 
 /** All that a snapshot is made from. */
 export interface Draft {
@@ -143,10 +143,10 @@ export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): P
   const members: [string, Pieces][] = [...membersOf(head)];
   if (!isFirstVersion) members.push(...membersOf({ scope: storedScope, created: createdOf(layout) }));
   if (scope.namespaces) members.push(['namespaces', textOf(NAMESPACES_SECTION)]);
-  members.push(['params', objectText([...params, ...membersOf({ ...layout.notes, ...notes })])]);
+  members.push(['params', joinMembers([...params, ...membersOf({ ...layout.notes, ...notes })])]);
   if (scope.lookups || head['facts'] === 8) members.push(['objects', listText(objects)]);
-  if (scope.access) members.push(['rbac', objectText([...rbac, ...membersOf({ otherAuthorizers })])]);
-  return objectText(members);
+  if (scope.access) members.push(['rbac', joinMembers([...rbac, ...membersOf({ otherAuthorizers })])]);
+  return joinMembers(members);
 }
 
 /** The oldest version that holds a snapshot whose sources are all current and whole. */
@@ -168,14 +168,14 @@ export function changesText({ sections }: Layout, head: JsonObject): Pieces {
 
     const put = listText(texts.flatMap((text) => (text === undefined ? [] : [[text]])));
     const deleted = keys.filter((_, index) => texts[index] === undefined);
-    return [section, objectText([['put', put], ...membersOf({ deleted })])];
+    return [section, joinMembers([['put', put], ...membersOf({ deleted })])];
   });
 
-  return objectText([...membersOf(head), ['changes', objectText(changes)]]);
+  return joinMembers([...membersOf(head), ['changes', joinMembers(changes)]]);
 }
 
 /** Renders objects as a JSON list, sorted by key. Of two with the same key, the later one is kept. */
-export function sortedText(entries: readonly Entry[]): Pieces {
+export function sortedText(entries: readonly TableEntry[]): Pieces {
   const texts = new Map(entries);
   return listText([...texts].sort(([a], [b]) => order(a, b)).map(([, text]) => [text]));
 }
@@ -195,7 +195,7 @@ function membersOf(object: JsonObject): [string, Pieces][] {
   return Object.entries(object).map(([name, value]) => [name, [toByteText(value)]]);
 }
 
-function objectText(members: Members): Pieces {
+function joinMembers(members: Members): Pieces {
   return [
     '{',
     ...members.flatMap(([name, value], index) => [`${index ? ',' : ''}${toByteText(name)}:`, ...value]),

@@ -35,7 +35,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   const needed = scopeOfSubject(subject, scope);
   const text = isOfSecrets(part) ? stored.sealedSecrets : undefined;
   const isHeld = holdsScope({ ...stored.scope, narrowing: {} }, needed);
-  const objects = isHeld && (text === undefined ? objectsOf(subject, stored) : []);
+  const objects = isHeld && (text === undefined ? storedObjectsOf(subject, stored) : []);
   if (!objects) return undefined;
 
   // A new policy can ask for more annotations than were kept. The other policies must not lose the last state for that,
@@ -48,7 +48,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   for (const object of objects) table.putKept(objectKey(object), object);
 
   const unserved = fromNameList(stored.params.get(UNSERVED_KINDS)) ?? [];
-  const isUnserved = subject.kind === 'params' && unserved.includes(typeOf(subject.param));
+  const isUnserved = subject.kind === 'params' && unserved.includes(paramType(subject.param));
   return {
     table,
     confirmedAt: confirmedAt ? Date.parse(confirmedAt) : (stored.time ?? 0),
@@ -70,7 +70,7 @@ export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: Fact
 }
 
 /** Returns the stored objects of one entry, with the snapshot's changes applied; `undefined` if it has no such list. */
-function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | undefined {
+function storedObjectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | undefined {
   const inSection = (section: string, list: readonly JsonObject[] | undefined): readonly JsonObject[] | undefined =>
     list && selectWithChanges(list, stored.changes?.get(section), (objects) => objects);
 
@@ -78,7 +78,7 @@ function objectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | 
     case 'namespaces':
       return namespacesOf(stored);
     case 'params': {
-      const type = typeOf(subject.param);
+      const type = paramType(subject.param);
       return inSection(paramsSection(type), stored.params.get(type))?.filter((object) => isIn(subject.param, object));
     }
     case 'lookup': {
@@ -102,7 +102,7 @@ function namespacesOf({ namespaces, created }: Snapshot): readonly JsonObject[] 
   return objects.length > 0 ? objects : undefined;
 }
 
-function typeOf({ apiVersion, kind }: ParamScope): string {
+function paramType({ apiVersion, kind }: ParamScope): string {
   return `${apiVersion}/${kind}`;
 }
 

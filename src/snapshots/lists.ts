@@ -25,7 +25,7 @@ export type Subject =
   | { readonly kind: 'rbac'; readonly resource: string };
 
 /** What the snapshot keeps of a list for one entry of its scope. */
-export interface Part {
+export interface ListPart {
   readonly subject: Subject;
   /** The name of its source (`runtime/facts/sources.ts`). */
   readonly source: string;
@@ -38,7 +38,7 @@ export interface FactList {
   readonly id: string;
   readonly query: Query;
   /** More than one for look-ups that differ only in their fields. */
-  readonly parts: readonly Part[];
+  readonly parts: readonly ListPart[];
 }
 
 /** Returns the lists that a scope needs. That of the namespaces, if any, is first, which `directReader` relies on. */
@@ -57,7 +57,7 @@ export function listsOf(scope: FactsScope): readonly FactList[] {
  */
 function namespaceList({ namespaces, narrowing }: FactsScope): FactList {
   const [annotations, fields] = [narrowing?.['namespaces'], narrowing?.['namespaceFields']];
-  const cut: Part['cut'] = namespaces
+  const cut: ListPart['cut'] = namespaces
     ? (object) => withoutVolatileFields(withOnlyAnnotations(withoutManagedFields(object), annotations), fields)
     : nameAndAge;
 
@@ -75,7 +75,7 @@ function nameAndAge(namespace: JsonObject): JsonObject {
 
 function paramList(param: ParamScope, { narrowing }: FactsScope): FactList {
   const [annotations, fields] = [narrowing?.['params'], narrowing?.['paramFields']];
-  const cut: Part['cut'] = (object) => withoutVolatileFields(withOnlyAnnotations(object, annotations), fields);
+  const cut: ListPart['cut'] = (object) => withoutVolatileFields(withOnlyAnnotations(object, annotations), fields);
 
   return {
     id: JSON.stringify([param, annotations, fields]),
@@ -96,7 +96,7 @@ function lookupLists(scope: FactsScope): readonly FactList[] {
   });
 }
 
-function lookupPart(lookup: CompiledLookup, { anySelector }: Query): Part {
+function lookupPart(lookup: CompiledLookup, { anySelector }: Query): ListPart {
   const project = fieldsOfLookup(lookup);
   return {
     subject: { kind: 'lookup', lookup },

@@ -16,7 +16,7 @@ import { once } from '#engine/values';
 import { type FactsScope, holdsScope, type Snapshot } from '#runtime/facts';
 import type { Content } from './contents.ts';
 import { type LastState, lastStateOf, scopeOfSubject } from './last-state.ts';
-import type { Part } from './lists.ts';
+import type { ListPart } from './lists.ts';
 import { mayBeAbsent } from './named-namespaces.ts';
 import { afterFinding, afterStoring, changeOfStore, NO_PREDECESSOR, type Predecessor } from './predecessor.ts';
 import type { StoredHead } from './stored.ts';
@@ -43,12 +43,14 @@ export interface Merger {
   onStored(head: StoredHead, merged: readonly Content[]): void;
 }
 
-/** What a writer remembers of each part. A mirror keeps its `Part` objects from turn to turn, so they are the keys. */
+/**
+ * What a writer remembers of each part. A mirror keeps its `ListPart` objects from turn to turn, so they are the keys.
+ */
 interface Memory {
   /** What this writer last stored. With it, the stored snapshot is read only once for a list that keeps failing. */
-  lastStates: WeakMap<Part, LastState | undefined>;
+  lastStates: WeakMap<ListPart, LastState | undefined>;
   /** The `confirmedAt` of the last table that this writer could use. */
-  readonly confirmations: WeakMap<Part, number>;
+  readonly confirmations: WeakMap<ListPart, number>;
 }
 
 /** All that the choice for a part depends on. */
@@ -132,7 +134,7 @@ function takeOwnState({ part, error, ...own }: Content, { confirmations }: Memor
 }
 
 /** Whether a scope asks for the part's objects. Its narrowing, which says what is kept of them, is ignored. */
-export function isNeededBy({ narrowing: _, ...scope }: FactsScope, { subject }: Part): boolean {
+export function isNeededBy({ narrowing: _, ...scope }: FactsScope, { subject }: ListPart): boolean {
   return holdsScope(scope, scopeOfSubject(subject, scope));
 }
 
@@ -142,7 +144,7 @@ export function isNeededBy({ narrowing: _, ...scope }: FactsScope, { subject }: 
  * Deleting a namespace also deletes its objects and the sender's Role. If the namespace is created again, the list is
  * forbidden, and "no objects" is true only of the namespace that is gone.
  */
-function mayHaveLostNamespace({ subject }: Part, state: LastState | undefined): boolean {
+function mayHaveLostNamespace({ subject }: ListPart, state: LastState | undefined): boolean {
   const entry = subject.kind === 'params' ? subject.param : subject.kind === 'lookup' ? subject.lookup : undefined;
   return mayBeAbsent(entry?.namespace) && state?.table?.bytes === 0 && state.table.leftOut.size === 0;
 }

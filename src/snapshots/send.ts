@@ -6,7 +6,7 @@ import { layoutOf } from './document.ts';
 import type { Lister, ListReader } from './listing.ts';
 import { listsOf } from './lists.ts';
 import { createMerger, isNeededBy, type MergeInput } from './merge.ts';
-import type { Target } from './target.ts';
+import type { SnapshotTarget } from './target.ts';
 import { snapshotWriter } from './writer.ts';
 
 /** A sender stores a snapshot each minute. Another writer that has been silent for two is taken to be gone. */
@@ -48,7 +48,7 @@ export interface SentSnapshot {
 }
 
 /** Rejects with `InputError` or `StoreError`. */
-export type SendSnapshot = (request: SnapshotRequest, target: Target) => Promise<SentSnapshot>;
+export type SendSnapshot = (request: SnapshotRequest, target: SnapshotTarget) => Promise<SentSnapshot>;
 
 /** Creates the function that sends snapshots. It remembers what it has stored, so keep one for each cluster. */
 export function createSendSnapshot(): SendSnapshot {

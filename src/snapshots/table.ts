@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isNestedWithin, type JsonObject, objectAt, parseJson, stringifyJson } from '#engine/values';
 import { isSecret, objectKey } from '#runtime/facts';
-import type { Part } from './lists.ts';
+import type { ListPart } from './lists.ts';
 
 /**
  * A JSON text in UTF-8, held as a string with one character for each byte. So `€` takes three characters.
@@ -23,9 +23,9 @@ export function fromByteText(text: ByteText): JsonObject {
   return objectAt(parseJson(Buffer.from(text, 'latin1').toString())) ?? {};
 }
 
-export type Entry = readonly [key: string, text: ByteText];
+export type TableEntry = readonly [key: string, text: ByteText];
 
-export function isOfSecrets({ subject }: Part): boolean {
+export function isOfSecrets({ subject }: ListPart): boolean {
   return subject.kind === 'params' && isSecret(subject.param);
 }
 
@@ -37,7 +37,7 @@ interface Group {
 }
 
 export class ObjectTable {
-  readonly part: Part;
+  readonly part: ListPart;
   /** If true, `get` and `entries`, from which all documents are made, return no object. Only `revealSecrets` does. */
   readonly holdsSecrets: boolean;
   bytes = 0;
@@ -52,7 +52,7 @@ export class ObjectTable {
   readonly changed = new Set<string>();
   #groups = new Map<string, Group>();
 
-  constructor(part: Part) {
+  constructor(part: ListPart) {
     this.part = part;
     this.holdsSecrets = isOfSecrets(part);
   }
@@ -91,12 +91,12 @@ export class ObjectTable {
     return this.holdsSecrets ? undefined : this.#textOf(key);
   }
 
-  entries(): Iterable<Entry> {
+  entries(): Iterable<TableEntry> {
     return this.holdsSecrets ? [] : this.#allEntries();
   }
 
   /** The Secrets in plain text. Only secrets.ts may call this. */
-  revealSecrets(): Iterable<Entry> {
+  revealSecrets(): Iterable<TableEntry> {
     return this.holdsSecrets ? this.#allEntries() : [];
   }
 
@@ -138,7 +138,7 @@ export class ObjectTable {
     return this.#groups.get(this.#namespaceOf(key))?.texts.get(key);
   }
 
-  *#allEntries(): Generator<Entry> {
+  *#allEntries(): Generator<TableEntry> {
     for (const { texts } of this.#groups.values()) yield* texts;
   }
 

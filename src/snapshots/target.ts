@@ -15,7 +15,7 @@ export interface Readers {
   readonly maxBytes?: number | undefined;
 }
 
-export interface Target {
+export interface SnapshotTarget {
   readonly store: BundleStore;
   readonly name: string;
   /** The stored snapshot to replace. The write succeeds only if the store still has it. */
@@ -47,12 +47,12 @@ export interface Written {
  * The store routes and running instances refuse an earlier time, also if the last writer's clock was ahead. A stored
  * time that is `MAX_SKEW_MS` or more in the future is ignored, because no tolerated clock can have it.
  */
-export function timeText(confirmedAt: number, { head, now }: Target): string {
+export function timeText(confirmedAt: number, { head, now }: SnapshotTarget): string {
   return new Date(Math.max(confirmedAt, head.time < now + MAX_SKEW_MS ? head.time + 1 : 0)).toISOString();
 }
 
 /** Builds the sender's note of format 8, from the tables as they are now. */
-export function noteOf({ contents }: Draft, { delayMs, now }: Target): SenderNote {
+export function noteOf({ contents }: Draft, { delayMs, now }: SnapshotTarget): SenderNote {
   const sources = sourceStates(contents, now);
   return { ...(delayMs !== undefined && { delayMs }), ...(sources.length > 0 && { sources: [...sources] }) };
 }

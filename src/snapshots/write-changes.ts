@@ -16,12 +16,12 @@ import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime } from './source-states.ts';
 import { putHead } from './stored.ts';
-import { noteOf, type Target, timeText, type Written } from './target.ts';
+import { noteOf, type SnapshotTarget, timeText, type Written } from './target.ts';
 import { writeWhole } from './write-whole.ts';
 
 export interface ChangesWriter {
   /** Rejects with `StoreError`. */
-  write(draft: SealedDraft, target: Target, limits: Limits): Promise<Written>;
+  write(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written>;
   /** Makes the next write start from a new base. Call it before clearing `changed` of the tables elsewhere. */
   forgetBase(): void;
 }
@@ -37,7 +37,7 @@ export function changesWriter(): ChangesWriter {
     { sealed }: SealedDraft,
     layout: Layout,
     time: string,
-    target: Target,
+    target: SnapshotTarget,
     limits: Limits,
   ): Promise<Base | undefined> => {
     const { store, name, now } = target;
@@ -107,6 +107,6 @@ export function changesWriter(): ChangesWriter {
 /**
  * Returns the slot that the stored snapshot does not name. Readers need the named one until the snapshot is replaced.
  */
-function otherSlot({ head }: Target): 0 | 1 {
+function otherSlot({ head }: SnapshotTarget): 0 | 1 {
   return head.slot === 0 ? 1 : 0;
 }

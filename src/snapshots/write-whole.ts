@@ -10,13 +10,13 @@ import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime, inOlderForm, MAX_CAUSE } from './source-states.ts';
 import { putFacts, putHead } from './stored.ts';
-import { noteOf, type Target, timeText, type Written } from './target.ts';
+import { noteOf, type SnapshotTarget, timeText, type Written } from './target.ts';
 
 /**
  * Stores the draft as one document, for readers that know format 8. It leaves out namespaces until the document fits,
  * and uses version 8 only if a source is old or incomplete. Rejects with `StoreError`.
  */
-export async function writeWhole(draft: SealedDraft, target: Target, limits: Limits): Promise<Written> {
+export async function writeWhole(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written> {
   const layout = layoutOf(draft);
   const time = timeText(commonTime(draft.contents, target.now), target);
 
@@ -38,13 +38,16 @@ export async function writeWhole(draft: SealedDraft, target: Target, limits: Lim
  * Stores the draft as one document that readers before format 8 understand too. If it does not fit, this stores a
  * marker that says so in its place, and rejects with `InputError`. Also rejects with `StoreError`.
  */
-export async function writeOlder(draft: SealedDraft, target: Target, limits: Limits): Promise<Written> {
+export async function writeOlder(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written> {
   const { store, name, head, now, delayMs, isFirstFormat } = target;
 
   // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
   const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
   const layout = layoutOf({ ...draft, contents });
-  const time = timeText(Math.min(now, ...contents.map((one) => (one.table ? one.confirmedAt : now))), target);
+  const time = timeText(
+    Math.min(now, ...contents.map((content) => (content.table ? content.confirmedAt : now))),
+    target,
+  );
   const note = failure ? { failure: failure.message.slice(0, MAX_CAUSE) } : delayMs === undefined ? {} : { delayMs };
 
   const start = { time, facts: isFirstFormat ? 1 : versionOf(layout), ...draft.sealed };

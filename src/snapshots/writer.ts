@@ -12,7 +12,7 @@ import { bytesOf, shrinkTo } from './budget.ts';
 import type { Draft } from './document.ts';
 import { draftSealer } from './secrets.ts';
 import { inOlderForm, sourceStates } from './source-states.ts';
-import type { Target, Written } from './target.ts';
+import type { SnapshotTarget, Written } from './target.ts';
 import { changesWriter } from './write-changes.ts';
 import { writeOlder, writeWhole } from './write-whole.ts';
 
@@ -20,7 +20,7 @@ import { writeOlder, writeWhole } from './write-whole.ts';
 const LARGE_BYTES = 512 * 1024;
 
 /** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
-export type WriteSnapshot = (draft: Draft, target: Target) => Promise<Written>;
+export type WriteSnapshot = (draft: Draft, target: SnapshotTarget) => Promise<Written>;
 
 export function snapshotWriter(): WriteSnapshot {
   const changes = changesWriter();

@@ -1,7 +1,7 @@
 /** Prints the findings of checks, a line each. */
 
 import { type Io, oneLine, paint } from '#authoring/output';
-import type { Finding } from '#fleet/operations';
+import type { HealthFinding } from '#fleet/operations';
 
 const MARKS = {
   ok: ['green', 'ok  '],
@@ -10,7 +10,7 @@ const MARKS = {
   warning: ['yellow', 'warn'],
 } as const;
 
-export function printFindings(findings: readonly Finding[], io: Io): void {
+export function printFindings(findings: readonly HealthFinding[], io: Io): void {
   for (const { check, result, message, warning } of findings) {
     const [colour, mark] = MARKS[warning ? 'warning' : result];
     io.out(`${paint(io, colour, mark)}  ${check}: ${oneLine(message)}\n`);

@@ -13,7 +13,7 @@ import {
   failsCheck,
   foundNothing,
   isSkipped,
-  type Result,
+  type ObjectResult,
   reportCopy,
   type Skipped,
   type Status,
@@ -48,7 +48,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 
 function reporterFor(format: string, policies: PolicySet, io: Io): Reporter {
   if (!isFormat(format)) return textReporter(io);
-  const results: Result[] = [];
+  const results: ObjectResult[] = [];
   return {
     add: (more) => void results.push(...more.map((result) => reportCopy(result, policies))),
     end() {

@@ -6,7 +6,7 @@ import { type PolicySet, setupFor } from './judge/judge.ts';
 import { judgeBoth } from './judge/judge-both.ts';
 import { json, skippedRow } from './reports/reports.ts';
 import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.ts';
-import { exitCodeFor, isSkipped, type Judged, type Skipped, type Status, textOf } from './results.ts';
+import { exitCodeFor, formatFinding, isSkipped, type Judged, type Skipped, type Status } from './results.ts';
 import type { Targets } from './targets.ts';
 
 export interface Comparison {
@@ -49,7 +49,7 @@ export async function compare(targets: Targets, before: PolicySet, after: Policy
 function answerOf({ result, findings, patch = [] }: Judged): readonly string[] {
   return [
     result,
-    ...findings.map((finding) => `${finding.action}: ${textOf(finding)}`),
+    ...findings.map((finding) => `${finding.action}: ${formatFinding(finding)}`),
     ...patchLines(patch, { colours: false }, Number.POSITIVE_INFINITY),
   ];
 }
@@ -75,7 +75,7 @@ export const COMPARISON_REPORTS: Readonly<
   },
   markdown(comparison) {
     const changes = comparison.changes.map(({ was, now }) => [[now.name], answerOf(was), answerOf(now)]);
-    const skips = comparison.skips.map((one) => [[nameWithPlace(one)], [one.reason]]);
+    const skips = comparison.skips.map((skip) => [[nameWithPlace(skip)], [skip.reason]]);
     return `**${summary(comparison)}**\n${markdownTable(['object', 'before', 'after'], changes)}${markdownTable(['skipped', 'reason'], skips)}`;
   },
   json: ({ changes, count, skips }) =>

@@ -10,7 +10,15 @@ import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
 import { titleOf } from './reports/text-report.ts';
-import { exitCodeFor, type Finding, isSkipped, type Result, reportCopy, type Status, statusOf } from './results.ts';
+import {
+  exitCodeFor,
+  isSkipped,
+  type ObjectFinding,
+  type ObjectResult,
+  reportCopy,
+  type Status,
+  statusOf,
+} from './results.ts';
 import { believingRealPods } from './stored/real-pods.ts';
 import type { Targets } from './targets.ts';
 
@@ -65,7 +73,10 @@ export async function explainObjects(
     const comparison = replay && compareReplay(replay, stories);
     if (comparison && format === 'text') io.out(`${comparisonLines(comparison).join('\n')}\n`);
     if (format === 'json') rows.push({ ...comparison, ...rowOf(reportCopy(result, policies), stories.splice(0)) });
-    else io.out(`${statuses.size === 0 ? '' : '\n\n'}${linesOf(result, stories.splice(0), isWhole, io).join('\n')}\n`);
+    else
+      io.out(
+        `${statuses.size === 0 ? '' : '\n\n'}${explanationLines(result, stories.splice(0), isWhole, io).join('\n')}\n`,
+      );
 
     statuses.add(statusOf(result));
     assumed.add(result);
@@ -77,18 +88,23 @@ export async function explainObjects(
   return exitCodeFor(statuses);
 }
 
-function isOutsideOfStories({ policy, action }: Finding): boolean {
+function isOutsideOfStories({ policy, action }: ObjectFinding): boolean {
   return policy === '' || action === 'NotChecked';
 }
 
-function linesOf(one: Result, stories: readonly Story[], isWhole: boolean, io: Io): readonly string[] {
-  const notes = isSkipped(one)
-    ? [one.reason]
-    : one.findings
+function explanationLines(
+  result: ObjectResult,
+  stories: readonly Story[],
+  isWhole: boolean,
+  io: Io,
+): readonly string[] {
+  const notes = isSkipped(result)
+    ? [result.reason]
+    : result.findings
         .filter(isOutsideOfStories)
         .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
   return [
-    titleOf(one, io),
+    titleOf(result, io),
     ...notes.map((note) => `  ${oneLine(note)}`),
     ...stories.flatMap(({ dependent, isRestart, applications, admission }) => [
       ...(isRestart ? ['', paint(io, 'bold', '── A restart ──')] : []),
@@ -110,9 +126,11 @@ function changeLines({ original, mutated }: Admission, io: Io): readonly string[
   return ['', paint(io, 'bold', 'All changes:'), ...lines];
 }
 
-function rowOf(one: Result, stories: readonly Story[]): object {
+function rowOf(result: ObjectResult, stories: readonly Story[]): object {
   return {
-    ...(isSkipped(one) ? skippedRow(one) : { object: one.name, result: one.result, ...patchFields(one) }),
+    ...(isSkipped(result)
+      ? skippedRow(result)
+      : { object: result.name, result: result.result, ...patchFields(result) }),
     stories: stories.map(({ dependent, isRestart, applications }) => ({
       isAboutPods: dependent === 'Pod',
       dependent,

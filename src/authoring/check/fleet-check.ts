@@ -43,13 +43,13 @@ export async function inClusters<Found>(
 /** One line for each cluster without a result. */
 export function failuresText(all: readonly InCluster<unknown>[]): string {
   return all
-    .map((one) => ('failure' in one ? `${one.cluster} was not checked: ${oneLine(one.failure)}\n` : ''))
+    .map((outcome) => ('failure' in outcome ? `${outcome.cluster} was not checked: ${oneLine(outcome.failure)}\n` : ''))
     .join('');
 }
 
 /** Returns the exit code for the results of all clusters together. A cluster without a result counts as unchecked. */
 export function fleetExitCode(all: readonly InCluster<{ readonly statuses: ReadonlySet<Status> }>[]): ExitCode {
   return exitCodeFor(
-    new Set(all.flatMap((one) => ('failure' in one ? ['unchecked' as const] : [...one.found.statuses]))),
+    new Set(all.flatMap((outcome) => ('failure' in outcome ? ['unchecked' as const] : [...outcome.found.statuses]))),
   );
 }

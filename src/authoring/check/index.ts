@@ -34,7 +34,15 @@ export { type PolicyClasses, policyClasses } from './reports/policy-classes.ts';
 export { printManifests } from './reports/print-manifests.ts';
 export { REPORTS } from './reports/reports.ts';
 export { openRepository } from './repository/repository.ts';
-export { type Finding, isSkipped, type Judged, type ObjectToJudge, type Result, resultOf, skipped } from './results.ts';
+export {
+  isSkipped,
+  type Judged,
+  type ObjectFinding,
+  type ObjectResult,
+  type ObjectToJudge,
+  skipped,
+  verdictOfFindings,
+} from './results.ts';
 export { matchesDependents, objectsInCluster, PLUGIN_RESOURCES, pluginObjects } from './stored/cluster-objects.ts';
 export { withoutFreeText } from './stored/free-text.ts';
 export { LEFT_OUT, refuseLeftOut, withoutPrivateValues } from './stored/left-out.ts';

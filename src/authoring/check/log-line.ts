@@ -68,16 +68,18 @@ export async function readLogLine(given: string, io: Io): Promise<LoggedReview> 
 function loggedReview(record: JsonObject): LoggedReview {
   const texts = <Key extends string>(object: JsonObject, ...keys: readonly Key[]) =>
     Object.fromEntries(keys.map((key) => [key, stringAt(object, key)])) as Record<Key, string>;
-  const decisions = objectsAt(record, 'decisions').map((one) => texts(one, 'policy', 'check', 'action', 'message'));
+  const decisions = objectsAt(record, 'decisions').map((decision) =>
+    texts(decision, 'policy', 'check', 'action', 'message'),
+  );
   const patches = objectsAt(record, 'patches');
   const [, kind, name] = /^([^/]+)\/(.+)$/.exec(stringAt(record, 'workload')) ?? [];
   const revision = own(record, 'revision');
 
   const reasons = [
     ...decisions.map(({ policy, action, message }) => `${policy}: ${action}: ${message}`),
-    ...patches.map((one) => `${stringAt(one, 'policy')}: changed ${[own(one, 'paths') ?? []].flat().join(', ')}`),
+    ...patches.map((patch) => `${stringAt(patch, 'policy')}: changed ${[own(patch, 'paths') ?? []].flat().join(', ')}`),
     ...objectsAt(record, 'excepted').map(
-      (one) => `${stringAt(one, 'policy')}: did not run (exception '${stringAt(one, 'exception')}')`,
+      (exception) => `${stringAt(exception, 'policy')}: did not run (exception '${stringAt(exception, 'exception')}')`,
     ),
     stringAt(record, 'undecided') || stringAt(record, 'message'),
   ];
@@ -88,7 +90,7 @@ function loggedReview(record: JsonObject): LoggedReview {
     ...(typeof revision === 'number' && { revision }),
     decisions,
     isPatched: own(record, 'operations') !== undefined,
-    patchedBy: patches.map((one) => stringAt(one, 'policy')),
+    patchedBy: patches.map((patch) => stringAt(patch, 'policy')),
     reasons: reasons.filter(Boolean),
   };
 }
@@ -104,7 +106,7 @@ export function loggedLines(line: LoggedReview): readonly string[] {
   ];
   return [
     oneLine(`Logged: ${circumstances.filter(Boolean).join(' ')}`),
-    ...[`${operation} of ${objectText(line)}`, ...reasons].map((text) => `  ${oneLine(text)}`),
+    ...[`${operation} of ${formatLoggedObject(line)}`, ...reasons].map((text) => `  ${oneLine(text)}`),
   ];
 }
 
@@ -116,17 +118,18 @@ export function loggedLines(line: LoggedReview): readonly string[] {
  */
 export async function subjectOfLine(line: LoggedReview, targets: Targets, io: Io): Promise<ObjectToJudge> {
   let found: ObjectToJudge | undefined;
-  for await (const one of targets.subjects()) {
-    if (isSkipped(one)) {
-      if (one.severity !== 'harmless') io.err(`${oneLine(`skipped ${one.name}: ${one.reason}`)}\n`);
-    } else if (isObjectOf(line, one.object)) {
-      found = one;
+  for await (const document of targets.subjects()) {
+    if (isSkipped(document)) {
+      if (document.severity !== 'harmless') io.err(`${oneLine(`skipped ${document.name}: ${document.reason}`)}\n`);
+    } else if (isObjectOf(line, document.object)) {
+      found = document;
       break;
-    } else if (line.resource === 'pods' && podOf(one.object) && (!found || isWorkloadOf(line, one.object))) found = one;
+    } else if (line.resource === 'pods' && podOf(document.object) && (!found || isWorkloadOf(line, document.object)))
+      found = document;
   }
   if (!found) {
     const fix = 'give its manifest, since a cluster does not keep what was denied';
-    throw new InputError(oneLine(`found no ${objectText(line)} among the objects: ${fix}`));
+    throw new InputError(oneLine(`found no ${formatLoggedObject(line)} among the objects: ${fix}`));
   }
 
   const { namespace, name, operation } = line;
@@ -195,7 +198,7 @@ export function withoutObject(line: LoggedReview): InputError {
   return new InputError(lines.join('\n'));
 }
 
-function objectText({ resource, namespace, name }: LoggedReview): string {
+function formatLoggedObject({ resource, namespace, name }: LoggedReview): string {
   return `\`${resource}\` \`${namespace === '' ? '' : `${namespace}/`}${name || '<name>'}\``;
 }
 

@@ -3,7 +3,7 @@ import { someOf } from '#authoring/output';
 import { compileExpression } from '#compiler/compile';
 import { outageInPhase, outageOf, type Routing } from '#compiler/webhook';
 import type { CompiledPolicies, Phase } from '#engine/policy';
-import type { Finding } from './results.ts';
+import type { ObjectFinding } from './results.ts';
 
 export interface Cause {
   readonly reason: string;
@@ -29,9 +29,9 @@ export function closingForAll(routing: Routing, compiled: CompiledPolicies): Clo
 /** What is known of a refused object. */
 export interface Evidence {
   /** What denies it without patches. */
-  readonly violation: Finding | undefined;
+  readonly violation: ObjectFinding | undefined;
   /** What denies it for some users, even with patches. */
-  readonly ofWriter: Finding | undefined;
+  readonly ofWriter: ObjectFinding | undefined;
   /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
   readonly applying: readonly string[];
   /** The bindings of `Closing.validating` whose rules and selectors match it. */
@@ -65,8 +65,8 @@ const TOO_LARGE = 'it is too large for the prefilter to judge';
  * Explains why an outage refuses an object, and how to fix that. The first cause that fits wins. `refusal` is the
  * finding of the policy that stands for a webhook, whose name begins with the webhook's phase.
  */
-export function causeOf(
-  refusal: Finding,
+export function explainRefusal(
+  refusal: ObjectFinding,
   { violation, ofWriter, applying, unfiltered }: Evidence,
   { hasPrefilter, mutating, validating }: Closing & { readonly hasPrefilter: boolean },
 ): Cause {

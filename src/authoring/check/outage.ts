@@ -15,15 +15,22 @@ import { groupsOf, once } from '#engine/values';
 import { type Engine, loadEngine } from '#runtime/review';
 import { failuresText, type InCluster } from './fleet-check.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
-import { type Cause, causeOf, closingForAll, type Evidence, OLD_WEBHOOKS, warningOfAll } from './outage-causes.ts';
+import {
+  type Cause,
+  closingForAll,
+  type Evidence,
+  explainRefusal,
+  OLD_WEBHOOKS,
+  warningOfAll,
+} from './outage-causes.ts';
 import { json } from './reports/reports.ts';
 import {
   exitCodeFor,
-  type Finding,
   isSkipped,
   type Judged,
+  type ObjectFinding,
+  type ObjectResult,
   type ObjectToJudge,
-  type Result,
   type Skipped,
   type Status,
   statusOf,
@@ -61,7 +68,7 @@ export async function checkOutage(
   io: Io,
 ): Promise<ExitCode> {
   const { checked, refusals, statuses } = await findRefusals(targets, policies, options, io);
-  io.out(isJson ? json({ checked, refusals }) : textOf(refusals, checked));
+  io.out(isJson ? json({ checked, refusals }) : formatRefusals(refusals, checked));
   return exitCodeFor(statuses);
 }
 
@@ -79,7 +86,7 @@ export function printFleetOutage(all: readonly InCluster<Refusals>[], isJson: bo
     const clusters = group.map(({ cluster }) => cluster);
     return { ...group[0], name: `${group[0].name} in ${someOf(clusters, 'clusters')}` };
   });
-  io.out(`${textOf(rows, checked, refusals.length)}${failuresText(all)}`);
+  io.out(`${formatRefusals(rows, checked, refusals.length)}${failuresText(all)}`);
 }
 
 /**
@@ -152,7 +159,7 @@ export async function findRefusals(
     refusals.push({
       name: usual.name,
       ...(dependent && { dependent }),
-      ...(lasting ? causeOf(lasting, await evidenceOf(subject, usual), closing) : OLD_WEBHOOKS),
+      ...(lasting ? explainRefusal(lasting, await evidenceOf(subject, usual), closing) : OLD_WEBHOOKS),
     });
   }
   return { checked: count, refusals, statuses };
@@ -169,7 +176,7 @@ function outageEngine(compiled: CompiledPolicies, configurations: readonly Webho
   return { admit: (phase, request, facts, work) => engines[phase].admit('validate', request, facts, work) };
 }
 
-function denialIn(result: Result): Finding | undefined {
+function denialIn(result: ObjectResult): ObjectFinding | undefined {
   return isSkipped(result)
     ? undefined
     : result.findings.find(({ action, ignored }) => action === 'Deny' || (action === 'Error' && !ignored));
@@ -179,13 +186,13 @@ function denialIn(result: Result): Finding | undefined {
  * Returns a violation that the object has without mutations. An exception for some users makes a violation depend on
  * the writer; that counts too if the `usual` result, with patches, does not have it.
  */
-function violationWithoutPatches(unpatched: Result, usual: Judged): Finding | undefined {
-  const isCured = ({ action, policy, check }: Finding): boolean =>
+function violationWithoutPatches(unpatched: ObjectResult, usual: Judged): ObjectFinding | undefined {
+  const isCured = ({ action, policy, check }: ObjectFinding): boolean =>
     action === 'DependsOnWriter' && !usual.findings.some((other) => other.policy === policy && other.check === check);
   return isSkipped(unpatched) ? undefined : (denialIn(unpatched) ?? unpatched.findings.find(isCured));
 }
 
-function textOf(refusals: readonly Refusal[], count: number, refused = refusals.length): string {
+function formatRefusals(refusals: readonly Refusal[], count: number, refused = refusals.length): string {
   const lines = refusals.map(
     ({ name, dependent, reason, fix }) =>
       `${oneLine(`${name}: an outage refuses ${dependent ? `its ${dependent}s` : 'it'}`)}\n  ${oneLine(reason)}\n  fix: ${fix}\n`,

@@ -53,7 +53,7 @@ export interface Judged {
   /** Its `object` has only the type, name, namespace and uid, so that results take little memory. */
   readonly subject: Pick<ObjectToJudge, 'object' | 'place'>;
   readonly result: 'denied' | 'warned' | 'audited' | 'allowed' | 'undecided' | 'not checked' | 'depends on the writer';
-  readonly findings: readonly Finding[];
+  readonly findings: readonly ObjectFinding[];
   /** What exceptions would have to name, for the findings that none covers yet. Only for drafts. */
   readonly violators?: readonly Violator[];
   /** Set for a role or binding that the API server creates and repairs itself. */
@@ -74,7 +74,7 @@ export interface Judged {
 }
 
 export interface DependentPatch {
-  /** As in `Finding`. */
+  /** As in `ObjectFinding`. */
   readonly dependent: string;
   readonly patch: readonly DiffOperation[];
 }
@@ -97,7 +97,7 @@ export interface Violator extends DraftName {
   readonly values?: Values;
 }
 
-export interface Finding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
+export interface ObjectFinding extends Partial<Pick<Decision, 'binding' | 'check' | 'ignored'>> {
   /** Empty when it is not about a policy: the API server refuses the object, or nobody can decide. */
   readonly policy: string;
   /**
@@ -134,7 +134,7 @@ export interface Skipped {
   readonly otherNamespace?: string;
 }
 
-export type Result = Judged | Skipped;
+export type ObjectResult = Judged | Skipped;
 
 export function skipped(
   severity: Skipped['severity'],
@@ -149,8 +149,8 @@ export function failsCheck({ severity }: Skipped): boolean {
   return severity === 'unchecked' || severity === 'invalid';
 }
 
-export function isSkipped(one: Result | ObjectToJudge): one is Skipped {
-  return 'reason' in one;
+export function isSkipped(result: ObjectResult | ObjectToJudge): result is Skipped {
+  return 'reason' in result;
 }
 
 /**
@@ -158,7 +158,10 @@ export function isSkipped(one: Result | ObjectToJudge): one is Skipped {
  * file in memory, and its numbers are plain. A patch can copy a value of a Secret, so with `withoutDetails` the values
  * of patches become `null`.
  */
-export function reportCopy(result: Result, { withoutDetails }: { readonly withoutDetails?: boolean } = {}): Result {
+export function reportCopy(
+  result: ObjectResult,
+  { withoutDetails }: { readonly withoutDetails?: boolean } = {},
+): ObjectResult {
   if (isSkipped(result)) return structuredClone(result);
 
   const plain = (patch: readonly DiffOperation[] = []): readonly DiffOperation[] =>
@@ -172,8 +175,8 @@ export function reportCopy(result: Result, { withoutDetails }: { readonly withou
 }
 
 /** Returns an object's verdict, which is that of its most severe finding. Ignored findings do not count. */
-export function resultOf(findings: readonly Finding[]): Judged['result'] {
-  const has = (action: Finding['action']): boolean =>
+export function verdictOfFindings(findings: readonly ObjectFinding[]): Judged['result'] {
+  const has = (action: ObjectFinding['action']): boolean =>
     findings.some((finding) => finding.action === action && !finding.ignored);
   if (has('Deny') || has('Error')) return 'denied';
   if (has('Undecided')) return 'undecided';
@@ -183,17 +186,17 @@ export function resultOf(findings: readonly Finding[]): Judged['result'] {
   return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
 }
 
-export function isFailure({ action, ignored }: Finding): boolean {
+export function isFailure({ action, ignored }: ObjectFinding): boolean {
   return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
 }
 
 /** Formats a finding: `latest-tag: images without a fixed version`. One about Pods begins with `its Pods: `. */
-export function textOf({ policy, message, dependent }: Finding): string {
+export function formatFinding({ policy, message, dependent }: ObjectFinding): string {
   return `${dependent ? `its ${dependent}s: ` : ''}${policy === '' ? '' : `${policy}: `}${message}`;
 }
 
 /** Formats an object's kind and name: `Deployment shop/web`. Without a name, it shows `generateName` and a `*`. */
-export function nameOf(object: JsonObject): string {
+export function formatObjectName(object: JsonObject): string {
   const [kind, namespace] = [stringAt(object, 'kind'), stringAt(object, 'metadata', 'namespace')];
   const name = stringAt(object, 'metadata', 'name') || `${stringAt(object, 'metadata', 'generateName')}*`;
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
@@ -201,7 +204,7 @@ export function nameOf(object: JsonObject): string {
 
 export type Status = Judged['result'] | Skipped['severity'];
 
-export function statusOf(result: Result): Status {
+export function statusOf(result: ObjectResult): Status {
   return isSkipped(result) ? result.severity : result.result;
 }
 
@@ -222,7 +225,7 @@ export function foundNothing(statuses: ReadonlySet<Status>): boolean {
 }
 
 /** The actions from the strongest to the weakest. */
-const ACTIONS: readonly Finding['action'][] = [
+const ACTIONS: readonly ObjectFinding['action'][] = [
   'Undecided',
   'Deny',
   'Error',
@@ -236,9 +239,9 @@ const ACTIONS: readonly Finding['action'][] = [
  * Keeps only the strongest of the findings that have the same policy and message. Such duplicates are common: a policy
  * can deny, warn and audit with one message, for a workload and again for its Pods.
  */
-export function strongest(findings: readonly Finding[]): readonly Finding[] {
-  const rank = ({ action, ignored }: Finding): number => (ignored ? ACTIONS.length : ACTIONS.indexOf(action));
-  const kept: Finding[] = [];
+export function strongest(findings: readonly ObjectFinding[]): readonly ObjectFinding[] {
+  const rank = ({ action, ignored }: ObjectFinding): number => (ignored ? ACTIONS.length : ACTIONS.indexOf(action));
+  const kept: ObjectFinding[] = [];
   for (const finding of findings) {
     const index = kept.findIndex(({ policy, message }) => policy === finding.policy && message === finding.message);
     const other = kept[index];

@@ -86,11 +86,11 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
   const repository = await openRepository(options, io);
   const before = oldObjects(await openRepository({ ...options, paths: options.old }, io), io);
   const clusterObjects = await readClusterObjects(options, io);
-  const storedObjects = new Map(clusterObjects.map((object) => [identityOf({ object }), object]));
+  const storedObjects = new Map(clusterObjects.map((object) => [subjectIdentity({ object }), object]));
 
   /** Returns what `--old` knows of an object, and with `orStored` also what `--cluster-objects` knows. */
   const previousOf = (subject: ObjectToJudge, orStored: boolean): Previous | undefined => {
-    const identity = identityOf(subject);
+    const identity = subjectIdentity(subject);
     const stored = orStored ? storedObjects.get(identity) : undefined;
     return stored ? { stored, ...before.get(identity) } : before.get(identity);
   };
@@ -225,11 +225,14 @@ async function readClusterObjects(
 }
 
 function inItsNamespace(subject: ObjectToJudge): JsonObject {
-  return editAt(subject.object, ['metadata'], (metadata) => ({ ...metadata, namespace: namespaceOf(subject) }));
+  return editAt(subject.object, ['metadata'], (metadata) => ({
+    ...metadata,
+    namespace: destinationNamespace(subject),
+  }));
 }
 
 /**
- * Indexes the objects of `--old` by `identityOf`. One with a uid came from a cluster, and any other is a manifest.
+ * Indexes the objects of `--old` by `subjectIdentity`. One with a uid came from a cluster, and any other is a manifest.
  * Throws `InputError` for an invalid document.
  */
 function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previous> {
@@ -239,7 +242,7 @@ function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previou
     if (!isSkipped(document)) {
       const { object } = document;
       const previous = stringAt(object, 'metadata', 'uid') === '' ? { manifest: object } : { stored: object };
-      if (stringAt(object, 'metadata', 'name') !== '') objects.set(identityOf(document), previous);
+      if (stringAt(object, 'metadata', 'name') !== '') objects.set(subjectIdentity(document), previous);
       continue;
     }
 
@@ -251,13 +254,13 @@ function oldObjects(repository: Repository, io: Io): ReadonlyMap<string, Previou
   return objects;
 }
 
-function identityOf(subject: ObjectToJudge): string {
+function subjectIdentity(subject: ObjectToJudge): string {
   const { object } = subject;
-  const namespace = object['kind'] === 'Namespace' ? '' : namespaceOf(subject);
+  const namespace = object['kind'] === 'Namespace' ? '' : destinationNamespace(subject);
   return `${typeOf(object)} ${namespace} ${stringAt(object, 'metadata', 'name')}`;
 }
 
-function namespaceOf({ object, target }: ObjectToJudge): string {
+function destinationNamespace({ object, target }: ObjectToJudge): string {
   return stringAt(object, 'metadata', 'namespace') || (target?.namespace ?? 'default');
 }
 

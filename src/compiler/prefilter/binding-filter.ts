@@ -115,7 +115,7 @@ export function unfiltered(subject: Subject, obstacle: Node | undefined): Bindin
     ...(subject.mayFail ? [{ objects: TRUE, effect: 'denial' } as const] : []),
     ...validations.map((_, validation) => ({ objects: TRUE, effect: 'actions', validation }) as const),
   ];
-  return { cases: selectedCases(subject).map((one) => ({ ...one, matches: TRUE, clauses })), obstacle };
+  return { cases: selectedCases(subject).map((requestCase) => ({ ...requestCase, matches: TRUE, clauses })), obstacle };
 }
 
 /**
@@ -152,7 +152,7 @@ function clausesOf(
   // k8s: after the error of a match condition, no annotation is evaluated
   const annotations = trees.annotations
     .flatMap((tree) => annotationClauses(translate(tree)))
-    .map((one) => ({ ...one, objects: and(not(failing.objects), one.objects) }));
+    .map((clause) => ({ ...clause, objects: and(not(failing.objects), clause.objects) }));
   return { matches, clauses: [failing, ...validations, ...annotations] };
 }
 
@@ -195,7 +195,9 @@ function written(cases: readonly CaseFilter[]): readonly CaseFilter[] {
     return {
       ...selected,
       matches: passed(matches),
-      clauses: clauses.flatMap((one) => alternativesOf(passed(one.objects)).map((objects) => ({ ...one, objects }))),
+      clauses: clauses.flatMap((clause) =>
+        alternativesOf(passed(clause.objects)).map((objects) => ({ ...clause, objects })),
+      ),
     };
   });
 }
@@ -214,5 +216,5 @@ function alternativesOf(tree: Node): readonly Node[] {
   const terms = operands(AND, tree);
   const large = terms.find((term) => junctionOf(term) === OR && term.text.length > SPLIT_SHARE * tree.text.length);
   if (!large) return tree.value === false ? [] : [tree];
-  return large.args.map((one) => and(...terms.filter((term) => term !== large), one));
+  return large.args.map((alternative) => and(...terms.filter((term) => term !== large), alternative));
 }

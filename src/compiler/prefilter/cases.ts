@@ -130,7 +130,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   if (!hasGoTypes(group)) return untypedCase(place, subresource === 'scale' ? ANY : PLAIN);
 
   const named = BUILTIN_RESOURCES.filter((row) => row.resource === resource);
-  const row = named.find((one) => one.group === group);
+  const row = named.find((candidate) => candidate.group === group);
   const kind =
     row &&
     (subresource ? subresourceKind('1.37', row, subresource) : { apiVersion: apiVersionOf(row), kind: row.kind });
@@ -207,7 +207,7 @@ function resourceField(group: string, resource: string): Field {
 const NAME: Shape = { ...STRING, isSmall: true };
 /** The shape of a struct whose fields are all short strings and always present. */
 const names = (...fields: string[]): Shape =>
-  withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((one) => [one, required(NAME)])));
+  withFields({ ...NOTHING, isSmall: true }, Object.fromEntries(fields.map((field) => [field, required(NAME)])));
 const KIND = names('group', 'version', 'kind');
 const RESOURCE = names('group', 'version', 'resource');
 const STRINGS = listOf(() => STRING);

@@ -68,20 +68,20 @@ export function conditionsOf(shard: Shard, options: ConditionOptions): readonly 
  *   request.resource.resource == 'pods' || <tests for all other resources>
  */
 function byResources(tests: readonly Test[], options: ConditionOptions): readonly Condition[] {
-  const wildcards = tests.filter((one) => resourceOf(one) === '');
+  const wildcards = tests.filter((candidate) => resourceOf(candidate) === '');
   const sets = resourceSets(tests).map((resources) => {
-    const named = tests.filter((one) => resources.includes(resourceOf(one)));
+    const named = tests.filter((candidate) => resources.includes(resourceOf(candidate)));
     const groups = [...new Set(named.flatMap(({ of }) => of.group ?? []))];
     const isInGroups = wildcards.length > 0 ? among(GROUP, groups) : TRUE;
     return { resources, isInGroups, isOwn: and(among(RESOURCE, resources), isInGroups) };
   });
 
   return sets.map(({ resources, isInGroups, isOwn }, index) => {
-    const own = tests.filter((one) => ['', ...resources].includes(resourceOf(one)));
+    const own = tests.filter((candidate) => ['', ...resources].includes(resourceOf(candidate)));
     // The last condition decides every request that the others leave, so only the others can drop the wildcard tests of
     // other API groups. Wildcards take a share of the cost limit, and Pod templates, which come first, need all of it.
     const isLast = index === sets.length - 1;
-    const needed = isLast ? own : own.flatMap((one) => assuming(isInGroups, one));
+    const needed = isLast ? own : own.flatMap((candidate) => assuming(isInGroups, candidate));
     const isOther = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isOwn))) : not(isOwn);
     return conditionFor(needed, undefined, { ...options, also: or(isOther, options.also) });
   });
@@ -169,7 +169,7 @@ const MOST_SETS = 4;
  */
 function resourceSets(tests: readonly Test[]): readonly (readonly string[])[] {
   const resources = (some: readonly Test[]): string[] => [...new Set(some.map(resourceOf))].filter(Boolean);
-  const repeated = 2 * MOST_SETS * lengthOfTests(tests.filter((one) => resourceOf(one) === ''));
+  const repeated = 2 * MOST_SETS * lengthOfTests(tests.filter((candidate) => resourceOf(candidate) === ''));
   if (lengthOfTests(tests) < SHORT + repeated) return [resources(tests)];
 
   const workloads = resources(tests.filter(({ of }) => of.template));

@@ -75,7 +75,7 @@ export function splitFilter<M extends Member>(
   room: Room,
   detail: Detail = FULL_DETAIL,
 ): EntryFilter<M> | undefined {
-  return attempt(members, exceptions, detail, room, SPLITS);
+  return attemptFilter(members, exceptions, detail, room, SPLITS);
 }
 
 /**
@@ -98,13 +98,13 @@ export function entryFilter<M extends Member>(
 
   const finest = (members: readonly M[]): EntryFilter<M> | undefined => {
     for (const detail of details) {
-      const result = attempt(members, exceptions, detail, room);
+      const result = attemptFilter(members, exceptions, detail, room);
       if (result) return result;
     }
     return undefined;
   };
   const fits = (members: readonly M[]): EntryFilter<M> | undefined =>
-    attempt(members, exceptions, details.at(-1) as Detail, room);
+    attemptFilter(members, exceptions, details.at(-1) as Detail, room);
 
   return finest(all) ?? finest(mostThatFit(all, fits, room.bytes));
 }
@@ -156,7 +156,10 @@ export function withoutFilter<M extends Member>(member: M, reason: string): M {
   const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
   return {
     ...member,
-    filter: { obstacle, cases: cases.map((one) => (one.of.resource ? { ...one, isSelected: TRUE } : one)) },
+    filter: {
+      obstacle,
+      cases: cases.map((requestCase) => (requestCase.of.resource ? { ...requestCase, isSelected: TRUE } : requestCase)),
+    },
   };
 }
 
@@ -164,7 +167,7 @@ export function withoutFilter<M extends Member>(member: M, reason: string): M {
  * Builds the filter at one level of detail, with the first of `splits` whose conditions fit and compile. By default it
  * makes no shards. Returns `undefined` if no split works, or if the filter is too complex.
  */
-function attempt<M extends Member>(
+function attemptFilter<M extends Member>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
   detail: Detail,
@@ -172,7 +175,9 @@ function attempt<M extends Member>(
   splits: readonly (Split | undefined)[] = [undefined],
 ): EntryFilter<M> | undefined {
   const evaluator = evaluatorIn(room.kubernetes);
-  const closing = members.filter((one) => closedEffects(one).includes('actions')).map(({ subject }) => subject.policy);
+  const closing = members
+    .filter((member) => closedEffects(member).includes('actions'))
+    .map(({ subject }) => subject.policy);
   const excepted = exceptionsAt(detail.precision, closing, exceptions, evaluator);
 
   const ownWrites = ownWriteCases(members);

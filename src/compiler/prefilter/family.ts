@@ -92,7 +92,7 @@ function onlyIf(objects: Node, last: Node): Node {
  */
 function byCase(tests: readonly Test[], isCase: IsCase): Node {
   const all = tests.map(({ of, when }) => ({ of, terms: operands(AND, when) }));
-  const isIn = (terms: readonly Node[], { text }: Node): boolean => terms.some((one) => one.text === text);
+  const isIn = (terms: readonly Node[], { text }: Node): boolean => terms.some((term) => term.text === text);
 
   // A term that all tests have moves in front of the test of the case, unless it reads an object: in other cases the
   // object can be null, or have another shape.
@@ -116,7 +116,7 @@ function rootsOf(cases: readonly Case[]): Roots {
     oneOf(
       cases.map((of) =>
         pathOf(of).reduce(
-          (one, name) => (one.constant === null ? one : one.field(name).shape),
+          (parent, name) => (parent.constant === null ? parent : parent.field(name).shape),
           of.roots.get(root) ?? NOTHING,
         ),
       ),

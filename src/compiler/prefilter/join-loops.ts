@@ -16,7 +16,7 @@ export interface Alternative {
 }
 
 /** An alternative that ends in a loop, taken apart. */
-interface Search {
+interface LoopSearch {
   readonly whole: Alternative;
   /** The operands of `&&` in front of the loop, those of `when` among them. */
   readonly outer: readonly Node[];
@@ -26,7 +26,7 @@ interface Search {
 }
 
 /** A search with one choice of how much of its body to share. */
-interface Beginning extends Search {
+interface Beginning extends LoopSearch {
   /** The first operands of `inner`. */
   readonly shared: readonly Node[];
 }
@@ -57,11 +57,11 @@ export function joinLoops(alternatives: readonly Alternative[]): readonly Altern
     if (group.some(({ whole }) => replacements.has(whole))) continue;
     for (const { whole } of group) replacements.set(whole, whole === group[0].whole ? [joinedLoop(group, item)] : []);
   }
-  return alternatives.flatMap((one) => replacements.get(one) ?? one);
+  return alternatives.flatMap((alternative) => replacements.get(alternative) ?? alternative);
 }
 
 /** Takes an alternative apart, with `item` as the loop's variable. Returns nothing unless it ends in an `exists`. */
-function searchIn(whole: Alternative, item: Node): readonly Search[] {
+function searchIn(whole: Alternative, item: Node): readonly LoopSearch[] {
   const terms = operands(AND, whole.objects);
   const end = terms.at(-1) as Node;
   if (!isExists(end)) return [];
@@ -75,24 +75,27 @@ function searchIn(whole: Alternative, item: Node): readonly Search[] {
 function gainOf(group: Group<Beginning>): number {
   const lengthOf = (nodes: readonly Node[]): number => nodes.reduce((sum, { text }) => sum + text.length, 0);
   const common = commonTo(group);
-  const repeated = group.flatMap(({ outer }) => without(outer, common));
+  const repeated = group.flatMap(({ outer }) => withoutTerms(outer, common));
   return (group.length - 1) * lengthOf(group[0].shared) - lengthOf(repeated);
 }
 
 function joinedLoop(group: Group<Beginning>, item: Node): Alternative {
   const [{ range, shared }] = group;
   const common = commonTo(group);
-  const rests = group.map(({ outer, inner }) => and(...without(outer, common), ...inner.slice(shared.length)));
+  const rests = group.map(({ outer, inner }) => and(...withoutTerms(outer, common), ...inner.slice(shared.length)));
   const when = factor(or(...group.map(({ whole }) => whole.when)));
-  const guards = without(common, operands(AND, when));
+  const guards = withoutTerms(common, operands(AND, when));
   return { when, objects: and(...guards, loop('exists', range, [item], and(...shared, or(...rests)))) };
 }
 
 /** Returns the operands that all of the loops have in front of them. */
 function commonTo(group: Group<Beginning>): readonly Node[] {
-  return group.reduce<readonly Node[]>((common, { outer }) => without(common, without(common, outer)), group[0].outer);
+  return group.reduce<readonly Node[]>(
+    (common, { outer }) => withoutTerms(common, withoutTerms(common, outer)),
+    group[0].outer,
+  );
 }
 
-function without(terms: readonly Node[], others: readonly Node[]): readonly Node[] {
-  return terms.filter(({ text }) => !others.some((one) => one.text === text));
+function withoutTerms(terms: readonly Node[], others: readonly Node[]): readonly Node[] {
+  return terms.filter(({ text }) => !others.some((term) => term.text === text));
 }

@@ -67,11 +67,11 @@ const selectors = memo<Node>(1_000);
  */
 function selectorTree(condition: string, of: Case): Node {
   const tree = selectors(condition, () => withNullLabels(readTree(condition, wholeLanguage(), [])?.tree ?? TRUE));
-  return simplify(tree, factsOf(of));
+  return simplify(tree, caseCondition(of));
 }
 
 /** Builds the condition that holds for every request of a case: its operation, group, resource and subresource. */
-function factsOf({ operation, group = '*', resource, subresource }: Case): Node {
+function caseCondition({ operation, group = '*', resource, subresource }: Case): Node {
   const hasOperation = isOneOf(request('operation'), [operation]);
   if (resource === undefined) return hasOperation;
 

@@ -70,12 +70,12 @@ export function oneOf(all: readonly Shape[]): Shape {
   const shapes = [...new Set(all)].filter(({ types }) => types.length > 0);
   if (shapes.length < 2) return shapes[0] ?? NOTHING;
   const having = (...wanted: string[]): Shape[] =>
-    shapes.filter(({ types }) => wanted.some((one) => types.includes(one)));
+    shapes.filter(({ types }) => wanted.some((type) => types.includes(type)));
   return {
     types: [...new Set(shapes.flatMap(({ types }) => types))],
     field: byName((name) => {
       const fields = having('map').map((shape) => shape.field(name));
-      return { shape: oneOf(fields.map(({ shape }) => shape)), isRequired: fields.every((one) => one.isRequired) };
+      return { shape: oneOf(fields.map(({ shape }) => shape)), isRequired: fields.every((field) => field.isRequired) };
     }),
     item: once(() => oneOf(shapes.map((shape) => shape.item()))),
     isQuantity: having('string').every((shape) => shape.isQuantity),
@@ -142,12 +142,12 @@ export function shapeOfType(type: NativeType): Shape {
   if (type.kind !== 'struct') return SCALARS[type.kind];
   const field = (name: string): Field => {
     const known = type.fields.get(name);
-    return known ? fieldOf(known) : optional(WORKLOAD_FIELDS.includes(name) ? NOTHING : ANY);
+    return known ? fieldOfSchema(known) : optional(WORKLOAD_FIELDS.includes(name) ? NOTHING : ANY);
   };
   return { types: ['map'], field: byName(field), item: () => ANY, isSmall: true };
 }
 
-function fieldOf({ type, presence }: NativeField): Field {
+function fieldOfSchema({ type, presence }: NativeField): Field {
   if (presence === 'always') return required(nullable(type));
   return presence === 'nullable' ? required(orNull(shapeOfType(type))) : optional(shapeOfType(type));
 }
@@ -169,9 +169,11 @@ export function hasType(value: Node, { types }: Shape, ...wanted: readonly strin
   if (types.length === 1) return wanted.includes(types[0] as string) ? TRUE : FALSE;
   const test = (operator: string, type: string): Node =>
     type === 'null_type' ? call(operator, dyn(value), NULL) : call(operator, call('type', dyn(value)), ident(type));
-  const [fitting = [], others = []] = [true, false].map((fits) => types.filter((one) => wanted.includes(one) === fits));
+  const [fitting = [], others = []] = [true, false].map((fits) =>
+    types.filter((type) => wanted.includes(type) === fits),
+  );
   const byOthers = fitting.length > 0 && (others.length < fitting.length || others.join() === 'null_type');
-  return byOthers ? and(...others.map((one) => test('_!=_', one))) : or(...fitting.map((one) => test('_==_', one)));
+  return byOthers ? and(...others.map((type) => test('_!=_', type))) : or(...fitting.map((type) => test('_==_', type)));
 }
 
 /** Returns the shape of what a loop with one variable visits: the items of a list, or the keys of a map. */

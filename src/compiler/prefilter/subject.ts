@@ -46,14 +46,14 @@ const subjects = memoFor<Subject>();
  * Builds the subject of a binding. The result is cached under the list `selectors`, so that list must belong to this
  * policy and binding alone.
  */
-export function subjectOf(
+export function bindingSubject(
   compiled: CompiledPolicies,
   policy: BoundPolicy,
   binding: CompiledBinding,
   selectors: readonly Selector[],
 ): Subject {
   const { kubernetes } = compiled;
-  const params = paramsOf(compiled, policy, binding);
+  const params = paramsInBundle(compiled, policy, binding);
   const scopes = scopesOf(compiled, policy);
 
   const key = stringifyJson([kubernetes, scopes, params.map(paramJson)]);
@@ -84,7 +84,11 @@ function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): Subject['sco
 }
 
 /** Finds a binding's params in the bundle. `Subject.params` says what `undefined` and an empty list mean. */
-function paramsOf(compiled: CompiledPolicies, policy: BoundPolicy, { paramRef }: CompiledBinding): Subject['params'] {
+function paramsInBundle(
+  compiled: CompiledPolicies,
+  policy: BoundPolicy,
+  { paramRef }: CompiledBinding,
+): Subject['params'] {
   const { paramKind } = policy;
   if (!paramKind) return [undefined];
   if (!paramKind.resource) return [];
@@ -99,7 +103,7 @@ function paramsOf(compiled: CompiledPolicies, policy: BoundPolicy, { paramRef }:
   // Whoever reads webhook configurations must not learn a Secret.
   return paramKind.kind === 'Secret'
     ? [undefined]
-    : found.map((one) => exposedParam(one, paramKind, 'mutations' in policy ? 'mutate' : 'validate'));
+    : found.map((param) => exposedParam(param, paramKind, 'mutations' in policy ? 'mutate' : 'validate'));
 }
 
 function paramJson(param: Subject['params'][number]): Json {

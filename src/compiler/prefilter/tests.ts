@@ -82,11 +82,11 @@ export function closedTests(members: readonly Member[], marks: Marks): readonly 
       clause.effect === 'actions' && marks.isExcepted(policy.name)
         ? { ...marks.unlessExcepted(policy, clause, of), excepts: policy.name }
         : {};
-    return member.filter.cases.flatMap((one) => [
-      ...(effects.includes('actions') ? foreignTest(one) : []),
-      ...one.clauses
+    return member.filter.cases.flatMap((requestCase) => [
+      ...(effects.includes('actions') ? foreignTest(requestCase) : []),
+      ...requestCase.clauses
         .filter(({ effect }) => effects.includes(effect))
-        .map((clause) => ({ ...testOf(one, clause), ...marked(clause, one.of) })),
+        .map((clause) => ({ ...testOf(requestCase, clause), ...marked(clause, requestCase.of) })),
     ]);
   });
 }
@@ -95,9 +95,11 @@ export function closedTests(members: readonly Member[], marks: Marks): readonly 
 export function openTests(members: readonly Member[], marks: Marks): readonly Test[] {
   const own = members.flatMap((member) => {
     const effects = closedEffects(member);
-    return member.filter.cases.flatMap((one) => [
-      ...(effects.includes('actions') ? [] : foreignTest(one)),
-      ...one.clauses.filter(({ effect }) => !effects.includes(effect)).map((clause) => testOf(one, clause)),
+    return member.filter.cases.flatMap((requestCase) => [
+      ...(effects.includes('actions') ? [] : foreignTest(requestCase)),
+      ...requestCase.clauses
+        .filter(({ effect }) => !effects.includes(effect))
+        .map((clause) => testOf(requestCase, clause)),
     ]);
   });
 
@@ -162,7 +164,7 @@ function withoutClosed(open: readonly Test[], closed: readonly Test[]): readonly
   return open.map((test) => {
     const same = closed.filter(({ of }) => of.key === test.of.key || of.key === test.of.operation);
     const isClosed = or(...same.map(({ when, objects, unexcepted }) => and(when, objects, unexcepted)));
-    const { excepts } = [test, ...same].find((one) => one.excepts !== undefined) ?? {};
+    const { excepts } = [test, ...same].find((candidate) => candidate.excepts !== undefined) ?? {};
     return { ...test, objects: and(test.objects, not(isClosed)), ...(excepts !== undefined && { excepts }) };
   });
 }

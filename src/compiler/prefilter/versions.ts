@@ -76,7 +76,7 @@ export function versionObstacle(
     servedResources(customResources)
       .filter(
         ({ group, resource }) =>
-          apiGroups.includes(group) && resources.some((one) => splitResource(one).resource === resource),
+          apiGroups.includes(group) && resources.some((name) => splitResource(name).resource === resource),
       )
       .map(({ version }) => version)
       .filter((version) => apiVersions.includes('*') || apiVersions.includes(version));
@@ -86,7 +86,7 @@ export function versionObstacle(
     matchPolicy === 'Exact' ? [] : excludeResourceRules.filter(({ apiVersions }) => !apiVersions?.includes('*')),
   );
 
-  for (const { rule } of selectors.filter((one) => isConvertible(one.rule))) {
+  for (const { rule } of selectors.filter((selector) => isConvertible(selector.rule))) {
     if (overlapping(exclusions, rule).some(isConvertible))
       return obstacle('it excludes only some versions of a resource');
     // A request that a rule names exactly is never converted.
@@ -108,7 +108,7 @@ const obstacle = (reason: string): Node => unknown(reason, { path: ['spec', 'mat
 
 /** What each of the rules has in common with `rule`, in its own versions. */
 function overlapping(rules: readonly NamedRule[], rule: Rule): readonly Rule[] {
-  return rules.flatMap((one) => commonRule(one, rule) ?? []);
+  return rules.flatMap((candidate) => commonRule(candidate, rule) ?? []);
 }
 
 function hasVersionsOf({ apiVersions }: Rule): (other: Rule) => boolean {

@@ -80,7 +80,7 @@ export function namespaceText(requirements: readonly LabelSelectorRequirement[])
  *
  *   [object, oldObject].exists(o, o != null && has(o.metadata) && has(o.metadata.labels) && 'app' in o.metadata.labels)
  */
-export function objectText(requirements: readonly LabelSelectorRequirement[]): string {
+export function objectLabelsCondition(requirements: readonly LabelSelectorRequirement[]): string {
   const texts = requirements.map(({ key, operator, values = [] }) => {
     const label = `o.metadata.labels[${singleQuoted(key)}]`;
     const isPresent = allOf(['has(o.metadata.labels)', `${singleQuoted(key)} in o.metadata.labels`]);

@@ -15,10 +15,10 @@ const SEVERAL_VERSIONS = [{ group: 'autoscaling', resources: ['horizontalpodauto
  * Whether the two rules match a request that the API server converts differently for them, while the function cannot
  * convert it. For example, a rule for all versions keeps a `v1beta1` claim from being converted for a rule for `v1`.
  */
-export function needOtherConversions(one: Rule, other: Rule, customResources: CustomResources): boolean {
-  const hasSameVersions = String(one.apiVersions.toSorted()) === String(other.apiVersions.toSorted());
-  const hasSameEvents = String(eventGroupsIn(one)) === String(eventGroupsIn(other));
-  const common = hasSameVersions && hasSameEvents ? undefined : commonRule(one, other);
+export function needOtherConversions(first: Rule, other: Rule, customResources: CustomResources): boolean {
+  const hasSameVersions = String(first.apiVersions.toSorted()) === String(other.apiVersions.toSorted());
+  const hasSameEvents = String(eventGroupsIn(first)) === String(eventGroupsIn(other));
+  const common = hasSameVersions && hasSameEvents ? undefined : commonRule(first, other);
   if (!common) return false;
 
   const resources = common.resources.map((entry) => splitResource(entry).resource);
@@ -89,11 +89,11 @@ function overlapsIn(bound: readonly Bound[], customResources: CustomResources): 
     members: group.map(({ member }) => member),
   }));
 
-  return rules.flatMap((one, index) =>
+  return rules.flatMap((first, index) =>
     rules
       .slice(index + 1)
-      .filter((other) => needOtherConversions(one.rule, other.rule, customResources))
-      .map((other): Overlap => [one.members, other.members]),
+      .filter((other) => needOtherConversions(first.rule, other.rule, customResources))
+      .map((other): Overlap => [first.members, other.members]),
   );
 }
 
@@ -109,7 +109,9 @@ export function inPolicyOrder(
   customResources: CustomResources,
 ): readonly Rule[] {
   const placeOf = (rule: Rule): number =>
-    merged.findIndex((one) => String(one.apiVersions) === String(rule.apiVersions) && coversRule(one, rule));
+    merged.findIndex(
+      (candidate) => String(candidate.apiVersions) === String(rule.apiVersions) && coversRule(candidate, rule),
+    );
   const isOvertaken = ({ rule }: Term, index: number, terms: readonly Term[]): boolean =>
     terms
       .slice(index + 1)

@@ -19,14 +19,14 @@ import type { Term } from './terms.ts';
  */
 export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies): readonly string[] {
   const byBinding = entriesByBinding(routing, compiled);
-  const exact = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(textOf))]));
+  const exact = new Map(routing.entries.map((entry) => [entry, new Set(entry.terms.map(comparableJson))]));
   const filteredOut = new Map(routing.entries.map((entry) => [entry, withoutFilter(entry, compiled, routing)]));
   const misplaced = new Set(routing.keepsOrder && misplacedIn(routing, compiled));
 
   const getsRequests = (entry: RoutingEntry, { binding, terms }: Bound): boolean =>
     !filteredOut.get(entry)?.has(binding.name) &&
     (entry.share ? termsOfShare(terms, entry.share) : terms).every(
-      (term) => exact.get(entry)?.has(textOf(term)) || sendsAsItsOwn(entry, term, compiled),
+      (term) => exact.get(entry)?.has(comparableJson(term)) || sendsAsItsOwn(entry, term, compiled),
     );
 
   const isCovered = (phase: Phase, bound: Bound): boolean => {
@@ -34,7 +34,7 @@ export function uncoveredBindings(routing: Routing, compiled: CompiledPolicies):
     const [first, second] = entries;
     if (!first || misplaced.has(bound)) return false;
 
-    const isOneCall = first.share ? fitsShares(entries, bound) : !second && fits(first, bound);
+    const isOneCall = first.share ? fitsShares(entries, bound) : !second && suitsBinding(first, bound);
     return isOneCall && entries.every((entry) => getsRequests(entry, bound));
   };
 
@@ -74,14 +74,15 @@ function withoutFilter(entry: RoutingEntry, compiled: CompiledPolicies, { exclud
 }
 
 /** Whether an entry has the binding's failure policy and reinvocation policy, and either no checks or the same ones. */
-function fits({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
+function suitsBinding({ checks, webhook }: RoutingEntry, bound: Bound): boolean {
   const { failurePolicy, reinvocationPolicy = 'Never' } = webhook;
   if (failurePolicy !== bound.failurePolicy || reinvocationPolicy !== bound.reinvocationPolicy) return false;
-  return digestOf(checks) === '' || textOf(checks) === textOf(bound.checks);
+  return digestOf(checks) === '' || comparableJson(checks) === comparableJson(bound.checks);
 }
 
 /**
- * Like `fits`, for the entries of a binding that share the requests of one call. Together they must get all of them.
+ * Like `suitsBinding`, for the entries of a binding that share the requests of one call. Together they must get all of
+ * them.
  */
 function fitsShares(entries: readonly RoutingEntry[], bound: Bound): boolean {
   const call = entries[0]?.share?.call;
@@ -129,20 +130,20 @@ function sends({ terms }: RoutingEntry, { rule, namespaces, objects, conditions 
   const wider = terms.filter(
     (term) =>
       // Under `*` the API server does not convert the object to the version that the policy names.
-      textOf(term.rule.apiVersions) === textOf(rule.apiVersions) &&
+      comparableJson(term.rule.apiVersions) === comparableJson(rule.apiVersions) &&
       isSubset(term.namespaces, namespaces) &&
       isSubset(term.objects, objects) &&
       isSubset(expressions(term.conditions), expressions(conditions)),
   );
   const rules = wider.map((term) => term.rule);
-  return [...rules, ...mergeRules(rules)].some((one) => coversRule(one, rule));
+  return [...rules, ...mergeRules(rules)].some((candidate) => coversRule(candidate, rule));
 }
 
 function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
-  return some.every((one) => all.some((other) => textOf(one) === textOf(other)));
+  return some.every((item) => all.some((other) => comparableJson(item) === comparableJson(other)));
 }
 
 /** INVARIANT: one generator makes both sides, and routings are stored with the order of their fields. */
-function textOf(value: unknown): string {
+function comparableJson(value: unknown): string {
   return JSON.stringify(value);
 }

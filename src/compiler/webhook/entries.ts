@@ -18,7 +18,7 @@ import {
   type Lacking,
 } from '#engine/webhook';
 import type { Share } from './routing-entry.ts';
-import { type Term, termsOf } from './terms.ts';
+import { bindingTerms, type Term } from './terms.ts';
 
 /** An entry before it becomes a webhook. */
 export interface EntryPlan {
@@ -87,7 +87,7 @@ function boundPolicies(
     policy.bindings.map((binding) => ({
       policy,
       binding,
-      terms: termsOf(policy, binding, excluded),
+      terms: bindingTerms(policy, binding, excluded),
       checks: checksOf(policy, binding, lacks),
       ...classOf(policy, lacks),
       ...(failClosed ? {} : { failurePolicy: 'Ignore' as const }),
@@ -103,11 +103,11 @@ export function planEntries(bound: readonly Bound[], preferred: readonly string[
   const classes = REINVOCATION_POLICIES.flatMap((reinvocationPolicy) =>
     FAILURE_POLICIES.map((failurePolicy) => ({ reinvocationPolicy, failurePolicy })),
   );
-  const groups = classes.map((one) => ({
-    ...one,
+  const groups = classes.map((policyClass) => ({
+    ...policyClass,
     own: bound.filter(
       ({ failurePolicy, reinvocationPolicy }) =>
-        failurePolicy === one.failurePolicy && reinvocationPolicy === one.reinvocationPolicy,
+        failurePolicy === policyClass.failurePolicy && reinvocationPolicy === policyClass.reinvocationPolicy,
     ),
   }));
 
@@ -127,7 +127,7 @@ export function planEntries(bound: readonly Bound[], preferred: readonly string[
   );
 }
 
-type Part = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
+type PartialPlan = Pick<EntryPlan, 'scope' | 'checks' | 'bound'>;
 
 /** Bindings with the same checks. */
 interface CheckGroup {
@@ -139,7 +139,7 @@ interface CheckGroup {
  * Makes one entry for each group that `separateGroups` chooses, and before them one for the rest. The API server makes
  * the checks of the rest only if that is a single group.
  */
-function byChecks(bound: readonly Bound[], preferred: readonly string[]): readonly Part[] {
+function byChecks(bound: readonly Bound[], preferred: readonly string[]): readonly PartialPlan[] {
   const groups = [...groupBy(bound, ({ checks }) => digestOf(checks))]
     .map(([digest, own]): CheckGroup => ({ digest, own }))
     .sort((a, b) => Number(b.digest === '') - Number(a.digest === '') || b.own.length - a.own.length || byDigest(a, b));

@@ -106,13 +106,13 @@ function neverSent({ kind, requestKind = kind, resource }: AdmissionRequest): Ex
   return skipped('rules', `webhooks are not called for \`${resource.resource}\` since Kubernetes 1.37`);
 }
 
-interface Context {
+interface MatchContext {
   readonly request: AdmissionRequest;
   readonly namespace: JsonObject | undefined;
   readonly equivalents: readonly (readonly ServedResource[])[];
 }
 
-function explain(webhook: Selection, context: Context): Explained {
+function explain(webhook: Selection, context: MatchContext): Explained {
   const { rules = [] } = webhook;
   if (rules.length === 0) return skipped('rules', 'a webhook without rules is never called');
   for (const { field, resources, message } of stepsOf(webhook, rules, context.request)) {
@@ -123,7 +123,7 @@ function explain(webhook: Selection, context: Context): Explained {
   return explainConditions(webhook, context);
 }
 
-interface Step {
+interface MatchStep {
   readonly field: string;
   readonly resources: MatchResources;
   /** Why the request is not taken if this is the first step that does not match. */
@@ -131,7 +131,7 @@ interface Step {
 }
 
 /** Lists selections that each test one more field of the webhook. The first that does not match names the reason. */
-function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: AdmissionRequest): readonly Step[] {
+function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: AdmissionRequest): readonly MatchStep[] {
   const { matchPolicy = 'Equivalent', namespaceSelector = {}, objectSelector = {} } = webhook;
   const { resource, subResource, requestResource = resource, operation, namespace } = request;
   const name = `\`${requestResource.resource}${subResource ? `/${subResource}` : ''}\` of \`${apiVersionOf(requestResource)}\``;
@@ -163,7 +163,7 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
  * Evaluates a webhook's match conditions. k8s: a condition that is false counts more than the errors of others
  * (plugin/webhook/matchconditions/matcher.go).
  */
-function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: Context): Explained {
+function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: MatchContext): Explained {
   const results = matchConditions.map(({ name, expression = '' }, index) => ({
     field: `matchConditions[${index}]`,
     name,
@@ -189,10 +189,10 @@ const FILTERED: Readonly<Record<FailurePolicy, string>> = {
 
 const EVERYTHING: MatchResources = { namespaceSelector: {}, objectSelector: {}, resourceRules: [] };
 
-type Result = 'yes' | 'no' | { readonly kind: 'error' | 'unknown'; readonly message: string };
+type MatchResult = 'yes' | 'no' | { readonly kind: 'error' | 'unknown'; readonly message: string };
 
 /** Asks the engine whether a request matches these resources and this condition, by running `denyAll` on it. */
-function matches(resources: MatchResources, condition: string | undefined, context: Context): Result {
+function matches(resources: MatchResources, condition: string | undefined, context: MatchContext): MatchResult {
   const { request, equivalents } = context;
   const set = loadPolicies(denyAll(resources, condition), { equivalents });
   if ('error' in set) return { kind: 'error', message: set.error };
@@ -245,7 +245,7 @@ export function refusingPolicies(
 ): CompiledPolicies['validating'] {
   const kind = phase === 'mutate' ? 'MutatingWebhookConfiguration' : 'ValidatingWebhookConfiguration';
   const closed = configurations
-    .flatMap((one) => (one.kind === kind ? (one.webhooks ?? []) : []))
+    .flatMap((configuration) => (configuration.kind === kind ? (configuration.webhooks ?? []) : []))
     .filter(({ failurePolicy }) => failurePolicy !== 'Ignore');
   return closed.flatMap(
     (
@@ -271,7 +271,7 @@ function compile(source: string): CompiledExpression {
  * Returns what is known of the request's namespace. Without the object, its name alone is given, and only if the
  * selector tests no other label.
  */
-function factsFor({ namespaceSelector }: MatchResources, { request, namespace }: Context): Facts {
+function factsFor({ namespaceSelector }: MatchResources, { request, namespace }: MatchContext): Facts {
   const { namespace: name = '' } = request;
   const isEnough = requirementsOf(namespaceSelector).every(({ key }) => key === NAMESPACE_NAME);
   if (!namespace && !isEnough) return NO_FACTS;

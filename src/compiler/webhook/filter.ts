@@ -5,7 +5,7 @@
 import type { LabelSelectorRequirement, MatchCondition } from '#engine/kubernetes';
 import { groupsOf, memo } from '#engine/values';
 import { coversRule, mergeRules, type Rule, restOfRule } from '#engine/webhook';
-import { allOf, anyOf, condition, namespaceText, objectText, ruleText } from './condition-text.ts';
+import { allOf, anyOf, condition, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
 import { sendingNulls } from './null-metadata.ts';
 import type { Term } from './terms.ts';
 
@@ -57,7 +57,7 @@ function conditionalRuleOf(term: Term, shared: Selectors): ConditionalRule {
   const conditions = [
     ...term.conditions,
     ...condition('namespace-name', [namespaceText(namespaces)]),
-    ...condition('object-labels', objects.map(objectText)),
+    ...condition('object-labels', objects.map(objectLabelsCondition)),
   ];
   return { rule: term.rule, conditions: conditions.map(sendingNulls) };
 }

@@ -94,7 +94,9 @@ export function tooOldForPrefilter(kubernetes: string): readonly Diagnostic[] {
  * those of a canary or a rollback.
  */
 export function refusals(facts: ProviderFacts, isUrl: boolean, bound: readonly Bound[]): readonly Diagnostic[] {
-  const refused = new Map(bound.flatMap((one) => refusedRules(facts, one)).map((one) => [one.message, one]));
+  const refused = new Map(
+    bound.flatMap((binding) => refusedRules(facts, binding)).map((warning) => [warning.message, warning]),
+  );
   return [
     ...(isUrl && !facts.callsUrls
       ? warning(
@@ -112,7 +114,9 @@ function refusedRules({ refusedResources }: ProviderFacts, { policy, terms }: Bo
     rule.apiGroups.flatMap((group) => rule.resources.map((entry) => [group, splitResource(entry).resource] as const)),
   );
   return pairs.flatMap((pair) => {
-    const matched = refusedResources.filter((one) => pair.every((part, index) => part === '*' || part === one[index]));
+    const matched = refusedResources.filter((refused) =>
+      pair.every((part, index) => part === '*' || part === refused[index]),
+    );
     if (matched.length === 0) return [];
     const names = matched.map(([, resource]) => resource).join(', ');
     const text = `GKE Autopilot refuses webhooks and native policies for ${names}, which \`${policy.name}\` matches`;

@@ -16,7 +16,7 @@ import { sortEntries } from './order/sort-entries.ts';
 import { splitRequests } from './order/split-requests.ts';
 import { plainEntries, type WebhookSettings } from './plain-entry.ts';
 import { type AddressLimits, leavesRoomForFilters } from './room.ts';
-import { type RoutingEntry, rulesOf } from './routing-entry.ts';
+import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { isEnforcing } from './subjects.ts';
 
 export interface LayoutOptions extends WebhookSettings, AddressLimits {
@@ -138,7 +138,7 @@ function layoutMaker(phase: Phase, views: Views, options: LayoutOptions): (group
  */
 function mostCalls({ entries }: Layout, { isFiltered }: LayoutOptions): number {
   const calls = entries.map(({ webhook }, index) => ({
-    rules: rulesOf(webhook),
+    rules: scopedRules(webhook),
     namespaces: webhook.namespaceSelector?.matchExpressions ?? [],
     weight: isFiltered && webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,
     key: String(index),

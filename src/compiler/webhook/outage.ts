@@ -81,7 +81,7 @@ export function outageOf(
     outdated.push(outdatedIn(entry, enforcing, compiled));
   }
 
-  const all = (key: keyof Outdated): string[] => [...new Set(outdated.flatMap((one) => one[key]))].sort();
+  const all = (key: keyof Outdated): string[] => [...new Set(outdated.flatMap((webhooks) => webhooks[key]))].sort();
   const joined = {
     stillRefused: all('stillRefused'),
     notYetRefused: all('notYetRefused'),
@@ -168,7 +168,7 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
 
   // A policy that has changed to `failurePolicy: Ignore` keeps its filter. But that filter is also true where the
   // policy has an error, which no longer denies.
-  const closing = enforcing.filter((one) => isClosed(entry, one) && one.policy.failurePolicy !== 'Ignore');
+  const closing = enforcing.filter((member) => isClosed(entry, member) && member.policy.failurePolicy !== 'Ignore');
 
   // An exception's digest names those of its policies that failed closed at the last sync, even if they have changed
   // since.
@@ -182,12 +182,12 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
   const nameOf = (digest: string): string => digest.slice(0, digest.indexOf('/'));
 
   const stillRefused = Object.entries(exact.names).flatMap(([digest, name]) =>
-    closing.some((one) => one.digest === digest) ? [] : name,
+    closing.some((member) => member.digest === digest) ? [] : name,
   );
   return {
     stillRefused,
     notYetRefused: enforcing
-      .filter((one) => shouldClose(entry, one) && !isClosed(entry, one))
+      .filter((member) => shouldClose(entry, member) && !isClosed(entry, member))
       .map(({ binding }) => binding.name),
     newExceptions: [...present.keys()].filter((digest) => !known.has(digest)).map(nameOf),
     endedExceptions: exact.exceptions.filter((digest) => !present.has(digest)).map(nameOf),
@@ -199,7 +199,9 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
  * cannot narrow.
  */
 export function widenedWarnings({ entries }: Routing): readonly Diagnostic[] {
-  const level = WIDEST_FIRST.find((one) => entries.some(({ prefilter }) => prefilter?.exact?.widened === one));
+  const level = WIDEST_FIRST.find((widening) =>
+    entries.some(({ prefilter }) => prefilter?.exact?.widened === widening),
+  );
   if (!level) return [];
   return [
     {

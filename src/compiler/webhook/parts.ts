@@ -2,7 +2,7 @@
 import { IS_API_SERVER, type ShardFilter } from '#compiler/prefilter';
 import type { MatchCondition } from '#engine/kubernetes';
 import { NOT_EXCLUDED } from '#engine/webhook';
-import type { Part, RoutingEntry } from './routing-entry.ts';
+import type { EntryShard, RoutingEntry } from './routing-entry.ts';
 
 /** How the names of a prefilter's match conditions begin. */
 export const PREFILTER = 'postern/prefilter';
@@ -34,7 +34,11 @@ interface Conditions {
  *   postern-object-violates-a-policy.validation.policy.admission.k8s.io  failurePolicy: Fail
  *   validation.policy.admission.k8s.io                                   failurePolicy: Ignore
  */
-export function filteredParts(entry: RoutingEntry, { closed, open }: Conditions, isExact: boolean): readonly Part[] {
+export function filteredParts(
+  entry: RoutingEntry,
+  { closed, open }: Conditions,
+  isExact: boolean,
+): readonly EntryShard[] {
   const { name } = entry.webhook;
   const prefix = CLOSED_NAMES[entry.phase === 'mutate' ? 'mutate' : isExact ? 'violates' : 'mayViolate'];
   const parts = [
@@ -46,10 +50,10 @@ export function filteredParts(entry: RoutingEntry, { closed, open }: Conditions,
 }
 
 function shardParts(
-  whole: Pick<Part, 'name' | 'failurePolicy'>,
+  whole: Pick<EntryShard, 'name' | 'failurePolicy'>,
   first: readonly MatchCondition[],
   shards: readonly ShardFilter[],
-): readonly Part[] {
+): readonly EntryShard[] {
   return shards.flatMap(({ name: word, rules, conditions }) => {
     const name = word === undefined ? whole.name : nameWith(whole.name, `for-${word}`);
     const expressions = conditions.map(({ text }) => text);
@@ -71,10 +75,10 @@ export function nameWith(name: string, word: string): string {
  * `postern/prefilter-2` and so on. Returns an empty list if there are no expressions.
  */
 export function part(
-  fields: Pick<Part, 'name' | 'failurePolicy' | 'rules'>,
+  fields: Pick<EntryShard, 'name' | 'failurePolicy' | 'rules'>,
   first: readonly MatchCondition[],
   expressions: readonly string[],
-): readonly Part[] {
+): readonly EntryShard[] {
   const own = expressions.map((expression, at) => ({
     name: at === 0 ? PREFILTER : `${PREFILTER}-${at + 1}`,
     expression,
@@ -104,7 +108,7 @@ export function isForApiServer({ matchConditions = [] }: Pick<RoutingEntry['webh
 export function sparingApiServer(entry: RoutingEntry): RoutingEntry {
   const { name, failurePolicy, matchConditions = [] } = entry.webhook;
   if (entry.parts || failurePolicy !== 'Fail') return entry;
-  const parts: readonly Part[] = [
+  const parts: readonly EntryShard[] = [
     { name, failurePolicy, matchConditions: [...matchConditions, BY_OTHERS] },
     { name: `open.${name}`, failurePolicy: 'Ignore', matchConditions: [...matchConditions, BY_API_SERVER] },
   ];

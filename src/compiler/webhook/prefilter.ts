@@ -12,7 +12,7 @@ import { fingerprintOf, hashOf, type Pair, policiesOfEntry } from '#engine/webho
 import type { Dependency } from './order/inversions.ts';
 import { filteredParts } from './parts.ts';
 import { type AddressLimits, fittedFilters } from './room.ts';
-import type { Part, Prefilter, RoutingEntry } from './routing-entry.ts';
+import type { EntryShard, Prefilter, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, filterIn, subjectsOf } from './subjects.ts';
 
 export interface PrefilterInput extends AddressLimits {
@@ -52,7 +52,9 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
     const parts = filteredParts(entry, filter, isExact).map((part) => ({ ...part, ...(pair && { pair }) }));
 
     const late = lateFilters.get(entry);
-    const lateParts = late ? filteredParts(entry, late, false).map((part): Part => ({ ...part, isLate: true })) : [];
+    const lateParts = late
+      ? filteredParts(entry, late, false).map((part): EntryShard => ({ ...part, isLate: true }))
+      : [];
     return { ...entry, parts: [...parts, ...lateParts], prefilter };
   });
 }
@@ -115,10 +117,10 @@ export function exceptionDigests(
   policies: ReadonlySet<string>,
 ): ReadonlyMap<string, CompiledException> {
   return new Map(
-    exceptions.flatMap((one) => {
-      const own = one.policies.filter((name) => policies.has(name));
-      const scope = [own, ...scopeOfException(one)];
-      return own.length === 0 ? [] : [[`${one.name}/${hashOf(goJson(scope))}`, one] as const];
+    exceptions.flatMap((exception) => {
+      const own = exception.policies.filter((name) => policies.has(name));
+      const scope = [own, ...scopeOfException(exception)];
+      return own.length === 0 ? [] : [[`${exception.name}/${hashOf(goJson(scope))}`, exception] as const];
     }),
   );
 }
@@ -136,7 +138,7 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
 
   const view = policiesOfEntry(main, entry.phase, entry.name);
   const closed = new Set(
-    made.members.filter((one) => closedEffects(one).length > 0).map(({ subject }) => subject.binding.name),
+    made.members.filter((member) => closedEffects(member).length > 0).map(({ subject }) => subject.binding.name),
   );
   const open = view.validating.flatMap((policy) =>
     policy.bindings

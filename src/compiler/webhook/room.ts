@@ -13,7 +13,7 @@ import {
 import type { CompiledException } from '#engine/policy';
 import { MOST_CHECKED } from './entries.ts';
 import { keptConditions } from './parts.ts';
-import { copiesOf, type RoutingEntry, rulesOf } from './routing-entry.ts';
+import { copiesOf, type RoutingEntry, scopedRules } from './routing-entry.ts';
 
 /**
  * The room for all entries. `kubectl apply` keeps a whole configuration in an annotation of 256 KiB, and the rest of
@@ -84,7 +84,7 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   if (ideal) return ideal;
 
   const shared = wholeFilters(smallestFirst, room);
-  const isUnfair = wanted.length > 1 && wanted.some((one) => hasDenialWithoutRoom(one, shared));
+  const isUnfair = wanted.length > 1 && wanted.some((planned) => hasDenialWithoutRoom(planned, shared));
   const filters = isUnfair ? denialsFirst(smallestFirst, room) : shared;
 
   for (const { entry, exceptions } of smallestFirst.toReversed()) {
@@ -159,7 +159,7 @@ function roomFor(entry: RoutingEntry, filters: Filters, room: SharedRoom): Room 
   return {
     bytes: (CONFIGURATION_BYTES - taken) / copiesOf(entry),
     bytesPerShard: webhookBytes({ ...entry, webhook: { ...fields, matchConditions: keptConditions(entry) } }, room),
-    rules: rulesOf(entry.webhook),
+    rules: scopedRules(entry.webhook),
     kubernetes: room.kubernetes,
   };
 }

@@ -12,7 +12,7 @@ export interface RoutingEntry {
   readonly terms: readonly Term[];
   readonly webhook: Omit<Webhook, 'clientConfig'>;
   /** If set, these webhooks are installed in place of `webhook`. Each takes the fields that it lacks from there. */
-  readonly parts?: readonly Part[];
+  readonly parts?: readonly EntryShard[];
   readonly prefilter?: Prefilter;
   /** Access checks as CEL. Each webhook is installed once for each combination of their answers. */
   readonly carried?: readonly string[];
@@ -33,7 +33,7 @@ export interface Share {
 }
 
 /** One of the webhooks among which the requests of an entry are divided. */
-export interface Part extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
+export interface EntryShard extends Required<Pick<Webhook, 'name' | 'matchConditions' | 'failurePolicy'>> {
   /** The rules of a shard, which has only some of the entry's resources. */
   readonly rules?: readonly WebhookRule[];
   /** It is in the second mutating configuration, which runs after the webhooks of others. */
@@ -72,7 +72,7 @@ export function copiesOf({ carried = [] }: RoutingEntry): number {
 }
 
 /** Returns a webhook's rules, with the default scope `*` filled in. */
-export function rulesOf({ rules = [] }: Pick<Webhook, 'rules'>): readonly Rule[] {
+export function scopedRules({ rules = [] }: Pick<Webhook, 'rules'>): readonly Rule[] {
   return rules.map((rule) => ({ ...rule, scope: rule.scope ?? '*' }));
 }
 
@@ -80,6 +80,6 @@ export function rulesOf({ rules = [] }: Pick<Webhook, 'rules'>): readonly Rule[]
 export function webhooksOf({
   webhook,
   parts,
-}: RoutingEntry): readonly (RoutingEntry['webhook'] & Pick<Part, 'isLate' | 'pair'>)[] {
+}: RoutingEntry): readonly (RoutingEntry['webhook'] & Pick<EntryShard, 'isLate' | 'pair'>)[] {
   return parts?.map((part) => ({ ...webhook, ...part })) ?? [webhook];
 }

@@ -19,7 +19,7 @@ export function safeCondition(source: string, operations: readonly string[]): st
   if (!('parsed' in result)) return undefined;
 
   const present = presentFor(operations);
-  const typed = typeOf(result.parsed.expr, present);
+  const typed = inferType(result.parsed.expr, present);
   if (typed?.type !== 'bool') return undefined;
 
   // INVARIANT: a path's parents are tested before it, since `has` fails without them. Sorting by length does that.
@@ -69,7 +69,8 @@ type Present = readonly string[];
 
 /** Lists the optional fields that every request with these operations has. */
 function presentFor(operations: readonly string[]): Present {
-  const areOnly = (...allowed: readonly string[]): boolean => operations.every((one) => allowed.includes(one));
+  const areOnly = (...allowed: readonly string[]): boolean =>
+    operations.every((operation) => allowed.includes(operation));
   return [
     ...(areOnly('CREATE', 'UPDATE') ? ['object', 'object.metadata'] : []),
     ...(areOnly('UPDATE', 'DELETE') ? ['oldObject'] : []),
@@ -80,20 +81,20 @@ function presentFor(operations: readonly string[]): Present {
  * Infers an expression's type, and the optional fields that it needs. Returns `undefined` if it may fail for any reason
  * other than an absent field.
  */
-function typeOf(expr: Expr, present: Present): Typed | undefined {
-  const path = pathOf(expr);
+function inferType(expr: Expr, present: Present): Typed | undefined {
+  const path = formatSelection(expr);
   if (path !== undefined) return fieldAt(path, present);
   if (expr.kind === 'const') return { type: constantType(expr.value), needs: [] };
   if (expr.kind === 'list') return expr.elements.every(isText) ? { type: 'strings', needs: [] } : undefined;
   if (expr.kind === 'select' && expr.test) {
-    const parent = pathOf(expr.operand);
+    const parent = formatSelection(expr.operand);
     const type = parent && fieldAt(parent, present)?.type;
     return type === 'object' || type === 'labels'
       ? { type: 'bool', needs: absentOf(parentsOf(`${parent}.${expr.field}`), present) }
       : undefined;
   }
   if (expr.kind !== 'call') return undefined;
-  return expr.target ? methodType(expr.name, typeOf(expr.target, present), expr.args) : operatorType(expr, present);
+  return expr.target ? methodType(expr.name, inferType(expr.target, present), expr.args) : operatorType(expr, present);
 }
 
 function constantType(value: unknown): Type {
@@ -128,12 +129,12 @@ function methodType(name: string, target: Typed | undefined, args: readonly Expr
 /** Types an operator. The right side of `&&` or `||` can rely on the fields that the left side has tested. */
 function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: Present): Typed | undefined {
   const [first, second] = args;
-  const left = first && typeOf(first, present);
+  const left = first && inferType(first, present);
   if (!left) return undefined;
   if (!second) return name === '!_' && left.type === 'bool' ? left : undefined;
 
   const isLogic = name === '_&&_' || name === '_||_';
-  const right = typeOf(second, isLogic ? [...present, ...presentIf(first, name === '_&&_')] : present);
+  const right = inferType(second, isLogic ? [...present, ...presentIf(first, name === '_&&_')] : present);
   if (!right) return undefined;
 
   const takes =
@@ -149,7 +150,7 @@ function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: 
 function optionalType(name: string, of: Expr, left: Typed, key: string, present: Present): Typed | undefined {
   if (!['_?._', '_[?_]', '_[_]'].includes(name)) return undefined;
   if (left.type === 'labels' || left.type === 'optional labels') return { ...left, type: 'optional string' };
-  const path = `${pathOf(of)}.${key}`;
+  const path = `${formatSelection(of)}.${key}`;
   const type = left.type === 'object' ? fieldIn(OPTIONAL, path) : undefined;
   if (type !== 'string' && type !== 'labels') return undefined;
   return { type: `optional ${type}`, needs: absentOf(parentsOf(path), present) };
@@ -157,28 +158,28 @@ function optionalType(name: string, of: Expr, left: Typed, key: string, present:
 
 /** Lists the fields that are surely present if the expression has this value: `a.b` if `has(a.b)` is true. */
 function presentIf(expr: Expr, value: boolean): Present {
-  if (expr.kind === 'select' && expr.test) return value ? [`${pathOf(expr.operand)}.${expr.field}`] : [];
+  if (expr.kind === 'select' && expr.test) return value ? [`${formatSelection(expr.operand)}.${expr.field}`] : [];
   if (expr.kind !== 'call') return [];
   const [first, second] = expr.args;
   if (!first) return [];
   if (expr.name === '!_') return presentIf(first, !value);
   if (!second) return [];
   if (expr.name === (value ? '_&&_' : '_||_')) return [...presentIf(first, value), ...presentIf(second, value)];
-  if (expr.name === '@in') return value && isText(first) ? [keyed(pathOf(second), first.value)] : [];
+  if (expr.name === '@in') return value && isText(first) ? [keyed(formatSelection(second), first.value)] : [];
   const isNull = second.kind === 'const' && second.value === null;
-  return isNull && expr.name === (value ? '_!=_' : '_==_') ? [pathOf(first) ?? ''] : [];
+  return isNull && expr.name === (value ? '_!=_' : '_==_') ? [formatSelection(first) ?? ''] : [];
 }
 
 /** Writes a path as text, such as `object.metadata.labels["app"]`. Returns `undefined` for any other expression. */
-function pathOf(expr: Expr): string | undefined {
+function formatSelection(expr: Expr): string | undefined {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind === 'select' && !expr.test) {
-    const parent = pathOf(expr.operand);
+    const parent = formatSelection(expr.operand);
     return parent && (fieldIn(OPTIONAL, parent) === 'labels' ? keyed(parent, expr.field) : `${parent}.${expr.field}`);
   }
   if (expr.kind !== 'call' || expr.name !== '_[_]') return undefined;
   const [map, key] = expr.args;
-  const parent = map && pathOf(map);
+  const parent = map && formatSelection(map);
   return parent && key && isText(key) ? keyed(parent, key.value) : undefined;
 }
 

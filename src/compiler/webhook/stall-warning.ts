@@ -4,7 +4,7 @@ import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Rule } from '#engine/webhook';
 import { heaviestChains } from './call-chains.ts';
-import { copiesOf, type RoutingEntry, rulesOf, webhooksOf } from './routing-entry.ts';
+import { copiesOf, type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 import { subjectsOf } from './subjects.ts';
 
 /** Half of the second that Kubernetes' own objective for the latency of a write allows. */
@@ -55,7 +55,7 @@ export function stallWarnings(
 function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
   const webhooks = entries.flatMap((entry, index) =>
     webhooksOf(entry).map(({ matchConditions = [], ...webhook }, part) => ({
-      rules: rulesOf(webhook),
+      rules: scopedRules(webhook),
       namespaces: entry.checks.namespace,
       weight: copiesOf(entry) * sum(matchConditions.map(({ expression }) => compileTime(expression))),
       key: `${index} ${part}`,

@@ -1,13 +1,20 @@
 /** Converts the bindings of an entry into what the prefilter's compiler takes. */
 
-import { bindingFilter, hasWildcard, type Member, type Subject, subjectOf, versionObstacle } from '#compiler/prefilter';
+import {
+  bindingFilter,
+  bindingSubject,
+  hasWildcard,
+  type Member,
+  type Subject,
+  versionObstacle,
+} from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import { type BoundPolicy, CACHED_ENTRIES, EVERYTHING, policiesOfEntry } from '#engine/webhook';
-import { allOf, namespaceText, objectText, ruleText } from './condition-text.ts';
-import { type RoutingEntry, rulesOf } from './routing-entry.ts';
+import { allOf, namespaceText, objectLabelsCondition, ruleText } from './condition-text.ts';
+import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
-import { termsOf } from './terms.ts';
+import { bindingTerms } from './terms.ts';
 
 const subjects = memoFor<readonly Subject[]>(CACHED_ENTRIES);
 const knownSelectors = memoFor<Subject['selectors']>();
@@ -31,7 +38,7 @@ function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): re
   return [...validating, ...mutating].flatMap((policy) =>
     policy.bindings.flatMap((binding, index) => {
       const selectors = knownSelectors(policy, `${index} ${excluded}`, () => selectorsOf(policy, binding, excluded));
-      return selectors.length === 0 ? [] : [subjectOf(compiled, policy, binding, selectors)];
+      return selectors.length === 0 ? [] : [bindingSubject(compiled, policy, binding, selectors)];
     }),
   );
 }
@@ -41,13 +48,13 @@ function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): re
  * prefilter translates them itself.
  */
 function selectorsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): Subject['selectors'] {
-  const terms = termsOf({ ...policy, matchConditions: [] }, binding, excluded);
+  const terms = bindingTerms({ ...policy, matchConditions: [] }, binding, excluded);
 
   return terms.map(({ rule, namespaces, objects, conditions }) => {
     // The condition need not repeat what the case says: the operation and, without wildcards, the group and resource.
     const open = hasWildcard(rule) ? { ...rule, operations: ['*'] } : { ...EVERYTHING, scope: rule.scope };
     const texts = [ruleText(open, false), ...conditions.map(({ expression }) => expression), namespaceText(namespaces)];
-    return { rule, condition: allOf([...texts, ...objects.map(objectText)]) };
+    return { rule, condition: allOf([...texts, ...objects.map(objectLabelsCondition)]) };
   });
 }
 
@@ -62,7 +69,7 @@ export function filterIn(
   kubernetes: string | undefined,
 ): Member['filter'] {
   const filter = bindingFilter(subject, kubernetes);
-  const obstacle = filter.obstacle ?? versionObstacle(subject, rulesOf(webhook), customResources);
+  const obstacle = filter.obstacle ?? versionObstacle(subject, scopedRules(webhook), customResources);
   return { ...filter, obstacle };
 }
 

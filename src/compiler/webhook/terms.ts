@@ -48,7 +48,11 @@ export interface Term {
  * For example, a policy for CREATE and UPDATE of Pods and Services, with a binding for CREATE of the Pod `web`, has one
  * term. Its rule is CREATE of `pods`, and its condition `object-name` tests for `web`, which a webhook's rule cannot.
  */
-export function termsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): readonly Term[] {
+export function bindingTerms(
+  policy: BoundPolicy,
+  binding: CompiledBinding,
+  excluded: readonly string[],
+): readonly Term[] {
   const conditions = policy.matchConditions.map(({ name, expression }) => [
     name,
     expression.source,
@@ -67,7 +71,7 @@ function newTerms(policy: BoundPolicy, binding: CompiledBinding, excluded: reado
   const matches = matchesOf(policy, binding);
   const names = requirementsOf(...matches.map(({ namespaceSelector }) => namespaceSelector))
     .filter(({ key }) => key === NAMESPACE_NAME)
-    .map((requirement) => without(excluded, requirement));
+    .map((requirement) => withoutExcluded(excluded, requirement));
   if (names.some(({ operator, values }) => operator === 'In' && values?.length === 0)) return [];
 
   const shared = {
@@ -125,7 +129,7 @@ function ruleConditions(
 }
 
 /** Removes the excluded namespaces from the values of a requirement on the namespace's name. */
-function without(excluded: readonly string[], requirement: LabelSelectorRequirement): LabelSelectorRequirement {
+function withoutExcluded(excluded: readonly string[], requirement: LabelSelectorRequirement): LabelSelectorRequirement {
   const { values } = requirement;
   return values ? { ...requirement, values: values.filter((name) => !excluded.includes(name)) } : requirement;
 }

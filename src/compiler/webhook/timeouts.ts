@@ -2,7 +2,7 @@
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CallChain, heaviestChains, type PossibleCall } from './call-chains.ts';
 import { isForApiServer } from './parts.ts';
-import { type RoutingEntry, rulesOf, webhooksOf } from './routing-entry.ts';
+import { type RoutingEntry, scopedRules, webhooksOf } from './routing-entry.ts';
 import { mayMatchNamespaces } from './scopes.ts';
 
 /** k8s: the API server ends a write after this time (apiserver: endpoints/handlers, `requestTimeoutUpperBound`). */
@@ -49,7 +49,7 @@ function waitsIn(entries: readonly RoutingEntry[]): readonly Wait[] {
       .map((webhook) => {
         const isMutating = entry.phase === 'mutate';
         return {
-          rules: rulesOf(webhook),
+          rules: scopedRules(webhook),
           namespaces: isMutating ? (webhook.namespaceSelector?.matchExpressions ?? []) : [],
           // k8s: the API server also reinvokes a webhook whose first call has failed.
           weight: webhook.reinvocationPolicy === 'IfNeeded' ? 2 : 1,

@@ -9,7 +9,7 @@ import { type Channel, type Cluster, readChannel } from '#runtime/bundle';
 import { declaredIn, lastDeliveryOf } from './documents/connection.ts';
 import type { Fleet } from './fleet.ts';
 
-type Clusters = Iterable<readonly [name: string, cluster: Cluster]>;
+type ClusterEntries = Iterable<readonly [name: string, cluster: Cluster]>;
 
 /** What to tell the user when a cluster does not answer. */
 export const NO_ACCESS_FIX =
@@ -43,7 +43,7 @@ export const CHECK_FILES = 'first check that Flux or Argo CD has applied its new
 export const NO_SENDER_FIX = 'start its sender (docs/guides/facts.md#snapshots)';
 
 /** How the next sync should deliver to these clusters: as postern.yaml says, or else as the last one did. */
-export function deliveryFor(project: Project, clusters: Clusters): SyncDelivery {
+export function deliveryFor(project: Project, clusters: ClusterEntries): SyncDelivery {
   const declared = deliveryTo(project.out);
   if (declared.kind === 'export') return declared;
 
@@ -69,7 +69,7 @@ interface FixOptions {
 /** Like "run `postern sync`", for a sync that gives these clusters what is published. Never rejects. */
 export async function syncFix(
   { project, store }: Fleet,
-  clusters: Clusters,
+  clusters: ClusterEntries,
   { isRolledBack, followed }: FixOptions = {},
 ): Promise<string> {
   const isOwn = followed && [...clusters].every(([, cluster]) => cluster.channel === project.channel);

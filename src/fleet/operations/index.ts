@@ -26,7 +26,7 @@ export { withLease } from './documents/lease.ts';
 export { type Sent, sendFacts } from './facts/send.ts';
 export { type Fleet, openFleet } from './fleet.ts';
 export { suspendExports } from './gitops/suspend.ts';
-export type { Finding } from './health/checks.ts';
+export type { HealthFinding } from './health/checks.ts';
 export { type Diagnosis, diagnose } from './health/doctor.ts';
 export { type FleetMatrix, type MatrixCell, type MatrixRow, policyMatrix } from './health/matrix.ts';
 export { reminders } from './health/reminders.ts';

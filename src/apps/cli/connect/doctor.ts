@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import { type Diagnosis, diagnose, type Finding, openFleet } from '#fleet/operations';
+import { type Diagnosis, diagnose, type HealthFinding, openFleet } from '#fleet/operations';
 import { printFindings } from '../checks.ts';
 import { PROJECT_FLAG, readProject } from '../project-flag.ts';
 import { defineVerb, type Verb } from '../verb.ts';
@@ -62,7 +62,7 @@ export const doctor: Verb = defineVerb({
   },
 });
 
-function allFindings(diagnosis: Diagnosis, namesClusters: boolean): readonly Finding[] {
+function allFindings(diagnosis: Diagnosis, namesClusters: boolean): readonly HealthFinding[] {
   const ofClusters = diagnosis.clusters.flatMap(({ name, findings }) =>
     findings.map((finding) => (namesClusters ? { ...finding, check: `${name} ${finding.check}` } : finding)),
   );

@@ -1,6 +1,6 @@
 /** `postern doctor --notify`: tells a team through an incoming webhook, as Slack, Mattermost and Google Chat have. */
 import { type Io, oneLine } from '#authoring/output';
-import type { Finding } from '#fleet/operations';
+import type { HealthFinding } from '#fleet/operations';
 import { sendRequest } from '#runtime/http-client/send-request.ts';
 import { isBrokenConnection, RETRIES, retryForStatus, withRetries } from '#runtime/retry';
 
@@ -17,7 +17,7 @@ const TIMEOUT_MS = 10_000;
  * Posts the failures and warnings to `POSTERN_NOTIFY_URL`, if that is set. `subject` says which fleet has them.
  * Resolves to false if the message did not arrive. It prints why, but never the URL, which is a secret.
  */
-export async function notify(subject: string, findings: readonly Finding[], io: Io): Promise<boolean> {
+export async function notify(subject: string, findings: readonly HealthFinding[], io: Io): Promise<boolean> {
   const url = io.env['POSTERN_NOTIFY_URL']?.trim();
   const failures = findings.filter(({ result }) => result === 'failed');
   const warnings = findings.filter(({ warning }) => warning);
@@ -37,7 +37,7 @@ export async function notify(subject: string, findings: readonly Finding[], io: 
 }
 
 /** A code block without `<`, so that a name or an error can neither mention people nor become a link. */
-function formatMessage(subject: string, findings: readonly Finding[]): string {
+function formatMessage(subject: string, findings: readonly HealthFinding[]): string {
   const lines = findings
     .slice(0, MAX_LINES)
     .map(({ check, message, warning }) => `${warning ? 'warn' : 'FAIL'}  ${check}: ${oneLine(message)}`)

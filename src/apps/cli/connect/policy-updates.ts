@@ -3,11 +3,11 @@ import { outdatedPolicies } from '#authoring/catalog';
 import { hasPackage } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
-import type { Finding } from '#fleet/operations';
+import type { HealthFinding } from '#fleet/operations';
 import type { Project } from '#fleet/project';
 
 /** Only warnings. There are none from the copy of the command in a project, which comes without the shipped policies. */
-export async function policyUpdates({ policies }: Project, io: Io): Promise<readonly Finding[]> {
+export async function policyUpdates({ policies }: Project, io: Io): Promise<readonly HealthFinding[]> {
   if (!(await hasPackage(io))) return [];
 
   const messages = await Promise.all(policies.map((folder) => messageFor(folder, io)));

@@ -1,5 +1,13 @@
 /** `postern report -o openreports`: the violations of one cluster, of requests and of stored objects. */
-import { type Finding, type Judged, REPORTS, type Result, resultOf, skipped, type Workload } from '#authoring/check';
+import {
+  type Judged,
+  type ObjectFinding,
+  type ObjectResult,
+  REPORTS,
+  skipped,
+  verdictOfFindings,
+  type Workload,
+} from '#authoring/check';
 import { InputError } from '#engine/diagnostics';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { asFinding } from '#fleet/operations/audit/findings.ts';
@@ -19,7 +27,7 @@ export function openReports(
 }
 
 /** What the audit lacks is a skip, so that a dashboard does not show the cluster as clean. */
-function resultsOf({ problem, audit, findings }: Selected): readonly Result[] {
+function resultsOf({ problem, audit, findings }: Selected): readonly ObjectResult[] {
   return [
     ...(problem === undefined ? [] : [skipped('unchecked', problem, undefined, 'the audit')]),
     ...(audit?.gaps ?? []).map(({ what, reason }) => skipped('unchecked', reason, undefined, what)),
@@ -35,8 +43,11 @@ function resultOfRequest({ resource, namespace = '', name = '', policy, action, 
 }
 
 /** A finding about a request or a stored object, as a result of `postern check`. */
-function judgedAs({ apiVersion, kind, namespace, name }: Workload, finding: Omit<Finding, 'isAboutPods'>): Judged {
+function judgedAs(
+  { apiVersion, kind, namespace, name }: Workload,
+  finding: Omit<ObjectFinding, 'isAboutPods'>,
+): Judged {
   const findings = [{ ...finding, isAboutPods: false }];
   const object = { apiVersion, kind, metadata: { name, namespace } };
-  return { name, subject: { object }, result: resultOf(findings), findings };
+  return { name, subject: { object }, result: verdictOfFindings(findings), findings };
 }

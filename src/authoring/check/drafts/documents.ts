@@ -78,7 +78,7 @@ function mergedPolicies(needs: readonly Need[]): readonly Need[] {
     const merged: Need[] = [];
     for (const need of group) {
       const partner = merged.find((other) => staysNarrow(need, other) && staysNarrow(other, need));
-      if (partner) merged[merged.indexOf(partner)] = joined(partner, need);
+      if (partner) merged[merged.indexOf(partner)] = joinNeeds(partner, need);
       else merged.push(need);
     }
     return merged;
@@ -94,7 +94,7 @@ function staysNarrow({ checks, allChecks }: Need, other: Need): boolean {
   return allChecks !== undefined && other.checks.every((check) => checks.includes(check) || !allChecks.includes(check));
 }
 
-function joined(first: Need, second: Need): Need {
+function joinNeeds(first: Need, second: Need): Need {
   const union = (field: 'policies' | 'checks' | 'allChecks'): readonly string[] => [
     ...new Set([first, second].flatMap((need) => need[field] ?? [])),
   ];

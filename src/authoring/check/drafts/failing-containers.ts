@@ -43,7 +43,7 @@ export function failingContainers(
     const key = JSON.stringify(names);
     const trial =
       trials.get(key) ??
-      revalidate((one) => withoutContainers(one, (container) => names.includes(stringAt(container, 'name'))));
+      revalidate((object) => withoutContainers(object, (container) => names.includes(stringAt(container, 'name'))));
     trials.set(key, trial);
     return hasPassed(await trial, failure);
   };
@@ -71,13 +71,20 @@ export function hasPassed(trial: Outcome | undefined, { policy, check }: Failure
   const { decisions = [], records = [] } = trial ?? {};
   // With a real exception, match conditions see all containers. So if they skip the policy in the trial, that is no
   // pass.
-  const wasEvaluated = records.some((one) => one.policy === policy && one.field?.startsWith('spec.validations'));
-  return wasEvaluated && !decisions.some((one) => one.policy === policy && one.check === check && isUncovered(one));
+  const wasEvaluated = records.some(
+    (record) => record.policy === policy && record.field?.startsWith('spec.validations'),
+  );
+  return (
+    wasEvaluated &&
+    !decisions.some((decision) => decision.policy === policy && decision.check === check && isUncovered(decision))
+  );
 }
 
 /** Whether a check's expression reads containers. Without `check`, whether any check of the policy does. */
 export function readsContainers(policy: CompiledValidatingPolicy, check: string | undefined): boolean {
   return policy.validations.some(
-    (one) => (check ?? checkOf(one)) === checkOf(one) && containerReader(policy)(one.expression.source).length > 0,
+    (validation) =>
+      (check ?? checkOf(validation)) === checkOf(validation) &&
+      containerReader(policy)(validation.expression.source).length > 0,
   );
 }

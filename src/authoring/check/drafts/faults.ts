@@ -16,9 +16,12 @@ export function whyNotWritable({ kind, namespace, containers = [], values }: Vio
     return `no namespace can be named \`${namespace}\``;
 
   const { hostPaths = [], hostPorts = [] } = values ? allowedFor([values], undefined) : {};
-  const container = impossibleName('container', [...containers, ...hostPaths.flatMap((one) => one.containers ?? [])]);
+  const container = impossibleName('container', [
+    ...containers,
+    ...hostPaths.flatMap((hostPath) => hostPath.containers ?? []),
+  ]);
   if (container !== undefined) return `no container can be named \`${container}\``;
 
-  const port = hostPorts.find((one) => !Number.isInteger(one) || one < 1 || one > MAX_PORT);
+  const port = hostPorts.find((hostPort) => !Number.isInteger(hostPort) || hostPort < 1 || hostPort > MAX_PORT);
   return port === undefined ? undefined : `no host port can be ${port}`;
 }

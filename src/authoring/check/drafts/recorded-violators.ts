@@ -36,11 +36,11 @@ export function goneViolators(
     const [resource = ''] = record.resource.split('.');
 
     // Leave out what still exists, is excepted already, or belongs to a policy or a check that is gone.
-    const policy = validating.find((one) => one.name === record.policy && one.bindings.length > 0);
+    const policy = validating.find((candidate) => candidate.name === record.policy && candidate.bindings.length > 0);
     if (!policy || isNamedAfter(existing.get(namespace) ?? [], resource, name)) return [];
     const check = record.check ?? checkByMessage(policy, record.message);
-    const isExcepted = activeExceptions.some((one) =>
-      exemptsByName(one, { policy: policy.name, check, namespace, resource, name }),
+    const isExcepted = activeExceptions.some((exception) =>
+      exemptsByName(exception, { policy: policy.name, check, namespace, resource, name }),
     );
     if (isExcepted || (check !== undefined && !checksOf(policy).includes(check))) return [];
 
@@ -69,10 +69,10 @@ export function goneViolators(
   const owners = gone.filter(({ kind }) => kind !== 'Pod');
   return gone.map(({ resource, ...violator }) => {
     const owner = owners.find(
-      (one) =>
-        one.namespace === violator.namespace &&
-        one.kind !== violator.kind &&
-        isNamedAfter([one], resource, violator.name),
+      (candidate) =>
+        candidate.namespace === violator.namespace &&
+        candidate.kind !== violator.kind &&
+        isNamedAfter([candidate], resource, violator.name),
     );
     const exact = exactName(owner ?? violator);
     return { ...violator, ...exact, ...workloadByName(exact) };
@@ -101,6 +101,6 @@ function wasStored({ action, operation, resource }: Violation): boolean {
 
 /** For the records of functions that did not write the check yet. */
 function checkByMessage({ validations }: CompiledValidatingPolicy, message: string): string | undefined {
-  const found = validations.filter((one) => one.message?.trim() === message);
+  const found = validations.filter((validation) => validation.message?.trim() === message);
   return validations.length > 1 && found.length === 1 && found[0] ? checkOf(found[0]) : undefined;
 }

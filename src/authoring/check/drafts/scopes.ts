@@ -3,7 +3,7 @@ import type { Allowed } from '#compiler/compile/exceptions/allowed-values.ts';
 import type { NamedObject } from '#engine/policy';
 import { type Group, groupBy, order } from '#engine/values';
 import type { Violator } from '../results.ts';
-import { allowedFor, distinct, widenedSubPaths } from './values.ts';
+import { allowedFor, sortedDistinct, widenedSubPaths } from './values.ts';
 
 /** What an exception is limited to. An absent list does not restrict it. */
 interface Limits {
@@ -83,7 +83,7 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
 function limitsOfCheck(failures: Group<Violator>): readonly Limits[] {
   const [containers, images] = (['containers', 'images'] as const).map((field) =>
     failures.every((failure) => failure[field])
-      ? distinct(failures.flatMap((failure) => failure[field] ?? []))
+      ? sortedDistinct(failures.flatMap((failure) => failure[field] ?? []))
       : undefined,
   );
   const values = failures.flatMap((failure) => failure.values ?? []);

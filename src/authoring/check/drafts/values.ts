@@ -20,17 +20,23 @@ export function podSpecOf(object: JsonObject | null): JsonObject | undefined {
 
 /** What these Pods need, for the container with this name or else for all. */
 export function allowedFor(all: readonly Values[], name: string | undefined): Allowed {
-  const lists = new Set(all.flatMap((one) => one.lists));
+  const lists = new Set(all.flatMap((allowed) => allowed.lists));
   const specs = all.map(({ spec }) => spec);
-  const containers = specs.flatMap(containersOf).filter((one) => name === undefined || one['name'] === name);
-  const capabilities = containers.flatMap((one) => valueAt(one, 'securityContext', 'capabilities', 'add') ?? []);
-  const ports = containers.flatMap((one) => objectsAt(one, 'ports')).map((port) => Number(port['hostPort'] ?? 0));
+  const containers = specs
+    .flatMap(containersOf)
+    .filter((container) => name === undefined || container['name'] === name);
+  const capabilities = containers.flatMap(
+    (container) => valueAt(container, 'securityContext', 'capabilities', 'add') ?? [],
+  );
+  const ports = containers
+    .flatMap((container) => objectsAt(container, 'ports'))
+    .map((port) => Number(port['hostPort'] ?? 0));
   const sysctls = specs.flatMap((spec) => objectsAt(spec, 'securityContext', 'sysctls'));
   const allowed = {
-    ...(lists.has('capabilities') && { capabilities: distinct(capabilities.map(String)) }),
+    ...(lists.has('capabilities') && { capabilities: sortedDistinct(capabilities.map(String)) }),
     ...(lists.has('hostPaths') && { hostPaths: hostPathsOf(specs) }),
     ...(lists.has('hostPorts') && { hostPorts: [...new Set(ports)].filter(Boolean).sort((a, b) => a - b) }),
-    ...(lists.has('sysctls') && { sysctls: distinct(sysctls.map((one) => stringAt(one, 'name'))) }),
+    ...(lists.has('sysctls') && { sysctls: sortedDistinct(sysctls.map((sysctl) => stringAt(sysctl, 'name'))) }),
   };
 
   // If only the listed values are excused, the check itself keeps the other lists empty.
@@ -49,7 +55,7 @@ export function widenedSubPaths(all: readonly Values[]): readonly string[] {
         .filter((volume) => names.includes(volume['name']))
         .map((volume) => stringAt(volume, 'hostPath', 'path'));
     });
-  return distinct(paths.filter(Boolean));
+  return sortedDistinct(paths.filter(Boolean));
 }
 
 /**
@@ -61,7 +67,7 @@ function hostPathsOf(specs: readonly JsonObject[]): readonly AllowedHostPath[] {
   mounts.sort((a, b) => order(a.path, b.path) || Number(a.writable) - Number(b.writable));
   return groupsOf(mounts, ({ path, writable }) => `${writable} ${path}`).map((group) => ({
     ...group[0],
-    containers: distinct(group.flatMap(({ containers }) => containers)),
+    containers: sortedDistinct(group.flatMap(({ containers }) => containers)),
   }));
 }
 
@@ -83,6 +89,6 @@ function containersOf(spec: JsonObject): readonly JsonObject[] {
   return CONTAINER_LISTS.flatMap((list) => objectsAt(spec, list));
 }
 
-export function distinct(texts: readonly string[]): readonly string[] {
+export function sortedDistinct(texts: readonly string[]): readonly string[] {
   return [...new Set(texts)].sort(order);
 }

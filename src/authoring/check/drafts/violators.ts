@@ -8,14 +8,14 @@ import { canExist, type DraftName, exactName, generatedNames } from './names.ts'
  * of a Pod, and otherwise the object itself. `creator` is the owner for which a simulated controller makes the object.
  */
 export function namesToExcept(object: JsonObject, creator?: JsonObject): readonly DraftName[] {
-  const own = named(object);
+  const own = kindAndName(object);
   if (!creator || own.kind !== 'PersistentVolumeClaim') {
     const workloads = workloadsOf(object, own.kind, stringAt(object, 'metadata', 'namespace') !== '');
     // Nothing validates an owner reference, so it can name what cannot exist, such as the Job `*`.
     return [exactName(workloads.findLast(canExist) ?? own)];
   }
 
-  const owner = named(creator);
+  const owner = kindAndName(creator);
   if (owner.kind === 'Pod') return namesToExcept(creator);
   // A StatefulSet's claim is named `<template>-<set>-<ordinal>`. With a dash in the template that is ambiguous, so the
   // exception must name the claim too. See `claimPattern` in the engine.
@@ -28,7 +28,7 @@ export function namesToExcept(object: JsonObject, creator?: JsonObject): readonl
  * because the next object gets another name. If the object has neither a name nor a `generateName`, the name is empty.
  */
 export function withGeneratedName<One extends DraftName>(violator: One, object: JsonObject): One {
-  const { kind, name } = named(object);
+  const { kind, name } = kindAndName(object);
   const prefix = generateNameOf(object);
   if (violator.kind !== kind || (name !== '' && prefix === '')) return violator;
 
@@ -60,6 +60,6 @@ export function isBootstrapped(object: JsonObject): boolean {
   );
 }
 
-function named(object: JsonObject): NamedObject {
+function kindAndName(object: JsonObject): NamedObject {
   return { kind: stringAt(object, 'kind'), name: stringAt(object, 'metadata', 'name') };
 }

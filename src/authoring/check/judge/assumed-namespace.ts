@@ -15,7 +15,7 @@ import {
   expressionsOf,
   namesPolicy,
 } from '#engine/policy';
-import { isSkipped, type Result } from '../results.ts';
+import { isSkipped, type ObjectResult } from '../results.ts';
 
 /** The rules of the policies that can decide differently in another namespace. */
 export function namespaceSensitiveRules({
@@ -60,7 +60,7 @@ function selectedLabels({
 const MOST_HINTS = 10;
 
 /** Counts the verdicts that rest on an assumption, and says so on standard error in the end. */
-export function assumptionNote(io: Io): { add(result: Result): void; end(): void } {
+export function assumptionNote(io: Io): { add(result: ObjectResult): void; end(): void } {
   let [count, first] = [0, ''];
   const unlabelled = new Set<string>();
   const hints = new Set<string>();

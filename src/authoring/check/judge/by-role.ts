@@ -1,9 +1,9 @@
 /** Adjusts the result of a document that an install does not deploy. See `Role`. */
-import { failsCheck, isSkipped, type Result, type Role, skipped, textOf } from '../results.ts';
+import { failsCheck, formatFinding, isSkipped, type ObjectResult, type Role, skipped } from '../results.ts';
 
 const UNUSED = 'the chart or kustomization in its folder does not use it';
 
-export function resultByRole(result: Result, role: Role | undefined): Result {
+export function resultByRole(result: ObjectResult, role: Role | undefined): ObjectResult {
   if (role === undefined) return result;
   return role === 'upgrade' ? onUpgrade(result) : asUnused(result, role);
 }
@@ -11,7 +11,7 @@ export function resultByRole(result: Result, role: Role | undefined): Result {
 /**
  * Marks a result as one of an upgrade. A skip that would fail the check becomes a warning, but findings still count.
  */
-function onUpgrade(result: Result): Result {
+function onUpgrade(result: ObjectResult): ObjectResult {
   if (isSkipped(result))
     return failsCheck(result) ? { ...result, severity: 'warning', reason: `on an upgrade: ${result.reason}` } : result;
 
@@ -23,13 +23,13 @@ function onUpgrade(result: Result): Result {
  * Turns the result of an unused file into a skip. Somebody may apply the file by hand, so for the role `unused` a
  * denial is still reported, as a warning.
  */
-function asUnused(result: Result, role: Role): Result {
+function asUnused(result: ObjectResult, role: Role): ObjectResult {
   if (isSkipped(result)) return failsCheck(result) ? skipped('harmless', UNUSED, result.place, result.name) : result;
 
   const { name, subject, findings } = result;
   const denial = role === 'unused' ? findings.find(({ action, ignored }) => action === 'Deny' && !ignored) : undefined;
   if (!denial) return skipped('harmless', UNUSED, subject.place, name);
 
-  const reason = `${UNUSED}. If you deploy it, name the file as a path, because it would be denied: ${textOf(denial)}`;
+  const reason = `${UNUSED}. If you deploy it, name the file as a path, because it would be denied: ${formatFinding(denial)}`;
   return skipped('warning', reason, subject.place, name);
 }

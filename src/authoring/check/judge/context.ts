@@ -12,14 +12,14 @@ export interface JudgeOptions {
   readonly engine?: Engine;
   /**
    * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
-   * or a patch. `dependent` is the kind of the dependent that the answer is about, as in `Finding`.
+   * or a patch. `dependent` is the kind of the dependent that the answer is about, as in `ObjectFinding`.
    */
   readonly watch?:
     | ((answer: Admission | Undecided, dependent: string | undefined, isRestart?: true) => void)
     | undefined;
 }
 
-export interface Context extends JudgeOptions {
+export interface JudgeContext extends JudgeOptions {
   readonly engine: Engine;
   readonly kinds: Kinds;
   readonly facts: FactSource;
@@ -42,6 +42,6 @@ export interface Context extends JudgeOptions {
 }
 
 /** Returns a context that reports nothing, for a request that only serves to judge another one. */
-export function quiet(context: Context): Context {
+export function quiet(context: JudgeContext): JudgeContext {
   return { ...context, kinds: { ...context.kinds, onUnknownField: () => undefined }, watch: undefined };
 }

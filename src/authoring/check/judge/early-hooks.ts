@@ -5,7 +5,7 @@
  */
 import { type JsonObject, stringAt } from '#engine/values';
 import type { Snapshot } from '#runtime/facts';
-import { type Finding, isSkipped, type ObjectToJudge, type Result, resultOf } from '../results.ts';
+import { isSkipped, type ObjectFinding, type ObjectResult, type ObjectToJudge, verdictOfFindings } from '../results.ts';
 
 /** Each row has the annotation that lists a hook's phases, the early phase, and the annotation that orders hooks. */
 const EARLY_HOOKS = [
@@ -52,17 +52,17 @@ export function clusterBeforeHook(
  * Adds the findings that only `early` has, which is the result in the cluster of `clusterBeforeHook`. They become
  * warnings, except that an `Audit` finding keeps its action.
  */
-export function withHookWarnings(result: Result, early: Result): Result {
+export function withHookWarnings(result: ObjectResult, early: ObjectResult): ObjectResult {
   if (isSkipped(result) || isSkipped(early)) return result;
 
-  const isNew = ({ policy, message }: Finding): boolean =>
+  const isNew = ({ policy, message }: ObjectFinding): boolean =>
     !result.findings.some((known) => known.policy === policy && known.message === message);
-  const warnings = early.findings.filter(isNew).map((finding): Finding => {
+  const warnings = early.findings.filter(isNew).map((finding): ObjectFinding => {
     const effect = finding.action === 'Deny' ? ', and is denied' : '';
     const message = `on a first install, this hook runs before the other objects exist${effect}: ${finding.message}`;
     return { ...finding, message, action: finding.action === 'Audit' ? 'Audit' : 'Warn' };
   });
 
   const findings = [...result.findings, ...warnings];
-  return { ...result, findings, result: resultOf(findings) };
+  return { ...result, findings, result: verdictOfFindings(findings) };
 }

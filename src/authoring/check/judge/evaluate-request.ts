@@ -14,16 +14,16 @@ import { type JsonObject, stringAt } from '#engine/values';
 import { isUncovered } from '../drafts/failing-containers.ts';
 import { failureCauses } from '../drafts/failure-causes.ts';
 import { namesToExcept } from '../drafts/violators.ts';
-import type { Finding, Violator } from '../results.ts';
+import type { ObjectFinding, Violator } from '../results.ts';
 import { dependsOnWriter, isExceptedForSomebody } from '../stored/writers.ts';
-import type { Context } from './context.ts';
+import type { JudgeContext } from './context.ts';
 import { NOT_DECODED, publishedMessage } from './error-texts.ts';
 import type { PartialAdmission } from './not-checked.ts';
 import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } from './undecided-findings.ts';
 
 /** What the policies say to one request. */
 export interface Answer {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly ObjectFinding[];
   readonly violators?: readonly Violator[];
   /** As in `Judged`. */
   readonly hints?: readonly string[];
@@ -43,12 +43,12 @@ export interface Answer {
   /** Why the API server cannot decode the object. */
   readonly refusal?: string;
   readonly patch?: readonly DiffOperation[] | undefined;
-  /** As in `Finding`. */
+  /** As in `ObjectFinding`. */
   readonly dependent?: string | undefined;
 }
 
 /** Where a request comes from. */
-export interface Origin {
+export interface RequestOrigin {
   /** Set for a dependent: the owner for which a controller sends the request. */
   readonly creator?: JsonObject;
   /**
@@ -67,7 +67,7 @@ export interface Origin {
  * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
  * the action `Error`.
  */
-export async function evaluateRequest(test: JsonObject, origin: Origin, context: Context): Promise<Answer> {
+export async function evaluateRequest(test: JsonObject, origin: RequestOrigin, context: JudgeContext): Promise<Answer> {
   const dependent = origin.creator && stringAt(test, 'object', 'kind');
   const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
 
@@ -83,9 +83,9 @@ export async function evaluateRequest(test: JsonObject, origin: Origin, context:
 /** `about` says whether the request is for a dependent, and becomes part of each finding. */
 async function evaluateSubmission(
   submission: ReturnType<typeof submit>,
-  { creator, isStored, isWriterUnknown }: Origin,
-  about: Pick<Finding, 'isAboutPods' | 'dependent'>,
-  context: Context,
+  { creator, isStored, isWriterUnknown }: RequestOrigin,
+  about: Pick<ObjectFinding, 'isAboutPods' | 'dependent'>,
+  context: JudgeContext,
 ): Promise<Answer> {
   const { engine, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
   const { request } = submission;
@@ -114,7 +114,7 @@ async function evaluateSubmission(
   }
 
   const { patch, verdict, decisions } = combined(result);
-  const findings = findingsOf(decisions, result.outcome).map((finding): Finding => Object.assign(finding, about));
+  const findings = findingsOf(decisions, result.outcome).map((finding): ObjectFinding => Object.assign(finding, about));
 
   // It is an error if a mutating policy patches the object although its variable `posternNeedsPatch` is false.
   for (const broken of patch.length > 0 ? await brokenPromises(request, facts) : [])
@@ -123,7 +123,7 @@ async function evaluateSubmission(
   const stored = result.validated ?? request.object;
   const toExcept = isDraft ? decisions.filter((decision) => isUncovered(decision) && !isOfWriter(decision)) : [];
   const isMatchedBy = (rules: readonly NamedRule[]): boolean =>
-    namespaceOf(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
+    namespaceOfRequest(request) !== '' && couldMatch(rules, request.resource.group, request.resource.resource);
 
   return {
     findings: [...findings, ...imageFindings(verdict).map((finding) => ({ ...finding, ...about }))],
@@ -151,7 +151,7 @@ function toFinding(decision: Decision, withoutDetails: boolean, isOfWriter: bool
 }
 
 /** A request for a Namespace has that name in `namespace`, although the object lies in none. */
-function namespaceOf(request: AdmissionRequest): string {
+function namespaceOfRequest(request: AdmissionRequest): string {
   return request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
 }
 
@@ -166,7 +166,7 @@ interface EvaluatedRequest {
 async function findViolators(
   violations: readonly Decision[],
   { request, stored, creator }: EvaluatedRequest,
-  { engine, facts, compiled }: Context,
+  { engine, facts, compiled }: JudgeContext,
 ): Promise<readonly Violator[]> {
   const causesOf = failureCauses(stored, compiled, async (change) => {
     const changed = { ...request, object: change(stored), oldObject: change(request.oldObject ?? null) };
@@ -179,7 +179,7 @@ async function findViolators(
     const failure = { policy, ...(check && { check }) };
     const causes = await causesOf(failure);
     for (const named of namesToExcept(request.object ?? request.oldObject ?? {}, creator))
-      violators.push({ ...failure, namespace: namespaceOf(request), ...causes, ...named });
+      violators.push({ ...failure, namespace: namespaceOfRequest(request), ...causes, ...named });
   }
   return violators;
 }

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { Io } from '#authoring/output';
-import type { ObjectToJudge, Result, Skipped } from '../results.ts';
+import type { ObjectResult, ObjectToJudge, Skipped } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
 import type { Targets } from '../targets.ts';
 import { judgeEach, judgeFor, type PolicySet, setupFor } from './judge.ts';
@@ -17,7 +17,7 @@ export interface Parallelism {
 
 interface Batch {
   readonly subjects: readonly (ObjectToJudge | Skipped)[];
-  readonly results: Promise<readonly Result[]>;
+  readonly results: Promise<readonly ObjectResult[]>;
   isDone: boolean;
 }
 
@@ -44,14 +44,14 @@ export async function* judgeAll(
   policies: PolicySet,
   io: Io,
   parallelism: Parallelism = parallelismFor(policies),
-): AsyncGenerator<readonly Result[]> {
+): AsyncGenerator<readonly ObjectResult[]> {
   const setup = await setupFor(targets, policies);
   const judge = judgeFor(setup, io.err);
   const believe = believingRealPods();
 
   const threads: Thread[] = [];
   const waiting: Batch[] = [];
-  const nextResults = async (): Promise<readonly Result[]> => {
+  const nextResults = async (): Promise<readonly ObjectResult[]> => {
     const { subjects = [], results = [] } = waiting.shift() ?? {};
     return (await results).map((result, index) => believe(subjects[index], result));
   };
@@ -66,7 +66,7 @@ export async function* judgeAll(
       count += batch.length;
 
       const thread = threads.find((candidate) => candidate.pending() < PER_THREAD);
-      const here = (): Promise<readonly Result[]> => judgeEach(judge, batch);
+      const here = (): Promise<readonly ObjectResult[]> => judgeEach(judge, batch);
       const entry = { subjects: batch, results: thread ? thread.judge(batch).catch(here) : here(), isDone: false };
       const finish = (): void => {
         entry.isDone = true;

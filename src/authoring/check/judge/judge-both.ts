@@ -3,13 +3,13 @@
  */
 import { combined } from '#authoring/simulate';
 import { stringifyJson } from '#engine/values';
-import { isSkipped, type ObjectToJudge, type Result, type Skipped } from '../results.ts';
+import { isSkipped, type ObjectResult, type ObjectToJudge, type Skipped } from '../results.ts';
 import { believingRealPods } from '../stored/real-pods.ts';
 import { judgeFor, type Setup } from './judge.ts';
 
 export interface BothResults {
-  readonly was: Result;
-  readonly now: Result;
+  readonly was: ObjectResult;
+  readonly now: ObjectResult;
   /** Where the two sets patch the object or its dependents differently, each as `<kind> <path>`. */
   readonly patched: readonly string[];
 }
@@ -39,7 +39,7 @@ export function judgeBoth(
   };
 }
 
-function hasNewFinding(was: Result, now: Result): boolean {
+function hasNewFinding(was: ObjectResult, now: ObjectResult): boolean {
   if (isSkipped(was) || isSkipped(now)) return false;
   return now.findings.some(
     ({ policy, check }) => !was.findings.some((old) => old.policy === policy && old.check === check),
@@ -50,7 +50,7 @@ function hasNewFinding(was: Result, now: Result): boolean {
 function withPatches(
   setup: Setup,
   note: (text: string) => void,
-): (subject: ObjectToJudge | Skipped) => Promise<{ result: Result; patch: ReadonlyMap<string, string> }> {
+): (subject: ObjectToJudge | Skipped) => Promise<{ result: ObjectResult; patch: ReadonlyMap<string, string> }> {
   let [patch, kind] = [new Map<string, string>(), ''];
   const judge = judgeFor(setup, note, {
     watch(answer, dependent = kind) {

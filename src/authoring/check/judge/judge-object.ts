@@ -3,12 +3,20 @@ import { type Admission, couldMatch, createsAnew, dependentsOf, resourceOfObject
 import type { Undecided } from '#engine/policy';
 import { type JsonObject, objectAt, stringAt, stringifyJson } from '#engine/values';
 import { isBootstrapped, withGeneratedName } from '../drafts/violators.ts';
-import { type Finding, nameOf, type ObjectToJudge, type Result, resultOf, skipped, strongest } from '../results.ts';
+import {
+  formatObjectName,
+  type ObjectFinding,
+  type ObjectResult,
+  type ObjectToJudge,
+  skipped,
+  strongest,
+  verdictOfFindings,
+} from '../results.ts';
 import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
 import { knownWriter } from '../stored/writers.ts';
 import { appliedUpdate } from './applied-update.ts';
-import { type Context, quiet } from './context.ts';
-import { type Answer, evaluateRequest, type Origin } from './evaluate-request.ts';
+import { type JudgeContext, quiet } from './context.ts';
+import { type Answer, evaluateRequest, type RequestOrigin } from './evaluate-request.ts';
 import { withoutGuess } from './not-checked.ts';
 
 /**
@@ -19,7 +27,7 @@ import { withoutGuess } from './not-checked.ts';
  *   nothing.
  * - For a stored workload, the update that `kubectl rollout restart` would send.
  */
-export async function judgeObject(given: ObjectToJudge, context: Context): Promise<Result> {
+export async function judgeObject(given: ObjectToJudge, context: JudgeContext): Promise<ObjectResult> {
   const { isDeleted, place, resource } = given;
 
   // If the manifest is applied to an existing object, work out the update that the API server would get.
@@ -38,7 +46,7 @@ export async function judgeObject(given: ObjectToJudge, context: Context): Promi
   const own = await evaluateRequest(test, { isStored, isWriterUnknown }, context);
   // A placeholder such as `${REPLICAS}` may be why the object cannot be decoded, so that is not counted as a denial.
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
-    return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, nameOf(object));
+    return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, formatObjectName(object));
 
   // A merged object has defaults only in part, so it is compared as the API server would store it.
   const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
@@ -54,7 +62,7 @@ export async function judgeObject(given: ObjectToJudge, context: Context): Promi
   return combineAnswers(given, { object, answers, creation }, context);
 }
 
-interface Evaluation {
+interface ObjectEvaluation {
   /** The object that was sent: the manifest, or the update that applying it causes. */
   readonly object: JsonObject;
   /** The first is for the object itself. Each owner comes before its dependents. */
@@ -63,7 +71,11 @@ interface Evaluation {
 }
 
 /** Makes one result of the answers to all requests, and notes which assumptions about the namespace it rests on. */
-function combineAnswers(given: ObjectToJudge, { object, answers, creation }: Evaluation, context: Context): Result {
+function combineAnswers(
+  given: ObjectToJudge,
+  { object, answers, creation }: ObjectEvaluation,
+  context: JudgeContext,
+): ObjectResult {
   const findings = findingsIn(answers, creation, context);
   const { place } = given;
   const [own] = answers;
@@ -86,9 +98,9 @@ function combineAnswers(given: ObjectToJudge, { object, answers, creation }: Eva
   const hints = answers.flatMap((answer) => answer.hints ?? []);
 
   return {
-    name: nameOf(given.object),
+    name: formatObjectName(given.object),
     subject,
-    result: resultOf(findings),
+    result: verdictOfFindings(findings),
     findings,
     violators: answers
       .flatMap(({ violators = [] }) => violators)
@@ -106,7 +118,10 @@ function combineAnswers(given: ObjectToJudge, { object, answers, creation }: Eva
  * Simulates the creation of the previous manifest, to learn how mutations changed it. Returns `undefined` if there is
  * no such manifest or no mutating policy, or if the stored object is known, which has its mutations already.
  */
-async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: Context): Promise<Answer | undefined> {
+async function ofEarlierCreation(
+  { object, previous }: ObjectToJudge,
+  context: JudgeContext,
+): Promise<Answer | undefined> {
   const { compiled, user } = context;
   if (!previous?.manifest || previous.stored || compiled.mutating.length === 0) return undefined;
 
@@ -128,11 +143,11 @@ async function ofEarlierCreation({ object, previous }: ObjectToJudge, context: C
 function findingsIn(
   answers: readonly Answer[],
   creation: Answer | undefined,
-  { missingFacts, compiled }: Context,
-): readonly Finding[] {
+  { missingFacts, compiled }: JudgeContext,
+): readonly ObjectFinding[] {
   if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
 
-  const certain: Finding[] = [];
+  const certain: ObjectFinding[] = [];
   const skippedMutations = [...(creation?.partial?.skippedMutations ?? [])];
   for (const { findings, partial } of answers) {
     skippedMutations.push(...(partial?.skippedMutations ?? []));
@@ -140,7 +155,7 @@ function findingsIn(
   }
 
   // "Not checked" for a dependent adds nothing if the same check is already known to deny.
-  const isDenied = ({ policy, check }: Finding): boolean =>
+  const isDenied = ({ policy, check }: ObjectFinding): boolean =>
     certain.some((other) => other.action === 'Deny' && other.policy === policy && other.check === check);
   const needed = certain.filter(
     (finding) => finding.action !== 'NotChecked' || !finding.dependent || !isDenied(finding),
@@ -155,12 +170,17 @@ function findingsIn(
  * Evaluates the restart of a stored workload, and keeps only the findings that `created`, the answer to its creation,
  * lacks. The Pods are not evaluated again, because they are the same.
  */
-async function ofRestart(test: JsonObject, origin: Origin, created: Answer, context: Context): Promise<Answer> {
+async function ofRestart(
+  test: JsonObject,
+  origin: RequestOrigin,
+  created: Answer,
+  context: JudgeContext,
+): Promise<Answer> {
   // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
   const seen: (Admission | Undecided)[] = [];
   const answer = await evaluateRequest(test, origin, { ...context, watch: (verdict) => seen.push(verdict) });
 
-  const isKnown = (finding: Finding): boolean =>
+  const isKnown = (finding: ObjectFinding): boolean =>
     created.findings.some(
       ({ policy, check, action }) => policy === finding.policy && check === finding.check && action === finding.action,
     );
@@ -180,7 +200,7 @@ async function ofRestart(test: JsonObject, origin: Origin, created: Answer, cont
 async function ofDependents(
   owner: JsonObject | null | undefined,
   isStored: boolean,
-  context: Context,
+  context: JudgeContext,
 ): Promise<readonly Answer[]> {
   if (!owner) return [];
 

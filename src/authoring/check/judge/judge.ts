@@ -22,12 +22,19 @@ import type { CompiledPolicies } from '#engine/policy';
 import { editAt, type JsonObject, stringAt } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
 import { loadEngine } from '#runtime/review';
-import { isSkipped, nameOf, type ObjectToJudge, type Result, type Skipped, skipped } from '../results.ts';
+import {
+  formatObjectName,
+  isSkipped,
+  type ObjectResult,
+  type ObjectToJudge,
+  type Skipped,
+  skipped,
+} from '../results.ts';
 import { leftOutEngine } from '../stored/left-out-engine.ts';
 import type { Surroundings, Targets } from '../targets.ts';
 import { labelSensitiveRules, namespaceSensitiveRules } from './assumed-namespace.ts';
 import { resultByRole } from './by-role.ts';
-import { type Context, type JudgeOptions, quiet } from './context.ts';
+import { type JudgeContext, type JudgeOptions, quiet } from './context.ts';
 import { clusterBeforeHook, withHookWarnings } from './early-hooks.ts';
 import { judgeObject } from './judge-object.ts';
 import { knownFacts, partlyKnownNamespaces, recordAbsences } from './missing-facts.ts';
@@ -44,7 +51,7 @@ export interface PolicySet {
   readonly withoutDetails?: boolean;
 }
 
-export type Judge = (subject: ObjectToJudge | Skipped) => Promise<Result>;
+export type Judge = (subject: ObjectToJudge | Skipped) => Promise<ObjectResult>;
 
 /** Everything besides the object itself that its result depends on: the policies, the cluster and the user. */
 export interface Setup extends Required<PolicySet>, Surroundings {
@@ -88,7 +95,7 @@ export function judgeFor(
     ? `Kubernetes 1.${simulation.kinds.minor} is newer than postern knows, so the policies see it`
     : 'the API server drops it';
   const onUnknownField = (manifest: JsonObject, warning: string): void =>
-    note(`${oneLine(`${nameOf(manifest)}: ${warning}`)}: ${fate}\n`);
+    note(`${oneLine(`${formatObjectName(manifest)}: ${warning}`)}: ${fate}\n`);
 
   const withImages = (source: FactSource): FactSource => (images ? { ...source, images } : source);
   const ofFiles = (snapshot: Snapshot): FactSource => {
@@ -96,7 +103,7 @@ export function judgeFor(
     return missingFacts ? knownFacts(assumed, snapshot, clusterObjects) : assumed;
   };
 
-  const context: Context = {
+  const context: JudgeContext = {
     engine,
     watch,
     withoutDetails,
@@ -138,8 +145,8 @@ export function judgeFor(
 export async function judgeEach(
   judge: Judge,
   subjects: readonly (ObjectToJudge | Skipped)[],
-): Promise<readonly Result[]> {
-  const results: Result[] = [];
+): Promise<readonly ObjectResult[]> {
+  const results: ObjectResult[] = [];
   for (const subject of subjects) results.push(await judge(subject));
   return results;
 }
@@ -150,11 +157,11 @@ export async function judgeEach(
  * Returns `Skipped` if the object cannot be judged: for example, its kind is unknown, SOPS has encrypted it, or its
  * namespace conflicts with `--namespace`.
  */
-function placed(subject: ObjectToJudge, { kinds, rules, compiled }: Context): ObjectToJudge | Skipped {
+function placed(subject: ObjectToJudge, { kinds, rules, compiled }: JudgeContext): ObjectToJudge | Skipped {
   const { object, place, target } = subject;
   if (subject.resource !== undefined) return subject;
   const skip = (severity: Skipped['severity'], reason: string): Skipped =>
-    skipped(severity, reason, place, nameOf(object));
+    skipped(severity, reason, place, formatObjectName(object));
 
   try {
     const { resource, namespaced } = resourceOfObject(object, kinds);
@@ -178,7 +185,7 @@ function placed(subject: ObjectToJudge, { kinds, rules, compiled }: Context): Ob
 }
 
 /** Calls `judgeObject`, and adds hints about the params and looked-up objects that were assumed not to exist. */
-async function judgeWithHints(given: ObjectToJudge, context: Context): Promise<Result> {
+async function judgeWithHints(given: ObjectToJudge, context: JudgeContext): Promise<ObjectResult> {
   const absences = recordAbsences(context.facts, context.compiled);
   const result = await judgeObject(given, { ...context, facts: absences.facts });
   if (isSkipped(result)) return result;

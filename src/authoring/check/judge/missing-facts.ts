@@ -18,7 +18,7 @@ import {
 } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 import type { FactSource, Snapshot } from '#runtime/facts';
-import type { Finding } from '../results.ts';
+import type { ObjectFinding } from '../results.ts';
 
 /** The values of `--missing-facts`. Both report a policy as not checked, and `fail` also gives the exit code 3. */
 export const MISSING_FACTS = ['skip', 'fail'] as const;
@@ -67,7 +67,7 @@ function commandOf({ query }: Gap): string {
 }
 
 /** Builds an unknown fact whose message tells the user how to supply it. */
-function unknown(gap: Gap): Fact<never> {
+function missingFact(gap: Gap): Fact<never> {
   // An empty List does not say which kind was listed, so passing it to `--cluster-objects` would not help.
   const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
   return {
@@ -114,7 +114,7 @@ export function partlyKnownNamespaces(
   return partlyKnown;
 }
 
-function isEmpty(fact: Fact<readonly JsonObject[]> | undefined): boolean {
+function hasNoObjects(fact: Fact<readonly JsonObject[]> | undefined): boolean {
   return fact?.kind === 'absent' || (fact?.kind === 'found' && fact.value.length === 0);
 }
 
@@ -126,13 +126,15 @@ function isEmpty(fact: Fact<readonly JsonObject[]> | undefined): boolean {
  */
 export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: readonly JsonObject[]): FactSource {
   const hasNamespace = (name: string): boolean => snapshot.namespaces?.has(name) === true;
-  const hasRoles = ofCluster.some((one) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(one)));
+  const hasRoles = ofCluster.some((object) => CONTEXT_KINDS.access.some((kind) => kind === typeOf(object)));
   // The lists that count as complete: `<kind> <namespace>`, with an empty namespace for a list across all of them.
   const listed = new Set(
-    ofCluster.flatMap((one) => ['', stringAt(one, 'metadata', 'namespace')].map((place) => `${one['kind']} ${place}`)),
+    ofCluster.flatMap((object) =>
+      ['', stringAt(object, 'metadata', 'namespace')].map((place) => `${object['kind']} ${place}`),
+    ),
   );
   const lacksObjects = (need: ObjectNeed, fact: Fact<readonly JsonObject[]> | undefined): boolean =>
-    need.verb === 'get' ? isEmpty(fact) : !listed.has(`${need.kind} ${need.namespace ?? ''}`);
+    need.verb === 'get' ? hasNoObjects(fact) : !listed.has(`${need.kind} ${need.namespace ?? ''}`);
 
   return {
     images: assumed.images,
@@ -142,12 +144,13 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
       const [namespaces, params] = [new Map(facts.namespaces), new Map(facts.params)];
       const [objects, access] = [new Map(facts.objects), new Map(facts.access)];
 
-      for (const name of needs.namespaces) if (!hasNamespace(name)) namespaces.set(name, unknown(namespaceGap(name)));
+      for (const name of needs.namespaces)
+        if (!hasNamespace(name)) namespaces.set(name, missingFact(namespaceGap(name)));
       for (const need of needs.params)
-        if (isEmpty(params.get(need.key))) params.set(need.key, unknown(objectGap(need)));
+        if (hasNoObjects(params.get(need.key))) params.set(need.key, missingFact(objectGap(need)));
       for (const need of needs.objects ?? [])
-        if (lacksObjects(need, objects.get(need.key))) objects.set(need.key, unknown(objectGap(need)));
-      if (!hasRoles) for (const { key } of needs.access) access.set(key, unknown(ACCESS_GAP));
+        if (lacksObjects(need, objects.get(need.key))) objects.set(need.key, missingFact(objectGap(need)));
+      if (!hasRoles) for (const { key } of needs.access) access.set(key, missingFact(ACCESS_GAP));
 
       return { namespaces, params, objects, access };
     },
@@ -161,7 +164,7 @@ export interface AbsenceRecorder {
    * Returns a line for each param that was assumed not to exist, and each policy that reads it. A look-up often finds
    * nothing in a real cluster too, so it gets a line only if its policy has one of the `findings`.
    */
-  hints(findings: readonly Finding[]): readonly string[];
+  hints(findings: readonly ObjectFinding[]): readonly string[];
 }
 
 /** Wraps a source of facts to record which params and look-ups it found nothing for. Use one for each judged object. */
@@ -172,7 +175,7 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
       .filter(({ paramKind }) => paramKind?.kind === need.kind)
       .filter(({ bindings }) => bindings.some(({ paramRef }) => paramRef && paramRef.name === need.name))
       .map(({ name }) => name);
-  const objectorsTo = (need: ObjectNeed, findings: readonly Finding[]): readonly string[] =>
+  const objectorsTo = (need: ObjectNeed, findings: readonly ObjectFinding[]): readonly string[] =>
     validating
       .filter(({ lookups }) => lookups?.some(({ kind }) => kind === need.kind))
       .map(({ name }) => name)
@@ -189,10 +192,12 @@ export function recordAbsences(assumed: FactSource, { validating, mutating }: Co
     },
     hints(findings) {
       const lines = answered.flatMap(([{ params, objects = [] }, facts]) => [
-        ...params.filter(({ key }) => isEmpty(facts.params.get(key))).flatMap((one) => hintsFor(one, readersOf(one))),
+        ...params
+          .filter(({ key }) => hasNoObjects(facts.params.get(key)))
+          .flatMap((need) => hintsFor(need, readersOf(need))),
         ...objects
-          .filter(({ key }) => isEmpty(facts.objects?.get(key)))
-          .flatMap((one) => hintsFor(one, objectorsTo(one, findings))),
+          .filter(({ key }) => hasNoObjects(facts.objects?.get(key)))
+          .flatMap((need) => hintsFor(need, objectorsTo(need, findings))),
       ]);
       return [...new Set(lines)];
     },

@@ -8,7 +8,7 @@ import type { CompiledPolicies, Decision, Phase, Skipped, Undecided } from '#eng
 import { memo } from '#engine/values';
 import type { FactSource } from '#runtime/facts';
 import { type Engine, loadEngine } from '#runtime/review';
-import type { Finding } from '../results.ts';
+import type { ObjectFinding } from '../results.ts';
 import { labelSensitiveRules } from './assumed-namespace.ts';
 import { admission } from './checked-admission.ts';
 import type { PartlyKnownNamespace } from './missing-facts.ts';
@@ -138,13 +138,13 @@ function selectingOnlyBy(labels: readonly string[], compiled: CompiledPolicies):
  * if it is a denial that one of `skippedMutations` could have prevented. Any other finding is returned unchanged.
  */
 export function withoutGuess(
-  finding: Finding,
+  finding: ObjectFinding,
   request: ValidatedRequest | undefined,
   skippedMutations: readonly string[],
   compiled: CompiledPolicies,
-): Finding {
+): ObjectFinding {
   const { action, message } = finding;
-  const notChecked = (reason: string): Finding => ({ ...finding, ...gapOf(finding.policy, reason) });
+  const notChecked = (reason: string): ObjectFinding => ({ ...finding, ...gapOf(finding.policy, reason) });
   if (action === 'DependsOnWriter') return notChecked(`give --as the user who applies the object. It ${message}`);
   if (action !== 'Deny' || !request) return finding;
 

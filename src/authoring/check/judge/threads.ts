@@ -7,27 +7,27 @@ import { on } from 'node:events';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Io } from '#authoring/output';
 import { decidingLike, statedVersion } from '#engine/policy';
-import { type ObjectToJudge, type Result, reportCopy, type Skipped } from '../results.ts';
+import { type ObjectResult, type ObjectToJudge, reportCopy, type Skipped } from '../results.ts';
 import { judgeEach, judgeFor, type Setup } from './judge.ts';
 
 export interface Thread {
   /** Rejects when the thread fails. */
-  judge(batch: readonly (ObjectToJudge | Skipped)[]): Promise<readonly Result[]>;
+  judge(batch: readonly (ObjectToJudge | Skipped)[]): Promise<readonly ObjectResult[]>;
   /** The number of batches that it has not answered. */
   pending(): number;
   stop(): Promise<unknown>;
 }
 
 /** A note for standard error, or the results of the oldest batch. */
-type Reply = string | readonly Result[];
+type JudgeReply = string | readonly ObjectResult[];
 
 export function startThread(setup: Setup, io: Io): Thread {
   const worker = new Worker(new URL('postern.mjs', io.built), {
     workerData: { ...setup, ...statedVersion(setup.compiled) },
   });
-  const open: { resolve(results: readonly Result[]): void; reject(error: unknown): void }[] = [];
+  const open: { resolve(results: readonly ObjectResult[]): void; reject(error: unknown): void }[] = [];
   let failure: unknown;
-  worker.on('message', (reply: Reply) => {
+  worker.on('message', (reply: JudgeReply) => {
     if (typeof reply === 'string') io.err(reply);
     else open.shift()?.resolve(reply);
   });
@@ -50,7 +50,7 @@ export function startThread(setup: Setup, io: Io): Thread {
 /** What the command does when it is started as such a thread. */
 export async function runJudgeThread(): Promise<void> {
   if (!parentPort) return;
-  const reply = (message: Reply): void => parentPort?.postMessage(message);
+  const reply = (message: JudgeReply): void => parentPort?.postMessage(message);
   const { compiled, kubernetes, celCosts, ...setup } = workerData as Setup & ReturnType<typeof statedVersion>;
   const judge = judgeFor({ ...setup, compiled: decidingLike(compiled, kubernetes, celCosts) }, reply);
   for await (const [batch] of on(parentPort, 'message'))

@@ -1,10 +1,10 @@
 /** The findings for what the engine could not decide. */
 import { type Decision, type Outcome, UnaskedRegistry, type Undecided } from '#engine/policy';
-import type { Finding } from '../results.ts';
+import type { ObjectFinding } from '../results.ts';
 import { LeftOutValue } from '../stored/left-out-engine.ts';
 
 /** A finding before it is known which object it is about. */
-export type RequestFinding = Omit<Finding, 'isAboutPods'>;
+export type RequestFinding = Omit<ObjectFinding, 'isAboutPods'>;
 
 type UndecidedBinding = NonNullable<Outcome['undecided']>[number];
 

@@ -4,13 +4,13 @@ import { groupsOf } from '#engine/values';
 import { failuresText, type InCluster } from '../fleet-check.ts';
 import type { PolicySet } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
-import { isSkipped, type Result, reportCopy, type Status, skipped, statusOf } from '../results.ts';
+import { isSkipped, type ObjectResult, reportCopy, type Status, skipped, statusOf } from '../results.ts';
 import type { Targets } from '../targets.ts';
 import { isFormat, json, jsonRow, printSeriousSkips, REPORTS } from './reports.ts';
 import { findingsText, skippedText } from './text-report.ts';
 
 export interface Checked {
-  readonly results: readonly Result[];
+  readonly results: readonly ObjectResult[];
   readonly statuses: ReadonlySet<Status>;
   /** The number of objects that were judged. */
   readonly count: number;
@@ -23,7 +23,7 @@ const COUNTED = ['denied', 'undecided', 'warned', 'audited', 'unchecked'] as con
 
 /** Judges the objects of one cluster. For text, it keeps none that is allowed. Rejects with `InputError`. */
 export async function checkCluster(targets: Targets, policies: PolicySet, format: string, io: Io): Promise<Checked> {
-  const [results, statuses] = [[] as Result[], new Set<Status>()];
+  const [results, statuses] = [[] as ObjectResult[], new Set<Status>()];
   let count = 0;
   for await (const batch of judgeAll(targets, policies, io)) {
     for (const result of batch) {
@@ -41,10 +41,10 @@ export function printFleetCheck(all: readonly InCluster<Checked>[], format: stri
     io.out(fleetText(all, io));
     return;
   }
-  const rows = all.flatMap((one) => {
+  const rows = all.flatMap((outcome) => {
     const results =
-      'failure' in one ? [skipped('unchecked', one.failure, undefined, 'the cluster')] : one.found.results;
-    return results.map((result) => ({ cluster: one.cluster, result }));
+      'failure' in outcome ? [skipped('unchecked', outcome.failure, undefined, 'the cluster')] : outcome.found.results;
+    return results.map((result) => ({ cluster: outcome.cluster, result }));
   });
   const named = rows.map(({ cluster, result }) => ({ ...result, name: `${cluster}: ${result.name}` }));
   if (format === 'json') io.out(json(rows.map(({ cluster, result }) => ({ cluster, ...jsonRow(result) }))));
@@ -54,18 +54,19 @@ export function printFleetCheck(all: readonly InCluster<Checked>[], format: stri
 
 /** An object with the same findings in several clusters stands once. */
 function fleetText(all: readonly InCluster<Checked>[], io: Io): string {
-  const found = all.flatMap((one) =>
-    'failure' in one ? [] : one.found.results.map((result) => ({ cluster: one.cluster, result })),
+  const found = all.flatMap((outcome) =>
+    'failure' in outcome ? [] : outcome.found.results.map((result) => ({ cluster: outcome.cluster, result })),
   );
-  const textOf = (result: Result): string => (isSkipped(result) ? skippedText([result], io) : findingsText(result, io));
+  const textOf = (result: ObjectResult): string =>
+    isSkipped(result) ? skippedText([result], io) : findingsText(result, io);
   const objects = groupsOf(found, ({ result }) => textOf(result)).map((group) => {
     const clusters = group.map(({ cluster }) => cluster);
     return textOf({ ...group[0].result, name: `${group[0].result.name}  in ${someOf(clusters, 'clusters')}` });
   });
   const head = ['CLUSTER', 'OBJECTS', ...COUNTED.map((status) => status.toUpperCase())];
-  const failed = all.filter((one) => 'failure' in one).length;
-  const denying = all.filter((one) => 'found' in one && one.found.statuses.has('denied')).length;
-  const partial = all.filter((one) => 'found' in one && one.found.statuses.has('unchecked')).length;
+  const failed = all.filter((outcome) => 'failure' in outcome).length;
+  const denying = all.filter((outcome) => 'found' in outcome && outcome.found.statuses.has('denied')).length;
+  const partial = all.filter((outcome) => 'found' in outcome && outcome.found.statuses.has('unchecked')).length;
   const parts = [
     `${denying} with denied objects`,
     ...(partial > 0 ? [`${partial} checked in part`] : []),
@@ -75,9 +76,9 @@ function fleetText(all: readonly InCluster<Checked>[], io: Io): string {
   return `${objects.join('')}\n${table([head, ...all.map(countsOf)])}\n${failuresText(all)}${summary}\n`;
 }
 
-function countsOf(one: InCluster<Checked>): readonly string[] {
-  if ('failure' in one) return [one.cluster, '-', ...COUNTED.map(() => '-')];
-  const { results, count } = one.found;
+function countsOf(outcome: InCluster<Checked>): readonly string[] {
+  if ('failure' in outcome) return [outcome.cluster, '-', ...COUNTED.map(() => '-')];
+  const { results, count } = outcome.found;
   const counts = COUNTED.map((status) => results.filter((result) => statusOf(result) === status).length);
-  return [one.cluster, ...[count, ...counts].map(String)];
+  return [outcome.cluster, ...[count, ...counts].map(String)];
 }

@@ -11,9 +11,9 @@ export function inputAdvice(skips: readonly Skipped[]): string {
   if (skips.length === 0)
     return 'set the input `path` to the manifests, the kustomization or the chart that you deploy';
 
-  const files = distinct(skips.map(({ place, name }) => place?.kustomization ?? place?.file ?? name));
-  const places = distinct(files.map((file) => (dirname(file) === '.' ? file : dirname(file))));
-  const namespaces = distinct(skips.flatMap(({ otherNamespace }) => otherNamespace ?? []));
+  const files = withoutDuplicates(skips.map(({ place, name }) => place?.kustomization ?? place?.file ?? name));
+  const places = withoutDuplicates(files.map((file) => (dirname(file) === '.' ? file : dirname(file))));
+  const namespaces = withoutDuplicates(skips.flatMap(({ otherNamespace }) => otherNamespace ?? []));
   const charts = skips.filter(({ reason }) => reason.startsWith('`helm template'));
   const lacksDependencies = ({ reason }: Skipped): boolean => reason.includes('missing in charts/');
 
@@ -30,6 +30,6 @@ export function inputAdvice(skips: readonly Skipped[]): string {
   );
 }
 
-function distinct(texts: readonly string[]): readonly string[] {
+function withoutDuplicates(texts: readonly string[]): readonly string[] {
   return [...new Set(texts)];
 }

@@ -1,7 +1,7 @@
 /** Results as objects of the OpenReports API and of its predecessor, each small enough for `kubectl apply`. */
 import { createHash } from 'node:crypto';
 import { cutUtf8, goJson, type JsonObject, objectAt, stringAt, utf8Length } from '#engine/values';
-import { type Finding, isFailure, isSkipped, type Result, textOf } from '../results.ts';
+import { formatFinding, isFailure, isSkipped, type ObjectFinding, type ObjectResult } from '../results.ts';
 import type { PolicyClasses } from './policy-classes.ts';
 
 /** `kubectl apply` copies an object into an annotation, and annotations may have 256 KiB together. */
@@ -12,7 +12,7 @@ const MAX_MESSAGE_BYTES = 16 * 1024;
 const SEVERITIES = ['critical', 'high', 'medium', 'low', 'info'];
 
 /** One report of a namespace while it is being filled. */
-interface Part {
+interface ReportDraft {
   readonly results: JsonObject[];
   /** The size of `results` as JSON. */
   bytes: number;
@@ -27,15 +27,15 @@ interface Part {
  * `kind` is the kind of a namespaced report. A cluster-scoped one has `Cluster` before it.
  */
 export function openReports(
-  all: readonly Result[],
+  all: readonly ObjectResult[],
   time: string,
   apiVersion: string,
   kind: string,
   classes: PolicyClasses = new Map(),
 ): JsonObject {
   const timestamp = { seconds: Math.floor(Date.parse(time) / 1000), nanos: 0 };
-  const byNamespace = new Map<string, Part[]>();
-  const partFor = (namespace: string, bytes: number): Part => {
+  const byNamespace = new Map<string, ReportDraft[]>();
+  const partFor = (namespace: string, bytes: number): ReportDraft => {
     const parts = byNamespace.get(namespace) ?? [];
     const last = parts.at(-1);
     const part = last && last.bytes + bytes <= MAX_REPORT_BYTES ? last : { results: [], bytes: 0, pass: 0 };
@@ -46,7 +46,7 @@ export function openReports(
 
   for (const result of all) {
     const namespace = isSkipped(result) ? '' : stringAt(result.subject.object, 'metadata', 'namespace');
-    const entries = entriesOf(result, classes).map((entry) => ({ source: 'postern', ...entry, timestamp }));
+    const entries = reportEntries(result, classes).map((entry) => ({ source: 'postern', ...entry, timestamp }));
     if (entries.length === 0) partFor(namespace, 0).pass++;
     for (const entry of entries) partFor(namespace, utf8Length(goJson(entry)) + 1).results.push(entry);
   }
@@ -72,7 +72,7 @@ export function openReports(
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-function entriesOf(result: Result, classes: PolicyClasses): readonly JsonObject[] {
+function reportEntries(result: ObjectResult, classes: PolicyClasses): readonly JsonObject[] {
   if (isSkipped(result))
     return [
       { policy: 'skipped', result: 'skip', message: cutUtf8(`${result.name}: ${result.reason}`, MAX_MESSAGE_BYTES) },
@@ -84,13 +84,13 @@ function entriesOf(result: Result, classes: PolicyClasses): readonly JsonObject[
  * Converts a finding into an item of a report's `results`, without `source` and `timestamp`. Of `object` it uses only
  * the type, name, namespace and uid.
  */
-export function reportEntry(object: JsonObject, finding: Finding, classes: PolicyClasses): JsonObject {
+export function reportEntry(object: JsonObject, finding: ObjectFinding, classes: PolicyClasses): JsonObject {
   const { severity = '', category, helpUrl } = classes.get(finding.policy) ?? {};
   const identity = {
     policy: finding.policy || 'undecided',
     ...(finding.check && { rule: finding.check }),
     result: resultIn(finding),
-    message: cutUtf8(textOf(finding), MAX_MESSAGE_BYTES),
+    message: cutUtf8(formatFinding(finding), MAX_MESSAGE_BYTES),
     resources: [referenceTo(object)],
   };
   // Policy Reporter's own id leaves out the kind, so it would mix up a Service and a Deployment of the same name.
@@ -103,7 +103,7 @@ export function reportEntry(object: JsonObject, finding: Finding, classes: Polic
   };
 }
 
-function resultIn(finding: Finding): string {
+function resultIn(finding: ObjectFinding): string {
   if (isFailure(finding)) return finding.action === 'Undecided' ? 'error' : 'fail';
   return ['DependsOnWriter', 'NotChecked'].includes(finding.action) ? 'skip' : 'warn';
 }

@@ -9,9 +9,9 @@ import {
   exitCodeFor,
   isSkipped,
   type Judged,
+  type ObjectResult,
   type ObjectToJudge,
   type Previous,
-  type Result,
   type Skipped,
   type Status,
   statusOf,
@@ -37,7 +37,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
 
   // The output gets applied, so judge a manifest as deployed even if the kustomization beside it does not use it.
   // Unused patches are still left out.
-  const judgeAsApplied = async (subject: ObjectToJudge | Skipped): Promise<Result> => {
+  const judgeAsApplied = async (subject: ObjectToJudge | Skipped): Promise<ObjectResult> => {
     if (isSkipped(subject) || !subject.role || subject.role === 'upgrade') return judge(subject);
 
     const { role: _, ...applied } = subject;

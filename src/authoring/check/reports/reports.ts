@@ -3,7 +3,15 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { sep } from 'node:path';
 import { annotation, type Io, type JunitCase, junitText, uriOfPath, version } from '#authoring/output';
-import { type FileLine, isFailure, isSkipped, type Judged, type Result, type Skipped, textOf } from '../results.ts';
+import {
+  type FileLine,
+  formatFinding,
+  isFailure,
+  isSkipped,
+  type Judged,
+  type ObjectResult,
+  type Skipped,
+} from '../results.ts';
 import { openReports } from './open-reports.ts';
 import type { PolicyClasses } from './policy-classes.ts';
 import { renderedBy, skippedText } from './text-report.ts';
@@ -12,7 +20,7 @@ export type Format = 'json' | 'junit' | 'sarif' | 'github' | 'codequality' | 'op
 
 /** The formatters, by the value of `--output`. `time` is in RFC 3339. */
 export const REPORTS: Readonly<
-  Record<Format, (results: readonly Result[], time: string, classes?: PolicyClasses) => string>
+  Record<Format, (results: readonly ObjectResult[], time: string, classes?: PolicyClasses) => string>
 > = {
   json: (results) => json(results.map(jsonRow)),
   junit: (results) => junitText('postern check', results.map(junitCase)),
@@ -40,7 +48,7 @@ export function isFormat(name: string): name is Format {
  * Prints the skips that are not harmless to standard error. The report usually goes into a file, and a CI job's log
  * should show why the job failed.
  */
-export function printSeriousSkips(results: readonly Result[], io: Io): void {
+export function printSeriousSkips(results: readonly ObjectResult[], io: Io): void {
   const serious = results.filter(isSkipped).filter(({ severity }) => severity !== 'harmless');
   io.err(skippedText(serious, { colours: io.errorColours }));
 }
@@ -56,10 +64,10 @@ export function json(value: unknown): string {
 }
 
 /** A result in JSON output. */
-export function jsonRow(one: Result): object {
-  if (isSkipped(one)) return skippedRow(one);
-  const { name, subject, result, findings, assumedNamespace } = one;
-  return { object: name, ...subject.place, result, findings, assumedNamespace, ...patchFields(one) };
+export function jsonRow(judged: ObjectResult): object {
+  if (isSkipped(judged)) return skippedRow(judged);
+  const { name, subject, result, findings, assumedNamespace } = judged;
+  return { object: name, ...subject.place, result, findings, assumedNamespace, ...patchFields(judged) };
 }
 
 /** What mutations change, in JSON output. An object without changes has neither field. */
@@ -72,11 +80,11 @@ export function skippedRow({ name, place, result, severity, reason }: Skipped): 
   return { object: name, ...place, result, severity, reason, findings: [] };
 }
 
-function junitCase(one: Result): JunitCase {
-  const { name } = one;
-  if (isSkipped(one)) return { group: 'skipped', name, place: one.place, failures: [], skipped: one.reason };
-  const failures = one.findings.filter(isFailure).map(textOf);
-  return { group: name.split(' ')[0] ?? '', name, place: one.subject.place, failures };
+function junitCase(result: ObjectResult): JunitCase {
+  const { name } = result;
+  if (isSkipped(result)) return { group: 'skipped', name, place: result.place, failures: [], skipped: result.reason };
+  const failures = result.findings.filter(isFailure).map(formatFinding);
+  return { group: name.split(' ')[0] ?? '', name, place: result.subject.place, failures };
 }
 
 interface Message {
@@ -89,23 +97,31 @@ interface Message {
 
 const SKIP_LEVELS = { harmless: 'note', warning: 'warning', unchecked: 'error', invalid: 'error' } as const;
 
-function messagesOf(one: Result): readonly Message[] {
-  const { name } = one;
-  if (isSkipped(one)) {
-    const level = SKIP_LEVELS[one.severity];
-    return [{ name, rule: 'skipped', level, text: `${name}: ${one.reason}${renderedBy(one.place)}`, place: one.place }];
+function messagesOf(result: ObjectResult): readonly Message[] {
+  const { name } = result;
+  if (isSkipped(result)) {
+    const level = SKIP_LEVELS[result.severity];
+    return [
+      {
+        name,
+        rule: 'skipped',
+        level,
+        text: `${name}: ${result.reason}${renderedBy(result.place)}`,
+        place: result.place,
+      },
+    ];
   }
-  return one.findings.map((finding) => ({
+  return result.findings.map((finding) => ({
     name,
     rule: finding.policy,
     level: isFailure(finding) ? 'error' : ['Warn', 'NotChecked'].includes(finding.action) ? 'warning' : 'note',
-    text: `${name}: ${textOf(finding)}${renderedBy(one.subject.place)}`,
-    place: one.subject.place,
+    text: `${name}: ${formatFinding(finding)}${renderedBy(result.subject.place)}`,
+    place: result.subject.place,
   }));
 }
 
-function isHarmless(one: Result): boolean {
-  return isSkipped(one) && one.severity === 'harmless';
+function isHarmless(result: ObjectResult): boolean {
+  return isSkipped(result) && result.severity === 'harmless';
 }
 
 const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as const;
@@ -114,8 +130,8 @@ const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as
  * Formats GitLab's Code Quality report. GitLab tells new findings from old ones by their fingerprint, so the
  * fingerprint leaves out the line number.
  */
-function codeQuality(all: readonly Result[]): string {
-  const messages = all.filter((one) => !isHarmless(one)).flatMap(messagesOf);
+function codeQuality(all: readonly ObjectResult[]): string {
+  const messages = all.filter((result) => !isHarmless(result)).flatMap(messagesOf);
   return json(
     messages.map(({ name, rule, level, text, place }) => {
       const path = place?.file.replaceAll(sep, '/').replace(/^\.\//, '') ?? name;
@@ -131,9 +147,9 @@ function codeQuality(all: readonly Result[]): string {
 }
 
 /** SARIF 2.1.0, for code scanning. Harmless skips are notifications, which open no alert. */
-function sarif(all: readonly Result[]): string {
+function sarif(all: readonly ObjectResult[]): string {
   const results = all
-    .filter((one) => !isHarmless(one))
+    .filter((result) => !isHarmless(result))
     .flatMap(messagesOf)
     .map((message) => ({ ruleId: message.rule || 'undecided', ...sarifMessage(message) }));
   const rules = [...new Set(results.map(({ ruleId }) => ruleId))].map((id) => ({ id }));

@@ -6,18 +6,18 @@ import { type Io, oneLine, paint, plural, someOf, table, wrap } from '#authoring
 import { groupBy } from '#engine/values';
 import {
   type FileLine,
-  type Finding,
   failsCheck,
+  formatFinding,
   isFailure,
   isSkipped,
   type Judged,
-  type Result,
+  type ObjectFinding,
+  type ObjectResult,
   type Skipped,
-  textOf,
 } from '../results.ts';
 
 export interface Reporter {
-  add(results: readonly Result[]): void;
+  add(results: readonly ObjectResult[]): void;
   end(): void;
 }
 
@@ -82,17 +82,20 @@ function changeLabels({ patch = [], dependentPatches = [] }: Judged): ReadonlySe
 }
 
 /** Formats an object's title and its findings. Empty for an object without findings. */
-export function findingsText(one: Judged, io: Io): string {
-  const lines = one.findings.flatMap((finding) =>
-    wrap(oneLine(`${textOf(finding)}${finding.check ? ` [${finding.check}]` : ''}${markOf(finding, one)}`), 88),
+export function findingsText(result: Judged, io: Io): string {
+  const lines = result.findings.flatMap((finding) =>
+    wrap(
+      oneLine(`${formatFinding(finding)}${finding.check ? ` [${finding.check}]` : ''}${markOf(finding, result)}`),
+      88,
+    ),
   );
-  if (lines.length > 0 && one.assumedNamespace)
-    lines.push(paint(io, 'dim', `(assumed namespace: ${one.assumedNamespace})`));
-  return lines.length === 0 ? '' : `${titleOf(one, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
+  if (lines.length > 0 && result.assumedNamespace)
+    lines.push(paint(io, 'dim', `(assumed namespace: ${result.assumedNamespace})`));
+  return lines.length === 0 ? '' : `${titleOf(result, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
 }
 
 /** Marks a finding that does not deny, such as a warning under a denied object. */
-function markOf({ ignored, action }: Finding, { result }: Judged): string {
+function markOf({ ignored, action }: ObjectFinding, { result }: Judged): string {
   if (ignored) return ' (ignored)';
   if (result !== 'denied') return '';
   return action === 'Warn' ? ' (warning)' : action === 'Audit' ? ' (audit)' : '';
@@ -101,7 +104,7 @@ function markOf({ ignored, action }: Finding, { result }: Judged): string {
 /** The number of objects that a policy denies, warns about and audits. */
 type Counts = [denies: number, warns: number, audits: number];
 
-const WITHOUT_VERDICT: readonly Finding['action'][] = ['Undecided', 'DependsOnWriter', 'NotChecked'];
+const WITHOUT_VERDICT: readonly ObjectFinding['action'][] = ['Undecided', 'DependsOnWriter', 'NotChecked'];
 
 /** Adds an object to the counts of `policies`. It counts at most once for each policy and column. */
 function countFindings({ findings }: Judged, policies: Map<string, Counts>): void {
@@ -118,14 +121,16 @@ function countFindings({ findings }: Judged, policies: Map<string, Counts>): voi
 }
 
 /** Formats the first line of a result: `denied     Deployment shop/web  web.yaml:1`. */
-export function titleOf(one: Result, io: Pick<Io, 'colours'>): string {
-  return `${paint(io, COLOURS[one.result], one.result.padEnd(9))}  ${nameWithPlace(one)}`;
+export function titleOf(result: ObjectResult, io: Pick<Io, 'colours'>): string {
+  return `${paint(io, COLOURS[result.result], result.result.padEnd(9))}  ${nameWithPlace(result)}`;
 }
 
-export function nameWithPlace(one: Result): string {
-  const place = isSkipped(one) ? one.place : one.subject.place;
-  if (!place) return oneLine(one.name);
-  return oneLine(`${one.name === place.file ? '' : `${one.name}  `}${place.file}:${place.line}${renderedBy(place)}`);
+export function nameWithPlace(result: ObjectResult): string {
+  const place = isSkipped(result) ? result.place : result.subject.place;
+  if (!place) return oneLine(result.name);
+  return oneLine(
+    `${result.name === place.file ? '' : `${result.name}  `}${place.file}:${place.line}${renderedBy(place)}`,
+  );
 }
 
 /** Tells apart the findings of overlays that share a base. */

@@ -8,13 +8,13 @@ import { jsonEquals } from '#engine/jsonpatch/json-equality.ts';
 import { isList, isObject, type Json, type JsonObject, own, stringAt, unbounded } from '#engine/values';
 
 /** A value before and after the mutations of one request. `undefined` stands for one that is absent. */
-export interface Change {
+export interface ValueChange {
   readonly before: Json | undefined;
   readonly after: Json | undefined;
 }
 
 /** Returns `base` with the values of `stored` at each field that one of `changes` has touched. */
-export function withChangedFields(base: JsonObject, stored: JsonObject, changes: readonly Change[]): JsonObject {
+export function withChangedFields(base: JsonObject, stored: JsonObject, changes: readonly ValueChange[]): JsonObject {
   const names = [...new Set([...Object.keys(base), ...Object.keys(stored)])];
 
   const entries = names.flatMap((name) => {
@@ -25,7 +25,11 @@ export function withChangedFields(base: JsonObject, stored: JsonObject, changes:
   return Object.fromEntries(entries);
 }
 
-function changedValue(base: Json | undefined, stored: Json | undefined, changes: readonly Change[]): Json | undefined {
+function changedValue(
+  base: Json | undefined,
+  stored: Json | undefined,
+  changes: readonly ValueChange[],
+): Json | undefined {
   if (changes.length === 0) return base;
   if (isObject(stored)) return withChangedFields(isObject(base) ? base : {}, stored, changes);
   if (!isList(stored)) return stored;
@@ -35,10 +39,14 @@ function changedValue(base: Json | undefined, stored: Json | undefined, changes:
 }
 
 /** An item that only the cluster has, such as another webhook's sidecar, stays out of the manifest. */
-function changedItems(base: readonly Json[], stored: readonly Json[], changes: readonly Change[]): readonly Json[] {
-  return [...new Set([...stored, ...base].map(nameOf))].flatMap((name) => {
+function changedItems(
+  base: readonly Json[],
+  stored: readonly Json[],
+  changes: readonly ValueChange[],
+): readonly Json[] {
+  return [...new Set([...stored, ...base].map(nameOfItem))].flatMap((name) => {
     const item = (list: Json | undefined): Json | undefined =>
-      isList(list) ? list.find((candidate: Json) => nameOf(candidate) === name) : undefined;
+      isList(list) ? list.find((candidate: Json) => nameOfItem(candidate) === name) : undefined;
     const ofItem = within(changes, item);
 
     const belongs = item(base) !== undefined || ofItem.some(({ before }) => before === undefined);
@@ -48,17 +56,20 @@ function changedItems(base: readonly Json[], stored: readonly Json[], changes: r
 }
 
 /** The changes of a part of the values. */
-function within(changes: readonly Change[], part: (value: Json | undefined) => Json | undefined): readonly Change[] {
+function within(
+  changes: readonly ValueChange[],
+  part: (value: Json | undefined) => Json | undefined,
+): readonly ValueChange[] {
   return changes
     .map(({ before, after }) => ({ before: part(before), after: part(after) }))
     .filter(({ before, after }) => !jsonEquals(before ?? null, after ?? null, unbounded()));
 }
 
 function hasDistinctNames(items: readonly Json[]): boolean {
-  const names = new Set(items.map(nameOf));
+  const names = new Set(items.map(nameOfItem));
   return names.size === items.length && !names.has('');
 }
 
-function nameOf(item: Json): string {
+function nameOfItem(item: Json): string {
   return stringAt(item, 'name');
 }

@@ -5,7 +5,7 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { isOwnOutput, type Package, withParents } from '#authoring/files';
 import { BUILTIN_RESOURCES } from '#engine/kubernetes';
 import { editAt, stringAt } from '#engine/values';
-import { nameOf, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { formatObjectName, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
 import type { Delivery } from './gitops.ts';
 
 export interface Located extends Delivery {
@@ -25,8 +25,8 @@ export async function locate(deliveries: readonly Delivery[]): Promise<readonly 
   const bootstrapped = deliveries.flatMap(({ isBootstrap, url }) => (isBootstrap ? [repositoryOf(url)] : []));
 
   const located: Located[] = [];
-  for (const one of deliveries) {
-    const { by, path, url, isBootstrap } = one;
+  for (const delivery of deliveries) {
+    const { by, path, url, isBootstrap } = delivery;
     const above = withParents(dirname(resolve(by.place?.file ?? '-')));
     const checkout = above.find((folder) => existsSync(join(folder, '.git')));
 
@@ -42,7 +42,7 @@ export async function locate(deliveries: readonly Delivery[]): Promise<readonly 
     const likely = inside.filter((folder) => folder === checkout || folder === resolve());
     const roots = [...likely.reverse(), ...inside];
     const folders = path !== undefined && isHere ? roots.map((root) => resolve(join(root, path))) : [];
-    located.push({ ...one, folder: folders.find(existsSync) });
+    located.push({ ...delivery, folder: folders.find(existsSync) });
   }
   return located;
 }
@@ -74,7 +74,7 @@ export function deliveriesByFile(
   packages: readonly Package[],
   isRendered: boolean,
 ): ReadonlyMap<string, readonly Located[]> {
-  const byFolder = new Map(packages.map((one) => [one.folder, one]));
+  const byFolder = new Map(packages.map((source) => [source.folder, source]));
   const found = new Map<string, readonly Located[]>();
 
   for (const delivery of deliveries) {
@@ -141,7 +141,7 @@ export async function unrenderedCharts(
 
     const what = `its chart \`${chart ?? path}\` was not rendered${rendered.has(file) ? ' with its values' : ''}`;
     const fix = `pipe \`helm template\` into \`postern check ${namespace ? `-n ${namespace} ` : ''}-\`, or leave it out with --exclude`;
-    skips.push(skipped('unchecked', `${what}: ${fix}`, by.place, nameOf(by.object)));
+    skips.push(skipped('unchecked', `${what}: ${fix}`, by.place, formatObjectName(by.object)));
   }
   return skips;
 }
@@ -164,7 +164,7 @@ export function unappliedChanges(deliveries: readonly Located[]): readonly Skipp
       'warning',
       `${gaps.join(', and ')}: pipe \`${command}\` into \`postern check -\``,
       by.place,
-      nameOf(by.object),
+      formatObjectName(by.object),
     );
   });
 }

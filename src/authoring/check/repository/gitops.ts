@@ -70,7 +70,7 @@ const READERS: Readonly<Record<string, Reader>> = {
       ...fluxSource(objectAt(by.object, 'spec', 'sourceRef'), repositories),
       path: stringAt(by.object, 'spec', 'path'),
       chart: undefined,
-      namespace: literal(stringAt(by.object, 'spec', 'targetNamespace')),
+      namespace: validName(stringAt(by.object, 'spec', 'targetNamespace')),
       overrides: true,
       isRecursive: true,
       unapplied: filledFields(objectAt(by.object, 'spec')).filter((field) => FLUX_CHANGES.includes(field)),
@@ -112,9 +112,9 @@ function helmRelease(by: ObjectToJudge, repositories: readonly JsonObject[]): re
       ...fluxSource(objectAt(source, 'sourceRef'), repositories),
       path: stringAt(source, 'sourceRef', 'kind') === 'GitRepository' ? chart : undefined,
       chart,
-      release: literal(stringAt(spec, 'releaseName') || usual, dns1123Subdomain),
+      release: validName(stringAt(spec, 'releaseName') || usual, dns1123Subdomain),
       hasValues: Object.keys({ ...spec, ...source }).some((field) => /^values|^postRenderers$/.test(field)),
-      namespace: literal(stringAt(spec, 'targetNamespace') || stringAt(by.object, 'metadata', 'namespace')),
+      namespace: validName(stringAt(spec, 'targetNamespace') || stringAt(by.object, 'metadata', 'namespace')),
     },
   ];
 }
@@ -146,8 +146,8 @@ function application(by: ObjectToJudge, spec: JsonObject | undefined): readonly 
       path: chart === '' ? path : undefined,
       chart: chart || (objectAt(source, 'helm') ? path : undefined),
       hasValues: Object.keys(objectAt(source, 'helm') ?? {}).some((field) => /^value|parameters$/i.test(field)),
-      namespace: literal(forced || stringAt(spec, 'destination', 'namespace')),
-      release: literal(
+      namespace: validName(forced || stringAt(spec, 'destination', 'namespace')),
+      release: validName(
         stringAt(source, 'helm', 'releaseName') || stringAt(by.object, 'metadata', 'name'),
         dns1123Subdomain,
       ),
@@ -172,6 +172,6 @@ function filledFields(object: JsonObject = {}): readonly string[] {
 }
 
 /** Returns a name if it is valid, and `undefined` otherwise: for example if it is empty or has a variable. */
-function literal(name: string, faultsOf = dns1123Label): string | undefined {
+function validName(name: string, faultsOf = dns1123Label): string | undefined {
   return faultsOf(name).length === 0 ? name : undefined;
 }

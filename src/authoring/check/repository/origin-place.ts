@@ -21,7 +21,7 @@ import { render } from './render.ts';
  */
 export async function originPlaces(kustomization: Package, file: string, io: Io): Promise<PlaceFinder> {
   const places = await readPlaces(kustomization, file, io).catch(() => undefined);
-  return (_document, object) => places?.get(identityOf(object));
+  return (_document, object) => places?.get(manifestIdentity(object));
 }
 
 async function readPlaces(kustomization: Package, file: string, io: Io): Promise<ReadonlyMap<string, FileLine>> {
@@ -38,10 +38,10 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
 
       const source = join(dirname(file), relative(folder, resolve(wrapper, path)));
       const written = [...objectsIn({ file: source, chunks: await openText(source, io), origin: 'named' })];
-      const lines = new Map(written.map(({ object, place }) => [identityOf(object), place?.line]));
+      const lines = new Map(written.map(({ object, place }) => [manifestIdentity(object), place?.line]));
       for (const { object } of rendered) {
-        const line = lines.get(identityOf(object)) ?? lineOfRenamed(object, written);
-        places.set(identityOf(object), { file: source, line, kustomization: file });
+        const line = lines.get(manifestIdentity(object)) ?? lineOfRenamed(object, written);
+        places.set(manifestIdentity(object), { file: source, line, kustomization: file });
       }
     }
     return places;
@@ -79,6 +79,6 @@ function lineOfRenamed(rendered: Json, written: readonly ObjectToJudge[]): numbe
   );
 }
 
-function identityOf(object: Json): string {
+function manifestIdentity(object: Json): string {
   return `${stringAt(object, 'kind')} ${stringAt(object, 'metadata', 'namespace')} ${stringAt(object, 'metadata', 'name')}`;
 }

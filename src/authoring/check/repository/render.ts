@@ -28,7 +28,7 @@ export function renderPlan(packages: readonly Package[]): {
   const used = new Set(packages.flatMap(({ resources }) => resources));
   const roots = packages.filter(({ kind, folder, isLibrary }) => !isLibrary && (kind === 'chart' || !used.has(folder)));
 
-  const byFolder = new Map(packages.filter(({ kind }) => kind !== 'chart').map((one) => [one.folder, one]));
+  const byFolder = new Map(packages.filter(({ kind }) => kind !== 'chart').map((source) => [source.folder, source]));
   const included = new Set(roots.flatMap(({ resources }) => resources));
   // The loop also visits what it adds.
   for (const path of included) {
@@ -53,13 +53,13 @@ export interface ChartOptions {
  * Rejects with `InputError` if the program is missing, fails, or takes longer than `TIMEOUT_MS`.
  */
 export function render(
-  one: Package,
+  source: Package,
   { namespace, release, values = [], kubernetes, isUpgrade }: ChartOptions & { readonly isUpgrade?: boolean },
   io: Io,
 ): Promise<Iterable<string>> {
-  const [program, ...args] = renderArguments(one);
+  const [program, ...args] = renderArguments(source);
   const flags =
-    one.kind === 'chart'
+    source.kind === 'chart'
       ? [
           `--namespace=${namespace || 'default'}`,
           ...(release ? [`--name-template=${release}`] : []),
@@ -78,19 +78,19 @@ export function render(
   } as const;
   return new Promise((resolve, reject) => {
     execFile(program, [...args, ...flags], options, (error, stdout, stderr) => {
-      if (!error) return resolve(textChunks(stdout, one.file));
+      if (!error) return resolve(textChunks(stdout, source.file));
       const said = error.killed ? `no result in ${TIMEOUT_MS / 1000} s` : stderr.toString().trim() || error.message;
       const cause = error.code === 'ENOENT' ? `${program} is not installed` : said;
-      reject(new InputError(`\`${renderCommand(one)}\` failed: ${cause}${helmAdvice(one, said)}`));
+      reject(new InputError(`\`${renderCommand(source)}\` failed: ${cause}${helmAdvice(source, said)}`));
     }).stdin?.end();
   });
 }
 
 /** Tells the user what to run if kustomize asks for `--enable-helm`, a flag that `check` does not have. */
-function helmAdvice(one: Package, said: string): string {
-  if (one.kind !== 'kustomization' || !said.includes('--enable-helm')) return '';
+function helmAdvice(source: Package, said: string): string {
+  if (source.kind !== 'kustomization' || !said.includes('--enable-helm')) return '';
 
-  const [program, ...args] = renderArguments(one);
+  const [program, ...args] = renderArguments(source);
   const command = shellCommand([program, ...args.toSpliced(1, 0, '--enable-helm')]);
   return `. Pipe \`${command}\` into \`postern check -\``;
 }

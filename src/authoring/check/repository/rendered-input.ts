@@ -5,7 +5,7 @@ import type { Io } from '#authoring/output';
 import { DocumentTooLarge } from '#compiler/manifest';
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, stringAt } from '#engine/values';
-import { isSkipped, nameOf, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
+import { formatObjectName, isSkipped, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
 import { documentsIn, type TextInput } from './documents.ts';
 import { originPlaces } from './origin-place.ts';
 import { type ChartOptions, render } from './render.ts';
@@ -61,14 +61,14 @@ async function upgradeOf(
 
   const installed = new Map<string, JsonObject>();
   for (const document of documentsIn(install))
-    if (!isSkipped(document)) installed.set(nameOf(document.object), document.object);
+    if (!isSkipped(document)) installed.set(formatObjectName(document.object), document.object);
 
   return [...documentsIn({ ...install, chunks })].map((document) => {
     if (isSkipped(document)) return { ...document, role: 'upgrade' };
 
     // Helm creates a hook anew each time.
     const isHook = stringAt(document.object, 'metadata', 'annotations', 'helm.sh/hook') !== '';
-    const manifest = isHook ? undefined : installed.get(nameOf(document.object));
+    const manifest = isHook ? undefined : installed.get(formatObjectName(document.object));
     return { ...document, role: 'upgrade', ...(manifest && { previous: { manifest } }) };
   });
 }

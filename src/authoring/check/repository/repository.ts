@@ -97,7 +97,9 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   return [...survey.skips, ...inputs, ...(await renderingGaps(inputs, deliveries, survey, options, io))];
 }
 
-/** Adds the deliveries to the inputs. A chart is rendered again for each namespace and release that it is deployed as. */
+/**
+ * Adds the deliveries to the inputs. A chart is rendered again for each namespace and release that it is deployed as.
+ */
 async function withDeliveries(
   first: ReadonlyMap<FoundFile, Input | undefined>,
   byFile: ReadonlyMap<string, readonly Located[]>,

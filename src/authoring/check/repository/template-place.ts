@@ -46,7 +46,7 @@ export function templatePlaces(chart: string): PlaceFinder {
     const file = join(dirname(chart), path);
     const lineOf = cached(file, () => {
       try {
-        return lineFinder(partsOf(readFileSync(file, 'utf8')));
+        return lineFinder(splitTemplate(readFileSync(file, 'utf8')));
       } catch {
         return undefined;
       }
@@ -83,7 +83,7 @@ function lineFinder(parts: readonly TemplatePart[]): LineFinder {
 }
 
 /** Splits a template at `---`, and returns a part for each top-level `kind:` line. */
-function partsOf(template: string): readonly TemplatePart[] {
+function splitTemplate(template: string): readonly TemplatePart[] {
   const parts: TemplatePart[] = [];
   let plainLines: string[] = [];
   for (const [index, text] of template.split('\n').entries()) {

@@ -37,11 +37,11 @@ export async function upgradeDocuments(
 
   const installedLines = new Set([...installed].flatMap((document) => document.split('\n')));
   const randomLines = textsOf(await installAgain())
-    .flatMap(linesOf)
+    .flatMap(keyedLines)
     .filter(({ line }) => !installedLines.has(line));
   const randomFields = new Set(randomLines.map(({ field }) => field));
   const stableText = (document: string): string =>
-    linesOf(document)
+    keyedLines(document)
       .map(({ line, field }) => (randomFields.has(field) ? field : line))
       .join('\n');
 
@@ -57,7 +57,7 @@ function textsOf(output: Iterable<string>): readonly string[] {
  * Splits a document into lines. `field` identifies a line without its value: it is the template's path and the line
  * without its last word, such as `templates/secret.yaml   password: `.
  */
-function linesOf(document: string): readonly { readonly line: string; readonly field: string }[] {
+function keyedLines(document: string): readonly { readonly line: string; readonly field: string }[] {
   const template = templateOf(document);
   return document
     .split('\n')

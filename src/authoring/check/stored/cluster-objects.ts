@@ -118,14 +118,14 @@ async function* objectsInVersion(
   const isPreferred = served.version === undefined || suitsAll(served.version);
 
   for (const version of isPreferred ? [] : new Set(named.flat().filter(suitsAll))) {
-    const objects = objectsOf(client, { ...served, version }, namespace);
+    const objects = listInPages(client, { ...served, version }, namespace);
     const first = await objects.next();
     if (first.done) return;
     if (first.value instanceof InputError) continue;
     yield first.value;
     return yield* objects;
   }
-  yield* objectsOf(client, served, namespace);
+  yield* listInPages(client, served, namespace);
 }
 
 /** The objects of `PLUGIN_RESOURCES`. `onFailure` gets each resource that cannot be listed. */
@@ -136,7 +136,7 @@ export async function pluginObjects(
 ): Promise<readonly JsonObject[]> {
   const lists = PLUGIN_RESOURCES.map(async (served) => {
     const objects: JsonObject[] = [];
-    for await (const found of objectsOf(client, served, namespace)) {
+    for await (const found of listInPages(client, served, namespace)) {
       if (found instanceof InputError) onFailure(served, found);
       else objects.push(found);
     }
@@ -146,7 +146,7 @@ export async function pluginObjects(
 }
 
 /** Lists a resource page by page. If a page cannot be read, it yields that error and ends. */
-async function* objectsOf(
+async function* listInPages(
   client: ClusterLister,
   served: ServedResource,
   namespace?: string,

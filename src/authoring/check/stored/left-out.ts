@@ -74,10 +74,10 @@ const LABEL_FIELDS: readonly string[] = ['labels', 'matchLabels', 'nodeSelector'
  */
 function withoutValues(variables: Json): Json {
   if (!isList(variables)) return blanked(variables);
-  return variables.map((one) =>
-    isObject(one)
-      ? mapValues(one, (value, field) => (['name', 'valueFrom'].includes(field) ? value : blanked(value)))
-      : blanked(one),
+  return variables.map((variable) =>
+    isObject(variable)
+      ? mapValues(variable, (value, field) => (['name', 'valueFrom'].includes(field) ? value : blanked(value)))
+      : blanked(variable),
   );
 }
 

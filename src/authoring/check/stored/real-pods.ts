@@ -7,23 +7,26 @@
  */
 import { type JsonObject, objectAt, stringAt, valueAt } from '#engine/values';
 import {
-  type Finding,
   isSkipped,
   type Judged,
+  type ObjectFinding,
+  type ObjectResult,
   type ObjectToJudge,
-  type Result,
-  resultOf,
   type Skipped,
+  verdictOfFindings,
 } from '../results.ts';
 import { controllerOf, workloadOf, workloadText } from './workloads.ts';
 
-type Check = Pick<Finding, 'policy' | 'check'>;
+type PolicyCheck = Pick<ObjectFinding, 'policy' | 'check'>;
 
 /**
  * Creates a filter for the results of one cluster. It drops each finding about a simulated Pod that no real Pod of the
  * workload has. Pass it the results of Pods first: it remembers their owners and failed checks, but not the Pods.
  */
-export function believingRealPods(): (subject: ObjectToJudge | Skipped | undefined, result: Result) => Result {
+export function believingRealPods(): (
+  subject: ObjectToJudge | Skipped | undefined,
+  result: ObjectResult,
+) => ObjectResult {
   const failedByOwner = new Map<string, Set<string>>();
 
   return (subject, result) => {
@@ -32,7 +35,7 @@ export function believingRealPods(): (subject: ObjectToJudge | Skipped | undefin
 
     if (resource === 'pods') {
       for (const owner of ownersOf(object))
-        failedByOwner.set(owner, new Set([...(failedByOwner.get(owner) ?? []), ...result.findings.map(keyOf)]));
+        failedByOwner.set(owner, new Set([...(failedByOwner.get(owner) ?? []), ...result.findings.map(checkKey)]));
       return result;
     }
 
@@ -57,7 +60,7 @@ function ownerKey(object: JsonObject, kind: string, name: string): string {
   return structuredClone(workloadText({ kind, name, namespace: stringAt(object, 'metadata', 'namespace') }));
 }
 
-function keyOf({ policy, check = '' }: Check): string {
+function checkKey({ policy, check = '' }: PolicyCheck): string {
   return `${policy} ${check}`;
 }
 
@@ -92,16 +95,16 @@ function runsPresentTemplate(workload: JsonObject): boolean {
 /** Drops the findings about simulated Pods, and their violators, unless a real Pod `failed` the same check. */
 function withoutRefuted(result: Judged, failed: ReadonlySet<string>): Judged {
   // A finding without a check can be about a whole policy, and one without a policy about the whole Pod.
-  const isConfirmed = (finding: Finding): boolean =>
-    [finding, { policy: finding.policy }, { policy: '' }].some((check) => failed.has(keyOf(check)));
+  const isConfirmed = (finding: ObjectFinding): boolean =>
+    [finding, { policy: finding.policy }, { policy: '' }].some((check) => failed.has(checkKey(check)));
   // An error can come from what only a new Pod lacks, such as its name.
-  const isRefuted = (finding: Finding): boolean =>
+  const isRefuted = (finding: ObjectFinding): boolean =>
     finding.isAboutPods && ['Deny', 'Warn', 'Audit'].includes(finding.action) && !isConfirmed(finding);
 
   const findings = result.findings.filter((finding) => !isRefuted(finding));
   if (findings.length === result.findings.length) return result;
 
-  const left = new Set(findings.map(keyOf));
-  const violators = (result.violators ?? []).filter((violator) => left.has(keyOf(violator)));
-  return { ...result, result: resultOf(findings), findings, violators };
+  const left = new Set(findings.map(checkKey));
+  const violators = (result.violators ?? []).filter((violator) => left.has(checkKey(violator)));
+  return { ...result, result: verdictOfFindings(findings), findings, violators };
 }

@@ -73,7 +73,7 @@ export function dependsOnWriter(
   if (!policy) return false;
 
   const validations = policy.validations
-    .filter((one) => failure.check === undefined || checkOf(one) === failure.check)
+    .filter((validation) => failure.check === undefined || checkOf(validation) === failure.check)
     .map(({ expression }) => withVariables(expression.source, policy));
   if (validations.some((text) => READS_WRITER.test(text))) return true;
 
@@ -103,11 +103,11 @@ export function isExceptedForSomebody(
   request: AdmissionRequest | undefined,
 ): boolean {
   return activeExceptions.some(
-    (one) =>
-      one.matchConditions?.some(({ expression }) => READS_WRITER.test(expression.source)) &&
-      (check === undefined || exceptsCheck(one, policy, check)) &&
+    (exception) =>
+      exception.matchConditions?.some(({ expression }) => READS_WRITER.test(expression.source)) &&
+      (check === undefined || exceptsCheck(exception, policy, check)) &&
       request !== undefined &&
-      exempts(one, policy, attributesOf(request, 'validate')),
+      exempts(exception, policy, attributesOf(request, 'validate')),
   );
 }
 

@@ -7,7 +7,7 @@ import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
 import { constantOf, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
 /** Bounds the cost and the result of a call, from the extents of its arguments. */
-type Rule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
+type CostRule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
 
 /** cel-go's `StringTraversalCostFactor`: the cost of reading one character. */
 const PER_CHARACTER = 0.1;
@@ -76,7 +76,7 @@ function formattedSize(value: Extent): Polynomial {
   return plus(value.size, LONGEST_NUMBER);
 }
 
-const replace: Rule = (of, old, by, limit) => {
+const replace: CostRule = (of, old, by, limit) => {
   // A constant of three characters is found at most once in three. Anything else may be empty, and match at each
   // position.
   const isKnown = typeof old.constant === 'string' && old.constant !== '';
@@ -88,18 +88,18 @@ const replace: Rule = (of, old, by, limit) => {
   return [scan(of, PER_COPIED_CHARACTER), text(resultSize)];
 };
 
-const join: Rule = (of, separator = EMPTY) => {
+const join: CostRule = (of, separator = EMPTY) => {
   const result = text(of.sum((item) => plus(item.size, separator.size)));
   return [scan(result, PER_COPIED_CHARACTER), result];
 };
 
-const distinct: Rule = (of) => {
+const distinct: CostRule = (of) => {
   const pairs = times(of.size, of.size);
   return [plus(times(pairs, PER_DISTINCT_PAIR), AROUND_DISTINCT), anyOf([of])];
 };
 
 /** A function of `sets` compares each pair of items, and `equivalent` does so in two passes. */
-function overPairs(passes: number): Rule {
+function overPairs(passes: number): CostRule {
   return (left, right) => {
     const comparisons = times(scan(left, passes), scan(right, 1));
     return [plus(comparisons, passes), EMPTY];
@@ -107,7 +107,7 @@ function overPairs(passes: number): Rule {
 }
 
 /** The rule of each function. A key lists several names, separated by spaces. */
-const ROWS: Readonly<Record<string, Rule>> = {
+const ROWS: Readonly<Record<string, CostRule>> = {
   '!_ -_ _-_ _*_ _/_ _%_ size type int double bool isGreaterThan isLessThan compareTo': () => [1, EMPTY],
   dyn: (of) => [1, of],
   orValue: (of, other) => [0, anyOf([of, other])],
@@ -145,11 +145,11 @@ const OTHER_CALL = 10;
 const MOST_GROWTH = 4;
 
 /** The rule for all other functions. They parse or escape strings, or read a part of what was parsed. */
-const OTHER: Rule = (...args) => {
+const OTHER: CostRule = (...args) => {
   const input = inRow(args);
   return [plus(scan(input, PER_COPIED_CHARACTER), OTHER_CALL), text(scan(input, MOST_GROWTH))];
 };
 
-export function callBound(name: string, args: readonly Extent[]): ReturnType<Rule> {
+export function callBound(name: string, args: readonly Extent[]): ReturnType<CostRule> {
   return (RULES.get(name) ?? OTHER)(...args);
 }

@@ -8,8 +8,8 @@ import { AND, and, junctionOf, not } from '../tree/logic.ts';
 import { arg, isCall, type Node, TooComplex } from '../tree/node.ts';
 import { isName } from '../tree/text.ts';
 import { callBound } from './calls.ts';
-import { anyFor, anyOf, EMPTY, type Extent, extentAt, extentOfValue, literal } from './extent.ts';
-import type { Guards, Scope } from './guards.ts';
+import { anyFor, anyOf, EMPTY, type Extent, extentAt, extentOfValue, literalExtent } from './extent.ts';
+import type { CostScope, Guards } from './guards.ts';
 import { costOfLiteral, LIST_COST, MAP_COST } from './literals.ts';
 import { rootPlace } from './place.ts';
 import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
@@ -25,7 +25,7 @@ interface Bound {
   readonly isDyn?: boolean | undefined;
 }
 
-interface Context extends Scope {
+interface CostContext extends CostScope {
   /** The names whose static type is `dyn`. */
   readonly dynamic: ReadonlySet<string>;
   /**
@@ -56,7 +56,7 @@ const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
 export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomial {
   let steps = 0;
 
-  const visit = (tree: Node, context: Context): Bound => {
+  const visit = (tree: Node, context: CostContext): Bound => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     const { kind, name, args } = tree;
 
@@ -77,7 +77,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
    * Bounds the cost of an `&&` or `||`. It tries guards from the last operand to the first, because all operands before
    * one decide together whether that one is evaluated.
    */
-  const costOfChain = (tree: Node, context: Context): Operand => {
+  const costOfChain = (tree: Node, context: CostContext): Operand => {
     const { args } = tree;
     const isAnd = junctionOf(tree) === AND;
     const costs = args.map((operand, index) => {
@@ -98,7 +98,7 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return total([...costs, ...settled]);
   };
 
-  const visitChoice = ({ args }: Node, context: Context): Bound => {
+  const visitChoice = ({ args }: Node, context: CostContext): Bound => {
     const [test, yes, no] = args.map((part) => visit(part, context)) as [Bound, Bound, Bound];
     const guarded = guards?.({ test: () => args[0] as Node, cost: test.cost, rest: yes.cost }, context);
     const cost = guarded ? plus(guarded, no.cost) : most([yes.cost, no.cost]);
@@ -106,13 +106,13 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
   };
 
   /** Bounds a loop. A filter has only `exists` and `map`, each with one variable. */
-  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: Context): Bound => {
+  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: CostContext): Bound => {
     const [variable = ''] = variables;
     const range = visit(target as Node, { ...context, isDecisive: false });
     const dynamic = new Set(context.dynamic);
     if (range.isDyn) dynamic.add(variable);
     else dynamic.delete(variable);
-    const inner = (item: Extent): Context => ({
+    const inner = (item: Extent): CostContext => ({
       names: new Map([...context.names, [variable, item]]),
       turns: context.turns * Math.max(1, typical(range.value.sum(() => plus(1)))),
       dynamic,
@@ -136,8 +136,8 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
 
 /** Adds up costs. A sum of numbers stays a number and not a polynomial, since most nodes have a constant cost. */
 function total(costs: readonly Operand[]): Operand {
-  const constant = costs.reduce((sum: number, one) => (typeof one === 'number' ? sum + one : sum), 0);
-  const others = costs.filter((one) => typeof one !== 'number');
+  const constant = costs.reduce((sum: number, part) => (typeof part === 'number' ? sum + part : sum), 0);
+  const others = costs.filter((part) => typeof part !== 'number');
   return others.length === 0 ? constant : plus(constant, ...others);
 }
 
@@ -161,11 +161,11 @@ function ownBound(tree: Node, parts: readonly Bound[]): Bound {
   if (kind === 'has') return { cost: isName(name) ? start : 1, value: EMPTY };
   if (kind === 'select') return { cost: start + 1, value: of.at(extentOfValue(name)), isDyn: first?.isDyn };
   if (STEPS.includes(name)) return { cost: start + 1, value: of.at(key), isDyn: first?.isDyn };
-  if (kind === 'list') return { cost: LIST_COST, value: literal(values.map((item) => [item, item])) };
+  if (kind === 'list') return { cost: LIST_COST, value: literalExtent(values.map((item) => [item, item])) };
   if (kind === 'map')
     return {
       cost: MAP_COST,
-      value: literal(values.flatMap((one, at) => (at % 2 ? [] : [[one, values[at + 1] ?? EMPTY]]))),
+      value: literalExtent(values.flatMap((key, at) => (at % 2 ? [] : [[key, values[at + 1] ?? EMPTY]]))),
     };
 
   if (name === '@in' && (second?.isDyn || isLookUp(arg(tree, 1)))) return { cost: 1, value: EMPTY };

@@ -8,7 +8,7 @@ import { sizeOf as sizeOfValue, type Value } from '#engine/cel/runtime.ts';
 import { memo, memoFor, once } from '#engine/values';
 import { STRING } from '../shapes.ts';
 import { freshVariable } from '../tree/node.ts';
-import { fieldOf, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } from './place.ts';
+import { fieldPlace, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } from './place.ts';
 import { most, type Polynomial, plus, polynomialOf, sizeOf, summed, times, ZERO } from './polynomial.ts';
 
 export interface Extent {
@@ -27,20 +27,20 @@ export const EMPTY: Extent = { size: ZERO, sum: () => ZERO, at: () => EMPTY };
 export const text = (size: Polynomial): Extent => ({ ...EMPTY, size });
 
 /** The extent of a value that is one of these. */
-export const anyOf = (all: readonly Extent[]): Extent => combined(all, most);
+export const anyOf = (all: readonly Extent[]): Extent => combineExtents(all, most);
 
 /** The extent of the concatenation of these strings or lists. */
-export const inRow = (all: readonly Extent[]): Extent => combined(all, (parts) => plus(...parts));
+export const inRow = (all: readonly Extent[]): Extent => combineExtents(all, (parts) => plus(...parts));
 
-function combined(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
-  const parts = all.filter((one) => one.size.size > 0);
+function combineExtents(all: readonly Extent[], combine: (parts: readonly Polynomial[]) => Polynomial): Extent {
+  const parts = all.filter((part) => part.size.size > 0);
   const [first = EMPTY, second] = parts;
   // The value can also be an empty one that was filtered out, so `constant` and `place` no longer hold.
   if (!second) return { size: first.size, sum: first.sum, at: first.at };
   return {
     size: combine(parts.map(({ size }) => size)),
-    sum: (bound) => combine(parts.map((one) => one.sum(bound))),
-    at: (key) => anyOf(parts.map((one) => one.at(key))),
+    sum: (bound) => combine(parts.map((part) => part.sum(bound))),
+    at: (key) => anyOf(parts.map((part) => part.at(key))),
   };
 }
 
@@ -57,7 +57,7 @@ export function anyFor(list: Pick<Extent, 'sum'>, of: (item: Extent) => Extent):
 const MOST_SUMMED = 8;
 
 /** Returns the extent of a literal with these keys and values. For a list, each item is both key and value. */
-export function literal(entries: readonly (readonly [Extent, Extent])[]): Extent {
+export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): Extent {
   const key = once(() => anyOf(entries.map(([one]) => one)));
   const value = once(() => anyOf(entries.map(([, one]) => one)));
   const under = (name: string): Extent =>
@@ -80,7 +80,7 @@ function measured(value: Value): Extent {
   const entries = Array.isArray(value)
     ? value.map(extentOfValue).map((item) => [item, item] as const)
     : entriesOf(value)?.map(([key, item]) => [extentOfValue(key), extentOfValue(item)] as const);
-  if (entries) return { ...literal(entries), constant: value };
+  if (entries) return { ...literalExtent(entries), constant: value };
   return { ...text(plus(typeof value === 'string' ? sizeOfValue(value) : 0)), constant: value };
 }
 
@@ -136,9 +136,10 @@ function newExtent(place: RequestPart): Extent {
     place,
     sum: (bound) => (isMap || isList ? sumOver(place, bound) : ZERO),
     at: (key) => {
-      if (typeof key?.constant === 'string') return isMap ? extentAt(fieldOf(place, key.constant)) : EMPTY;
+      if (typeof key?.constant === 'string') return isMap ? extentAt(fieldPlace(place, key.constant)) : EMPTY;
       const own = key?.place && isItemOf(key.place, place) ? under(key.place) : undefined;
-      const value = own ?? (isMap ? anyFor(overItems(place), (one) => (one.place ? under(one.place) : EMPTY)) : EMPTY);
+      const value =
+        own ?? (isMap ? anyFor(overItems(place), (item) => (item.place ? under(item.place) : EMPTY)) : EMPTY);
       return isList ? anyOf([value, anyItem()]) : value;
     },
   };

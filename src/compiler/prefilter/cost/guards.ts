@@ -31,7 +31,7 @@ import {
   whereTrue,
 } from './polynomial.ts';
 
-export interface Scope {
+export interface CostScope {
   /** The roots, and the variables of the loops around a part. */
   readonly names: ReadonlyMap<string, Extent>;
   /** How often the part is evaluated for a large object. */
@@ -46,7 +46,7 @@ interface Candidate {
 }
 
 /** Returns `rest` with the guard as a factor, or `undefined` if the guard is not worth it. */
-export type Guards = (candidate: Candidate, scope: Scope) => Polynomial | undefined;
+export type Guards = (candidate: Candidate, scope: CostScope) => Polynomial | undefined;
 
 // No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a
 // change, run test/compiler/prefilter/sizes.long.test.ts, which demands that the large compliant objects of
@@ -124,7 +124,7 @@ export function guardsFor({ roots, evaluator, whole, isFixed }: GuardOptions): G
     const named = [...items].reduce((tree, [name, { node }]) => replaced(tree, ident(name), node), usable);
     const shapes = [...items.values()].map(({ node, shape }) => [node.name, shape] as const);
     const total = totals(named.text, () => unlessFalse(named, new Map([...roots, ...shapes]), evaluator));
-    return total.kind !== 'const' && isWorth(gain, total) ? guarded(total, plus(rest), least / turns) : undefined;
+    return total.kind !== 'const' && isWorth(gain, total) ? guardTerms(total, plus(rest), least / turns) : undefined;
   };
 }
 
@@ -148,7 +148,7 @@ function linearCost(cost: Polynomial): number {
 const SMALL_TERM = 0.1;
 
 /** Multiplies the terms of `rest` by the guard `test`, except for small terms that have no guard yet. */
-function guarded(test: Node, rest: Polynomial, least: number): Polynomial {
+function guardTerms(test: Node, rest: Polynomial, least: number): Polynomial {
   const terms = [...rest.values()];
   const large = terms.filter((term) => term.factors.some(hasGuard) || valueAt([term], TYPICAL) >= least * SMALL_TERM);
   const small = terms.filter((term) => !large.includes(term));
@@ -165,9 +165,9 @@ const hasGuard = (factor: Factor): boolean =>
  * item, which is enough. The other grows with `a.b` where the guard ends in `has(a.b)`: that size is 0 anyway where the
  * field is absent.
  */
-function gainOf(test: Node, rest: Polynomial, names: Scope['names']): number {
+function gainOf(test: Node, rest: Polynomial, names: CostScope['names']): number {
   const last = operands(AND, test).at(-1) as Node;
-  const key = last.kind === 'has' ? placeOf(select(withoutOptionals(arg(last)), last.name), names)?.key : undefined;
+  const key = last.kind === 'has' ? placeOfPath(select(withoutOptionals(arg(last)), last.name), names)?.key : undefined;
   const isSaved = (factor: Factor): boolean => {
     if (factor.kind === 'guard') return isOpen(factor.test);
     return `${factor.place.key}/`.startsWith(`${key}/`) || (factor.kind === 'sum' && factor.factors.some(isSaved));
@@ -178,7 +178,7 @@ function gainOf(test: Node, rest: Polynomial, names: Scope['names']): number {
   );
 }
 
-function placeOf(path: Node, names: Scope['names']): RequestPart | undefined {
+function placeOfPath(path: Node, names: CostScope['names']): RequestPart | undefined {
   const extentOf = (part: Node): Extent | undefined =>
     part.kind === 'select' ? extentOf(arg(part))?.at(extentOfValue(part.name)) : names.get(part.name);
   return extentOf(path)?.place;

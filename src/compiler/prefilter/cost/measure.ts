@@ -61,7 +61,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
   const written = (terms: readonly Term[], known: Node, unit: Numbers['cost']): Node => {
     const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
     if (!guard) return total(byLoop(terms).map((group) => unguarded(group, known, unit)));
-    const guarded = terms.filter((term) => has(term, guard)).map((term) => without(term, guard));
+    const guarded = terms.filter((term) => has(term, guard)).map((term) => withoutFactor(term, guard));
     const others = terms.filter((term) => !has(term, guard));
     const value = written(guarded, and(known, guard.test), unit);
     return total([only(simplify(guard.test, known), value), written(others, known, unit)]);
@@ -76,8 +76,9 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
       factors: [...(sumsOf(term)[0]?.factors ?? []), ...term.factors.filter(({ kind }) => kind === 'size')],
     }));
     const sum = method('sum', loop('map', rangeAt(first.place), [first.item.node], written(inner, known, unit)));
-    const plain = (one: Sum): Node => written([{ weight: 1, factors: [one] }], known, () => numbers.count(constant(1)));
-    return others.reduce((product, one) => call('_*_', product, plain(one)), sum);
+    const plain = (factor: Sum): Node =>
+      written([{ weight: 1, factors: [factor] }], known, () => numbers.count(constant(1)));
+    return others.reduce((product, factor) => call('_*_', product, plain(factor)), sum);
   };
 
   /** Writes terms that have only sizes, with common sizes factored out: `2ab + 3a + 4` becomes `a × (2b + 3) + 4`. */
@@ -87,7 +88,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
     const value = numbers.count(sizeAt(size.place));
     const [own, others] = [terms.filter((term) => has(term, size)), terms.filter((term) => !has(term, size))];
     const factor = ofSizes(
-      own.map((term) => without(term, size)),
+      own.map((term) => withoutFactor(term, size)),
       unit,
     );
     return total([factor.value === 1 ? value : call('_*_', value, factor), ofSizes(others, unit)]);
@@ -101,7 +102,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
 
   /** Adds up nodes as a balanced tree, because the parser limits nesting. */
   const total = (sums: readonly Node[]): Node => {
-    const parts = sums.flatMap(summands).filter((one) => one !== zero);
+    const parts = sums.flatMap(summands).filter((summand) => summand !== zero);
     const half = Math.ceil(parts.length / 2);
     return parts.length < 2 ? (parts[0] ?? zero) : call('_+_', total(parts.slice(0, half)), total(parts.slice(half)));
   };
@@ -119,7 +120,7 @@ function byLoop(terms: readonly Term[]): readonly Group<Term>[] {
 
 /** Returns a term's sums, the longest first. That one has the guards, which only one loop should evaluate. */
 function sumsOf({ factors }: Term): readonly Sum[] {
-  return factors.filter((one) => one.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
+  return factors.filter((factor) => factor.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
 }
 
 /** The factor that occurs in the most terms, among those that pass `test`. */
@@ -128,10 +129,10 @@ function commonest<F extends Factor>(terms: readonly Term[], test: (factor: Fact
   return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
 }
 
-const has = ({ factors }: Term, { key }: Factor): boolean => factors.some((one) => one.key === key);
+const has = ({ factors }: Term, { key }: Factor): boolean => factors.some((factor) => factor.key === key);
 
-function without({ weight, factors }: Term, { key }: Factor): Term {
-  const index = factors.findIndex((one) => one.key === key);
+function withoutFactor({ weight, factors }: Term, { key }: Factor): Term {
+  const index = factors.findIndex((factor) => factor.key === key);
   return { weight, factors: factors.toSpliced(index, 1) };
 }
 

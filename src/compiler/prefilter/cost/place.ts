@@ -39,7 +39,7 @@ export function rootPlace(name: string, shape: Shape): RequestPart {
   return places(shape, name, () => ({ path: [name], key: name, node: dyn(ident(name)), isPresent: TRUE, shape }));
 }
 
-export function fieldOf(parent: RequestPart, name: string): RequestPart {
+export function fieldPlace(parent: RequestPart, name: string): RequestPart {
   return places(parent, `.${name}`, () => newField(parent, name));
 }
 
@@ -78,7 +78,7 @@ export function onlyAs(place: RequestPart, type: 'list' | 'map'): RequestPart {
     ...place,
     key: `${key}:${type}`,
     isPresent: and(isPresent, hasType(node, shape, type)),
-    shape: { ...shape, types: shape.types.filter((one) => one === type) },
+    shape: { ...shape, types: shape.types.filter((candidate) => candidate === type) },
   };
 }
 
@@ -109,7 +109,7 @@ export function valueUnder(map: RequestPart, item: RequestPart): RequestPart {
 export function placeAfter(place: RequestPart, step: string): RequestPart {
   if (step === ITEM) return itemOf(place);
   if (step === VALUE) return valueUnder(place, itemOf(place));
-  return step === CONTAINERS ? allContainers(place) : fieldOf(place, step.slice(1));
+  return step === CONTAINERS ? allContainers(place) : fieldPlace(place, step.slice(1));
 }
 
 /** The condition that the place has a value of one of these types. */

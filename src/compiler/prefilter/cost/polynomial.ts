@@ -52,7 +52,7 @@ const MOST_TERMS = 2_000;
 
 export const ZERO: Polynomial = new Map();
 
-function keyOf(factors: readonly Factor[]): string {
+function factorsKey(factors: readonly Factor[]): string {
   return factors
     .map(({ key }) => key)
     .sort()
@@ -61,7 +61,7 @@ function keyOf(factors: readonly Factor[]): string {
 
 /** Adds up terms, merging those with the same factors. Throws `TooComplex`. */
 export function polynomialOf(terms: readonly Term[]): Polynomial {
-  return merged([terms.map((term) => [keyOf(term.factors), term] as const)], (a, b) => a + b);
+  return merged([terms.map((term) => [factorsKey(term.factors), term] as const)], (a, b) => a + b);
 }
 
 const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
@@ -107,7 +107,7 @@ export function times(left: Operand, right: Operand): Polynomial {
     lefts.flatMap((a) =>
       rights.map((b) => ({
         weight: a.weight * b.weight,
-        factors: [...a.factors, ...b.factors.filter((one) => !isRepeated(one, a))],
+        factors: [...a.factors, ...b.factors.filter((factor) => !isRepeated(factor, a))],
       })),
     ),
   );
@@ -121,11 +121,13 @@ export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial
   const variable = item.node.name;
   const terms = [...ofItem.values()].flatMap(({ weight, factors: all }) => {
     const factors = all.filter(({ reads }) => reads.includes(variable));
-    const reads = [...place.node.reads, ...factors.flatMap((one) => one.reads)].filter((name) => name !== variable);
-    const key = `sum(${item.key}: ${keyOf(factors)})`;
+    const reads = [...place.node.reads, ...factors.flatMap((factor) => factor.reads)].filter(
+      (name) => name !== variable,
+    );
+    const key = `sum(${item.key}: ${factorsKey(factors)})`;
     const sum = factors.length > 0 ? only({ kind: 'sum', key, reads, place, item, factors }) : sizeOf(place, true);
-    const others = all.filter((one) => !factors.includes(one));
-    return [...sum.values()].map((one) => ({ weight, factors: [...others, ...one.factors] }));
+    const others = all.filter((factor) => !factors.includes(factor));
+    return [...sum.values()].map((term) => ({ weight, factors: [...others, ...term.factors] }));
   });
   return polynomialOf(terms);
 }
@@ -149,7 +151,7 @@ export function degreeOf(factors: readonly Factor[], onlyCounts = false): number
     if (factor.kind === 'sum') return Math.max(1, degreeOf(factor.factors, onlyCounts));
     return factor.kind === 'size' && (factor.isCount || !onlyCounts) ? 1 : 0;
   });
-  return degrees.reduce((sum, one) => sum + one, 0);
+  return degrees.reduce((sum, degree) => sum + degree, 0);
 }
 
 /** A size for each place. `isCount` tells a number of items from a number of characters. */
@@ -159,7 +161,7 @@ export type Sizes = (place: RequestPart, isCount: boolean) => number;
  * Evaluates terms for these sizes, assuming that every guard holds and that all values at a path have the same size.
  */
 export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {
-  const product = (factors: readonly Factor[]): number => factors.reduce((all, one) => all * factorAt(one), 1);
+  const product = (factors: readonly Factor[]): number => factors.reduce((all, factor) => all * factorAt(factor), 1);
   const factorAt = (factor: Factor): number => {
     if (factor.kind === 'guard') return 1;
     if (factor.kind === 'size') return sizes(factor.place, factor.isCount);

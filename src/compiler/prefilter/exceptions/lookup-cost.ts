@@ -73,14 +73,17 @@ function weightOfNames(exception: CompiledException): number {
   const generated = [...GENERATED_NAMES.values()].map((patternOf) =>
     Math.ceil((patternOf(exception)?.length ?? 0) / 4),
   );
-  return generated.reduce((sum, one) => sum + one, weightOf(objects.map(({ kind, name }) => `${kind}/${name}`)));
+  return generated.reduce((sum, weight) => sum + weight, weightOf(objects.map(({ kind, name }) => `${kind}/${name}`)));
 }
 
 /**
  * Sums `of` over the exceptions that can hold in one namespace, and returns the highest such sum. Only the exceptions
  * of a request's namespace get as far as testing names.
  */
-function inOneNamespace(exceptions: readonly CompiledException[], of: (one: CompiledException) => number): number {
+function inOneNamespace(
+  exceptions: readonly CompiledException[],
+  of: (exception: CompiledException) => number,
+): number {
   const sums = new Map<string, number>();
   let everywhere = 0;
   for (const exception of exceptions) {

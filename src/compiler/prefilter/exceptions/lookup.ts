@@ -29,7 +29,7 @@ import {
 import { constantText } from '../tree/text.ts';
 import { costOfLookUp, MOST_OWNERS, NAME_LENGTH, OWNER_LENGTH } from './lookup-cost.ts';
 
-export interface Row {
+export interface ExceptionRow {
   readonly exception: CompiledException;
   readonly marks: readonly string[];
   /**
@@ -69,7 +69,7 @@ const exceeds = (value: Node, most: number): Node => call('_>_', value, constant
 const choice = (test: Node, yes: Node, no: Node): Node => (test.value === false ? no : call('_?_:_', test, yes, no));
 
 /** Builds the look-up for these exceptions. `ifOdd` is its result for a request that is too large to look up. */
-export function lookUp(rows: readonly Row[], ifOdd: string): LookUp {
+export function lookUp(rows: readonly ExceptionRow[], ifOdd: string): LookUp {
   if (rows.length === 0) return { marks: constant(''), sample: constant(''), cost: 0 };
 
   const [listed, tested] = [rows.filter(isListed), rows.filter((row) => !isListed(row))];
@@ -133,7 +133,7 @@ function ownRows(): Node {
  * Builds CEL lists of the numbers that the table has for a request: for its object and workloads, for its namespace,
  * and for all requests.
  */
-function listedNumbers(listed: readonly Row[], table: Table): readonly Node[] {
+function listedNumbers(listed: readonly ExceptionRow[], table: Table): readonly Node[] {
   const any = constant(ANY);
   const ofObjects = listed.filter(({ exception }) => exception.objects);
   return [
@@ -164,7 +164,7 @@ function marksOf(numbers: readonly Node[], sets: readonly string[]): Node {
 }
 
 /** Whether an exception fits into the table: it has no pattern, and need not be matched against generated names. */
-function isListed({ exception, needsNames }: Row): boolean {
+function isListed({ exception, needsNames }: ExceptionRow): boolean {
   const { namespaces = [], objects = [] } = exception;
   if ([...namespaces, ...objects.map(({ name }) => name)].some(isPattern)) return false;
   return !needsNames || [...GENERATED_NAMES.values()].every((patternOf) => patternOf(exception) === undefined);
@@ -173,7 +173,7 @@ function isListed({ exception, needsNames }: Row): boolean {
 /** By namespace, kind and name. */
 type Table = Map<string, Map<string, Map<string, string[]>>>;
 
-function tableOf(rows: readonly Row[]): Table {
+function tableOf(rows: readonly ExceptionRow[]): Table {
   const table: Table = new Map();
   const at = <T>(map: Map<string, T>, key: string, empty: T): T => map.get(key) ?? (map.set(key, empty).get(key) as T);
   for (const { exception, marks } of rows)

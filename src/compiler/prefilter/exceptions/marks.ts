@@ -57,7 +57,7 @@ export interface Marks {
  * What an exception can cover: one check of a policy. Without `check`, the errors that belong to no check, or all of a
  * mutating policy.
  */
-interface Part {
+interface ExceptablePart {
   readonly policy: string;
   readonly check: string | undefined;
 }
@@ -69,10 +69,14 @@ export function marksFor(
   evaluator: Evaluator,
 ): Marks {
   const parts = policies.flatMap((policy) =>
-    [undefined, ...new Set(validationsOf(policy).map(checkOf))].map((check): Part => ({ policy: policy.name, check })),
+    [undefined, ...new Set(validationsOf(policy).map(checkOf))].map(
+      (check): ExceptablePart => ({ policy: policy.name, check }),
+    ),
   );
-  const covering = new Map(parts.map((part) => [keyOf(part), exceptions.filter((one) => covers(one, part))]));
-  const exceptionsOf = (part: Part): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
+  const covering = new Map(
+    parts.map((part) => [keyOf(part), exceptions.filter((exception) => covers(exception, part))]),
+  );
+  const exceptionsOf = (part: ExceptablePart): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
 
   // Parts with the same exceptions share a number, so that a policy that is only excepted whole needs one.
   const groups = [...groupBy(parts, (part) => String(exceptionsOf(part).map(({ name }) => name)))].flatMap(
@@ -82,9 +86,9 @@ export function marksFor(
   const excepted = new Set(groups.flat().map(({ policy }) => policy));
 
   const widened = new Set<string>();
-  const values = [...new Set(exceptions.filter(namesValues).map(valuesOf))];
+  const values = [...new Set(exceptions.filter(namesValues).map(markedValuesKey))];
   const markOf = (number: number, exception: CompiledException): string =>
-    namesValues(exception) ? `${number}?${values.indexOf(valuesOf(exception))}` : String(number);
+    namesValues(exception) ? `${number}?${values.indexOf(markedValuesKey(exception))}` : String(number);
 
   // The CEL of an exception's match conditions. Where a filter cannot express them, they count as true.
   const holdsFor = (policy: string, exception: CompiledException, of: Case, root: Root): Node => {
@@ -114,10 +118,10 @@ export function marksFor(
       if (number === undefined) return { objects, unexcepted: TRUE };
 
       const unexcepted = not(hasMark(constant(` ${number} `)));
-      const variants = groupsOf(exceptionsOf(part), (one) => markOf(number, one)).map(
+      const variants = groupsOf(exceptionsOf(part), (exception) => markOf(number, exception)).map(
         (group): Variant => ({
           mark: markOf(number, group[0]),
-          containers: [...new Set(group.flatMap((one) => one.containers ?? []))],
+          containers: [...new Set(group.flatMap((exception) => exception.containers ?? []))],
           images: group[0].images,
           hasImagesInMarks: hasImagesInMarks(group[0]),
           values: group[0].containerValues,
@@ -173,7 +177,7 @@ function markedContainers(exception: CompiledException): readonly string[] | und
 }
 
 /** Returns a key for what the second number of a mark stands for. Images that go into the marks are not part of it. */
-function valuesOf(exception: CompiledException): string {
+function markedValuesKey(exception: CompiledException): string {
   const { images, containerValues, matchConditions } = exception;
   return JSON.stringify([
     hasImagesInMarks(exception) || images,
@@ -183,9 +187,9 @@ function valuesOf(exception: CompiledException): string {
   ]);
 }
 
-const keyOf = ({ policy, check }: Part): string => `${policy} ${check}`;
+const keyOf = ({ policy, check }: ExceptablePart): string => `${policy} ${check}`;
 
-function covers(exception: CompiledException, { policy, check }: Part): boolean {
+function covers(exception: CompiledException, { policy, check }: ExceptablePart): boolean {
   if (check !== undefined) return exceptsCheck(exception, policy, check);
   // An exception from a mutation covers the whole policy also if it has match conditions.
   return (isWhole(exception) || exception.mutations !== undefined) && exception.policies.includes(policy);

@@ -7,7 +7,7 @@ import { groupsOf } from '#engine/values';
 import type { BoundPolicy } from '#engine/webhook';
 import type { Evaluator } from '../constants.ts';
 import type { Test } from '../tests.ts';
-import { type LookUp, lookUp, type Row } from './lookup.ts';
+import { type ExceptionRow, type LookUp, lookUp } from './lookup.ts';
 import { type Marks, marksFor } from './marks.ts';
 
 /**
@@ -54,18 +54,18 @@ export function exceptionsAt(
   evaluator: Evaluator,
 ): Excepted {
   const distinct = groupsOf(policies, ({ name }) => name).map(([policy]) => policy);
-  const own = all.filter((one) => distinct.some(({ name }) => one.policies.includes(name)));
-  const exceptions = own.map((one) => widenedTo(precision.closed, one));
+  const own = all.filter((exception) => distinct.some(({ name }) => exception.policies.includes(name)));
+  const exceptions = own.map((exception) => widenedTo(precision.closed, exception));
   const marks = marksFor(distinct, exceptions, evaluator);
 
-  const rowsFor = (tests: readonly Test[]): readonly Row[] => {
+  const rowsFor = (tests: readonly Test[]): readonly ExceptionRow[] => {
     const policiesOf = (some: readonly Test[]): Set<string> => new Set(some.flatMap(({ excepts }) => excepts ?? []));
     const [wanted, byName] = [policiesOf(tests), policiesOf(tests.filter(({ of }) => of.mayLackOwner))];
     return exceptions.flatMap((exception) => {
       const row = {
         exception,
         marks: marks.of(exception, wanted),
-        needsNames: exception.policies.some((one) => byName.has(one)),
+        needsNames: exception.policies.some((policy) => byName.has(policy)),
       };
       return row.marks.length > 0 ? [row] : [];
     });
@@ -81,7 +81,8 @@ export function exceptionsAt(
     widened() {
       const { closed } = precision;
       if (closed === 'namespaces' || closed === 'policies') return closed;
-      return marks.widened.size > 0 || (closed === 'workloads' && own.some((one) => one.containers || namesValues(one)))
+      return marks.widened.size > 0 ||
+        (closed === 'workloads' && own.some((exception) => exception.containers || namesValues(exception)))
         ? 'containers'
         : undefined;
     },
@@ -95,7 +96,7 @@ const ANY_MARK = '*';
  * Widens a row for the open webhook. A cost overrun would skip that webhook, so it runs no regular expression on the
  * names of objects. A row that would need one counts for its whole namespaces.
  */
-function forOpen(row: Row, level: Level): Row {
+function forOpen(row: ExceptionRow, level: Level): ExceptionRow {
   const { needsNames, exception } = row;
   const hasPattern = exception.objects?.some(({ name }) => isPattern(name));
   const widest = level === 'workloads' && (needsNames || hasPattern) ? 'namespaces' : level;

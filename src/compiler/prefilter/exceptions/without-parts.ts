@@ -47,7 +47,7 @@ import {
 } from './variant.ts';
 
 /** Which object, and which of its containers, a value belongs to. */
-interface Origin {
+interface ValueOrigin {
   readonly root: Root;
   readonly container?: Node;
 }
@@ -60,7 +60,7 @@ interface Rewriting {
   /** The objects whose parts are left out. */
   readonly roots: readonly Root[];
   /** By the name of a loop's variable. */
-  readonly origins: Map<string, Origin>;
+  readonly origins: Map<string, ValueOrigin>;
   /** Conditions on the whole Pod, by their text. Each is computed once, outside of the loops. */
   readonly flags: Map<string, { readonly variable: Node; readonly value: Node }>;
   /** Leaving out parts of the new object can only make the clause false. */
@@ -85,7 +85,7 @@ const clauses = memoFor<Node | undefined>(8);
 function rewritten(clause: Node, variants: readonly Variant[], { template }: Case): Node | undefined {
   const rewrite = (...roots: readonly Root[]): Rewriting & { readonly tree: Node } => {
     const state: Rewriting = { variants, roots, origins: new Map(), flags: new Map(), isMonotone: true, isExact: true };
-    const tree = withFlags(narrowed(clause, 1, state), state);
+    const tree = withFlags(hideExceptedParts(clause, 1, state), state);
     return { ...state, tree };
   };
 
@@ -100,15 +100,15 @@ function rewritten(clause: Node, variants: readonly Variant[], { template }: Cas
  * Hides the excepted parts in a tree. If a variant names containers, a container list that is not the range of a loop
  * clears `state.isExact`.
  */
-function narrowed(tree: Node, sign: Sign, state: Rewriting): Node {
-  if (junctionOf(tree)) return mapTerms(tree, (term) => narrowed(term, sign, state));
-  if (isCall(tree, '!_')) return not(narrowed(arg(tree), -sign, state));
+function hideExceptedParts(tree: Node, sign: Sign, state: Rewriting): Node {
+  if (junctionOf(tree)) return mapTerms(tree, (term) => hideExceptedParts(term, sign, state));
+  if (isCall(tree, '!_')) return not(hideExceptedParts(arg(tree), -sign, state));
   if (tree.kind === 'loop') return narrowedLoop(tree, isExists(tree) ? sign : 0, state);
 
   const isContainerList = CONTAINER_LISTS.includes(tree.kind === 'select' ? tree.name : String(tree.value));
   if (isContainerList && state.variants.some(namesContainers)) state.isExact = false;
 
-  const inner = mapArgs(tree, (part) => narrowed(part, 0, state));
+  const inner = mapArgs(tree, (part) => hideExceptedParts(part, 0, state));
   const origin = originOf(tree, state);
   if (tree.kind === 'has') return and(inner, isKept(isHiddenField(tree, origin, state), origin, sign, state));
   if (!isListOfVolumes(tree)) return inner;
@@ -126,9 +126,9 @@ function narrowedLoop(tree: Node, sign: Sign, state: Rewriting): Node {
   const origin = { ...originOf(range, state), ...(isOverContainers && { container: item }) };
   state.origins.set(item.name, origin);
 
-  const bodies = bodiesOf(tree, variables).map((body) => narrowed(body, sign, state));
+  const bodies = bodiesOf(tree, variables).map((body) => hideExceptedParts(body, sign, state));
   const isKnown = isOverContainers || (isListOfVolumes(range) && arg(range).height === 0);
-  if (!isKnown) return loop(tree.name, narrowed(range, 0, state), variables, ...bodies);
+  if (!isKnown) return loop(tree.name, hideExceptedParts(range, 0, state), variables, ...bodies);
 
   // "No container has it" stays true without some of them.
   const staysTrue = sign < 0 && origin.root === 'pod';
@@ -143,13 +143,13 @@ const isListOfVolumes = ({ kind, name }: Node): boolean =>
 const filtered = (range: Node, item: Node, kept: Node): Node =>
   kept.value === true ? range : loop('filter', range, [item], kept);
 
-function originOf(tree: Node, { origins }: Rewriting): Origin {
+function originOf(tree: Node, { origins }: Rewriting): ValueOrigin {
   const [ofLoop] = tree.reads.flatMap((name) => origins.get(name) ?? []);
   return ofLoop ?? { root: readsAny(tree, 'old', 'oldObject') ? 'old' : 'pod' };
 }
 
 /** Builds the condition that a part stays visible, and notes in `state` if hiding it could make the clause true. */
-function isKept(isHidden: Node, { root }: Origin, sign: Sign, state: Rewriting): Node {
+function isKept(isHidden: Node, { root }: ValueOrigin, sign: Sign, state: Rewriting): Node {
   if (isHidden.value === false || !state.roots.includes(root)) return TRUE;
   if (root === 'pod' && sign <= 0) state.isMonotone = false;
   return not(isHidden);
@@ -159,7 +159,7 @@ function isKept(isHidden: Node, { root }: Origin, sign: Sign, state: Rewriting):
  * Builds the condition that an exception hides the field of `has(x.field)`. Only `sysctls`, `capabilities.add` and
  * `hostPort` can be hidden.
  */
-function isHiddenField(test: Node, origin: Origin, state: Rewriting): Node {
+function isHiddenField(test: Node, origin: ValueOrigin, state: Rewriting): Node {
   const isAdded = test.name === 'add' && arg(test).name === 'capabilities';
   if (test.name === 'sysctls') return isAllowedInPod('sysctls', () => TRUE, origin, state);
   if (!isAdded && test.name !== 'hostPort') return FALSE;
@@ -169,7 +169,7 @@ function isHiddenField(test: Node, origin: Origin, state: Rewriting): Node {
 }
 
 /** Builds the condition that an exception hides an item of a list of volumes, of mounts or of containers. */
-function isHiddenItem(range: Node, item: Node, origin: Origin, state: Rewriting): Node {
+function isHiddenItem(range: Node, item: Node, origin: ValueOrigin, state: Rewriting): Node {
   const hasNamesake = (holder: Node, path: readonly string[], test: (other: Node) => Node): Node => {
     const other = freshVariable();
     const isSame = call('_==_', select(other, 'name'), select(item, 'name'));
@@ -198,7 +198,7 @@ function variantsWith(allowed: AllowedList, { variants }: Rewriting): readonly V
 }
 
 /** Builds the condition that one of the variants covers the container that a value belongs to. */
-function isNamedBy(variants: readonly Variant[], { root, container }: Origin, state: Rewriting): Node {
+function isNamedBy(variants: readonly Variant[], { root, container }: ValueOrigin, state: Rewriting): Node {
   if (!container) return FALSE;
 
   // The condition of `allow` has loops of its own, which must not run for each container.
@@ -218,7 +218,7 @@ function isNamedBy(variants: readonly Variant[], { root, container }: Origin, st
 function isAllowedInPod(
   allowed: AllowedList,
   affects: (container: Node) => Node,
-  { root }: Origin,
+  { root }: ValueOrigin,
   state: Rewriting,
 ): Node {
   const variants = variantsWith(allowed, state);

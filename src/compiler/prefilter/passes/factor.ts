@@ -32,14 +32,14 @@ function withFirstOperand(group: Group<Node>): Node {
   const [first, second] = group;
   if (!second) return first;
   if (isExists(first)) return exists(...openLoops(group, (body) => body));
-  const rests = group.map((one) => and(...operands(AND, one).slice(1)));
+  const rests = group.map((alternative) => and(...operands(AND, alternative).slice(1)));
   return and(operands(AND, first)[0] as Node, or(...rests));
 }
 
 /** Joins the bodies of loops over the same list with `||`, and returns the arguments for `exists`. */
 function openLoops(loops: Group<Node>, change: (body: Node) => Node): [range: Node, item: Node, body: Node] {
   const item = freshVariable();
-  return [arg(loops[0]), item, change(or(...loops.flatMap((one) => bodiesOf(one, [item]))))];
+  return [arg(loops[0]), item, change(or(...loops.flatMap((loop) => bodiesOf(loop, [item]))))];
 }
 
 /**
@@ -73,6 +73,8 @@ function withLaterOperands(alternatives: readonly Node[]): readonly Node[] {
     group[0].shared,
     or(...group.map(({ before, after }) => and(...before, ...after))),
   );
-  const others = alternatives.filter((one) => one === group[0].whole || !group.some(({ whole }) => whole === one));
-  return withLaterOperands(others.map((one) => (one === group[0].whole ? joined : one)));
+  const others = alternatives.filter(
+    (alternative) => alternative === group[0].whole || !group.some(({ whole }) => whole === alternative),
+  );
+  return withLaterOperands(others.map((alternative) => (alternative === group[0].whole ? joined : alternative)));
 }

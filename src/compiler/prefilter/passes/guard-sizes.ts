@@ -48,7 +48,7 @@ export function guardSizes(tree: Node, context: SizeContext): Node {
   const isCheap = (part: Node): boolean => part.height === 0 && isConstant(costBound(part, roots));
   const alternatives = operands(OR, tree);
   const cheap = alternatives.filter(isCheap);
-  const rest = or(...alternatives.filter((one) => !cheap.includes(one)));
+  const rest = or(...alternatives.filter((alternative) => !cheap.includes(alternative)));
 
   const whole = costBound(rest, roots);
   const whenLarge = isConstant(whole) ? TRUE : mayHold(rest, context);

@@ -14,12 +14,14 @@ export function joinChoices(tree: Node): Node {
     const choice = choiceOf(term, NODES);
     return { term, choice: choice?.isAmong === (junction === OR) ? choice : undefined };
   });
-  const groups = groupsOf(terms, ({ term, choice }) => (choice && keyOf(choice)) ?? term.text);
+  const groups = groupsOf(terms, ({ term, choice }) => (choice && choiceKey(choice)) ?? term.text);
   return joined(
     junction,
     groups.map(([{ term, choice }, ...others]) => {
       if (!choice || others.length === 0) return term;
-      const values = new Set([choice, ...others.map((one) => one.choice)].flatMap((one) => one?.values ?? []));
+      const values = new Set(
+        [choice, ...others.map((other) => other.choice)].flatMap((joinable) => joinable?.values ?? []),
+      );
       const isAmong = among(choice.subject, [...values]);
       return choice.isAmong ? isAmong : not(isAmong);
     }),
@@ -30,7 +32,7 @@ export function joinChoices(tree: Node): Node {
  * Returns a key that comparisons share if they can be joined, or `undefined` if the constants have mixed types. k8s:
  * the items of a literal list must have one type.
  */
-function keyOf({ subject, values }: Choice<Node>): string | undefined {
+function choiceKey({ subject, values }: Choice<Node>): string | undefined {
   const [type, other] = new Set(values.map((value) => typeof value));
   return other ? undefined : `${type}: ${subject.text}`;
 }

@@ -36,7 +36,7 @@ export function splitConstants(whole: Node, { evaluator }: { readonly evaluator:
       const items = tests.length > 0 && Array.isArray(range.value) ? range.value : [];
       const rows = items.map((value) => ({ value, answers: answersFor(constant(value)) }));
       const groups = groupsOf(rows, ({ answers }) => String(answers));
-      const isDecided = rows.every(({ answers }) => answers.every((one) => typeof one === 'boolean'));
+      const isDecided = rows.every(({ answers }) => answers.every((answer) => typeof answer === 'boolean'));
       if (groups.length === 0 || groups.length > MOST_GROUPS || !isDecided) return loop('exists', range, [item], body);
 
       const loops = groups.map((group) => {

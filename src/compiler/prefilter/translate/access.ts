@@ -45,12 +45,14 @@ export function optionalIndex(of: Translated, key: Translated): Translated {
 
 /** `optional.value()` */
 export function content(optional: Translated): Translated {
-  return apply(optional, (one) => (one.kind === 'optional' ? guarded(one.isPresent, sure(one.value)) : ERROR));
+  return apply(optional, (symbolic) =>
+    symbolic.kind === 'optional' ? guarded(symbolic.isPresent, sure(symbolic.value)) : ERROR,
+  );
 }
 
 /** `optional.hasValue()` */
 export function hasValue(optional: Translated): Translated {
-  return apply(optional, (one) => (one.kind === 'optional' ? condition(TRUE, one.isPresent) : ERROR));
+  return apply(optional, (symbolic) => (symbolic.kind === 'optional' ? condition(TRUE, symbolic.isPresent) : ERROR));
 }
 
 /**
@@ -72,7 +74,9 @@ function knownItem(value: Symbolic, key: unknown): Translated | undefined {
  */
 export function present(isPresent: Node, value: Symbolic): Translated {
   const nested = { ok: unknown('it has an optional in an optional'), value: NONE };
-  return apply(sure(value), (one) => (one.kind === 'optional' ? nested : sure(optionalOf(isPresent, one))));
+  return apply(sure(value), (symbolic) =>
+    symbolic.kind === 'optional' ? nested : sure(optionalOf(isPresent, symbolic)),
+  );
 }
 
 /**

@@ -39,11 +39,11 @@ const [MIN, MAX, ZERO] = [int(MIN_INT64), int(MAX_INT64), constant(0)];
 const passes =
   (test: string): Domain =>
   (args) =>
-    call(test, ...args.map((one) => one.node));
+    call(test, ...args.map((argument) => argument.node));
 
 /** Builds `a <= b && b <= c`, and so on. */
 function ascending(...nodes: readonly Node[]): Node {
-  return and(...nodes.slice(1).map((one, index) => atMost(nodes[index] as Node, one)));
+  return and(...nodes.slice(1).map((later, index) => atMost(nodes[index] as Node, later)));
 }
 
 /** Takes an offset such as `size(a) - 2` apart into `size(a)` and 2. Returns `undefined` for any other form. */
@@ -69,7 +69,8 @@ function atMost(low: Node, high: Node): Node {
 }
 
 /** The domain of `substring`, `charAt` and `slice`: the offsets are in order, from 0 to the size. */
-const inside: Domain = ([of, ...offsets]) => ascending(ZERO, ...offsets.map((one) => one.node), call('size', of.node));
+const inside: Domain = ([of, ...offsets]) =>
+  ascending(ZERO, ...offsets.map((offset) => offset.node), call('size', of.node));
 
 /** Drops an overflow check for small operands. No sum, difference or product of two ints of 32 bits overflows. */
 const unlessSmall =

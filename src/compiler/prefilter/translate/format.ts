@@ -35,6 +35,6 @@ export function formatted(format: Symbolic, values: Symbolic): Translated {
       throw new Unsupported(`no guard tells when \`%${part.verb}\` of \`format\` fails`);
     return isOfType(value, ...types);
   });
-  const node = method('format', materialized(format).node, list(...args.map((one) => call('dyn', one.node))));
+  const node = method('format', materialized(format).node, list(...args.map((argument) => call('dyn', argument.node))));
   return { ok: and(...guards), value: computed(node, STRING) };
 }

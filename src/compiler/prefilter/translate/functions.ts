@@ -22,7 +22,7 @@ import { type Computed, computed, ERROR, guarded, literal, sure, type Translated
  */
 export function called(written: Node, args: readonly Computed[], evaluator: Evaluator): Translated {
   const { kind, name, overload } = written;
-  const plain = node({ kind, name, args: args.map((one) => one.node) });
+  const plain = node({ kind, name, args: args.map((argument) => argument.node) });
 
   // An operator picks its overload at run time, whatever the checker chose.
   const candidates = (wholeLanguage().functions.get(name) ?? [])
@@ -31,7 +31,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
     .map(({ id, signature }) => ({
       id,
       signature,
-      guard: and(...args.map((value, at) => fits(value, signature.params[at] as CelType))),
+      guard: and(...args.map((value, at) => hasParameterType(value, signature.params[at] as CelType))),
     }))
     .filter(({ guard }) => guard.value !== false);
   if (candidates.length === 0) return ERROR;
@@ -52,7 +52,7 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   if (usable.length === 0) throw new Unsupported(reason);
   // Where the arguments can also choose an overload without a domain, the result is not known for those.
   const others = all.flatMap(({ guard, domain }) => (domain ? [] : and(guard, unknown(reason))));
-  const ok = placed(or(...usable.map((one) => one.ok), ...others), written.place);
+  const ok = placed(or(...usable.map((overload) => overload.ok), ...others), written.place);
 
   const { minor } = lowestVersionOfExpression(node({ kind, name, args: args.map(() => ident('object')) }).text);
   if (minor > evaluator.minor) throw new Unsupported(`\`${name}\` needs Kubernetes 1.${minor}`);
@@ -62,7 +62,11 @@ export function called(written: Node, args: readonly Computed[], evaluator: Eval
   if (first?.shape.types.join() === name && name !== 'type') return sure(first);
 
   const isScalar = ({ types: [type, other] }: Shape): boolean => !other && type !== 'list' && type !== 'map';
-  const result = node({ kind, name, args: args.map((one) => (isScalar(one.shape) ? one.node : dyn(one.node))) });
+  const result = node({
+    kind,
+    name,
+    args: args.map((argument) => (isScalar(argument.shape) ? argument.node : dyn(argument.node))),
+  });
   return guarded(ok, sure(computed(result, oneOf(usable.map(({ shape }) => shape)))));
 }
 
@@ -75,12 +79,14 @@ function placed(guard: Node, place: Node['place']): Node {
 }
 
 /** Builds the condition that an argument has the type of a parameter. For a list, that includes its items. */
-function fits(value: Computed, type: CelType): Node {
+function hasParameterType(value: Computed, type: CelType): Node {
   if (type.kind === 'dyn' || type.kind === 'param') return TRUE;
   const [item] = type.params;
   if (type.kind !== 'list' || !item) return isOfType(value, types.runtimeName(type));
   if (!isJson(value.shape.item())) throw new Unsupported('it has a list of values of a library');
-  const itemsFit = every(segmentsOf(value), (one) => (one.item.kind === 'computed' ? fits(one.item, item) : FALSE));
+  const itemsFit = every(segmentsOf(value), (segment) =>
+    segment.item.kind === 'computed' ? hasParameterType(segment.item, item) : FALSE,
+  );
   return and(isOfType(value, 'list'), itemsFit);
 }
 

@@ -16,7 +16,7 @@ export function ofLastItem(tree: Node): Node | undefined {
   const last = call('_-_', call('size', range), constant(1));
   const all = alternativesOf(bodiesOf(tree, [index, item])[0] as Node);
   const others = all.filter(({ text }) => text !== call('_!=_', index, last).text);
-  if (others.length === all.length || others.some((one) => isOpen(one, index))) return undefined;
+  if (others.length === all.length || others.some((other) => isOpen(other, index))) return undefined;
   const test = others.reduce((left, right) => call('_||_', left, right), constant(false));
   const isEmpty = call('_==_', call('size', range), constant(0));
   return call('_||_', isEmpty, loop('all', list(call('_[_]', range, last)), [item], test));

@@ -106,7 +106,7 @@ function mapNodes(value: Symbolic, change: (part: Node) => Node): Symbolic {
     case 'computed':
       return { ...value, node: change(value.node) };
     case 'list':
-      return { kind: 'list', segments: value.segments.map((one) => mapSegment(one, change)) };
+      return { kind: 'list', segments: value.segments.map((segment) => mapSegment(segment, change)) };
     case 'record':
       return { kind: 'record', fields: new Map([...value.fields].map(([name, field]) => [name, inner(field)])) };
     case 'optional':
@@ -147,7 +147,7 @@ function computedOnce(item: Symbolic, body: Node): Node {
 }
 
 /** The condition that an expression has no error, and the size 0. */
-export function isEmpty(result: Translated): Node {
+export function hasSizeZero(result: Translated): Node {
   return result.isEmpty ?? and(result.ok, hasNoItems(result.value));
 }
 

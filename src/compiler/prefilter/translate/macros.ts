@@ -27,16 +27,16 @@ import {
 } from './values.ts';
 
 /** Translates a body of the macro, for these values of its variables. */
-type Body = (variables: readonly Translated[]) => Translated;
+type MacroBody = (variables: readonly Translated[]) => Translated;
 
 /** The iterations of a loop over one segment, with the values of the loop's variables. */
-interface Turn extends Segment {
+interface LoopSegment extends Segment {
   readonly variables: readonly Translated[];
 }
 
 /** Translates the macro `written`, whose range is already translated. Throws `Unsupported`. */
-export function macro(written: Node, range: Translated, bodies: readonly Body[]): Translated {
-  const [first, second] = bodies as readonly [Body, Body?];
+export function macro(written: Node, range: Translated, bodies: readonly MacroBody[]): Translated {
+  const [first, second] = bodies as readonly [MacroBody, MacroBody?];
   const { name } = written;
   if (range.value.kind === 'none') return range;
   if (name === 'optMap' || name === 'optFlatMap') return optionalMap(range, first, name === 'optMap');
@@ -67,21 +67,22 @@ export function macro(written: Node, range: Translated, bodies: readonly Body[])
  * Lists the iterations of a loop. With two variables, they are the index and the item of a list, or the key and the
  * value of a map. The index is known only if the list is fully unrolled.
  */
-function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly Turn[] {
-  if (variables.length === 1) return segmentsOf(value).map((one) => ({ ...one, variables: [sure(one.item)] }));
+function turnsOf({ variables = [], place }: Node, { value }: Translated): readonly LoopSegment[] {
+  if (variables.length === 1)
+    return segmentsOf(value).map((segment) => ({ ...segment, variables: [sure(segment.item)] }));
   const [items = [], keys = []] = ['list', 'map'].map((type) => onlyIf(isOfType(value, type), segmentsOf(value)));
   const position = (at: number): Translated =>
     items.every(({ steps }) => steps.length === 0)
       ? sure(literal(at))
       : { ok: unknown('it reads the index of a loop', place), value: NONE };
   return [
-    ...items.map((one, at) => ({ ...one, variables: [position(at), sure(one.item)] })),
-    ...keys.map((one) => ({ ...one, variables: [sure(one.item), index(sure(value), sure(one.item))] })),
+    ...items.map((segment, at) => ({ ...segment, variables: [position(at), sure(segment.item)] })),
+    ...keys.map((segment) => ({ ...segment, variables: [sure(segment.item), index(sure(value), sure(segment.item))] })),
   ];
 }
 
 /** Translates `exists`. It has no error if the range has none (`ok`), and either no item fails or some item is true. */
-function anyOf(ok: Node, turns: readonly Turn[], body: Body): Condition {
+function anyOf(ok: Node, turns: readonly LoopSegment[], body: MacroBody): Condition {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
   return {
@@ -102,12 +103,14 @@ function anyOf(ok: Node, turns: readonly Turn[], body: Body): Condition {
 }
 
 /** Translates `range.map(x, filter, transform)`, of which `filter` and the plain `map` are special cases. */
-function collected(ok: Node, turns: readonly Turn[], filter: Body, transform: Body): Translated {
+function collected(ok: Node, turns: readonly LoopSegment[], filter: MacroBody, transform: MacroBody): Translated {
   const made = turns.map((turn) => {
     const test = asCondition(filter(turn.variables));
     return { ...turn, test, result: test.isTrue.value === false ? ERROR : transform(turn.variables) };
   });
-  const segments = made.flatMap((one) => within(one, onlyIf(one.test.isTrue, [{ steps: [], item: one.result.value }])));
+  const segments = made.flatMap((segment) =>
+    within(segment, onlyIf(segment.test.isTrue, [{ steps: [], item: segment.result.value }])),
+  );
   return {
     ok: and(
       ok,
@@ -122,10 +125,10 @@ function collected(ok: Node, turns: readonly Turn[], filter: Body, transform: Bo
 }
 
 /** Translates `optMap`, which `wraps` the body's result in an optional, and `optFlatMap`, which does not. */
-function optionalMap(target: Translated, body: Body, wraps: boolean): Translated {
-  return apply(target, (one) => {
-    if (one.kind !== 'optional') return ERROR;
-    const result = body([sure(one.value)]);
-    return branch(one.isPresent, wraps ? apply(result, (value) => present(TRUE, value)) : result, ABSENT);
+function optionalMap(target: Translated, body: MacroBody, wraps: boolean): Translated {
+  return apply(target, (symbolic) => {
+    if (symbolic.kind !== 'optional') return ERROR;
+    const result = body([sure(symbolic.value)]);
+    return branch(symbolic.isPresent, wraps ? apply(result, (value) => present(TRUE, value)) : result, ABSENT);
   });
 }

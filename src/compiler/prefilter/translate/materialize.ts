@@ -12,7 +12,7 @@ export function materialized(value: Symbolic): Computed {
     case 'choice': {
       const both = [value.yes, value.no].map(materialized);
       const shape = commonShape(both);
-      return computed(call('_?_:_', value.test, ...both.map((one) => typed(one.node, shape))), shape);
+      return computed(call('_?_:_', value.test, ...both.map((branch) => typed(branch.node, shape))), shape);
     }
     case 'record': {
       const fields = [...value.fields].map(([name, field]) => [name, materialized(field)] as const);
@@ -33,7 +33,7 @@ export function materialized(value: Symbolic): Computed {
  * with another type, because a guard cannot test for library types.
  */
 function commonShape(values: readonly Computed[]): Shape {
-  const shape = oneOf(values.map((one) => one.shape));
+  const shape = oneOf(values.map((member) => member.shape));
   if (shape.types.length > 1 && !isJson(shape)) throw new Unsupported('it mixes values of different types');
   return shape;
 }
@@ -57,8 +57,8 @@ function materializedList(segments: readonly Segment[]): Computed {
   const item = commonShape(items);
   const shape = listOf(() => item);
   if (segments.every(({ steps }) => steps.length === 0)) {
-    if (items.every((one) => one.node.kind === 'const')) return literal(items.map((one) => one.node.value ?? null));
-    return computed(list(...items.map((one) => call('dyn', one.node))), shape);
+    if (items.every((item) => item.node.kind === 'const')) return literal(items.map((item) => item.node.value ?? null));
+    return computed(list(...items.map((item) => call('dyn', item.node))), shape);
   }
   const parts = segments.map(({ steps }, index) => listNode(steps, dyn((items[index] as Computed).node)));
   return computed(

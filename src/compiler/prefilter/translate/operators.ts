@@ -5,7 +5,7 @@ import { listOf, oneOf, PLAIN, scalar } from '../shapes.ts';
 import { and, not, or } from '../tree/logic.ts';
 import { call, constant, dyn, FALSE, isCall, isOpen, loop, method, type Node, TRUE } from '../tree/node.ts';
 import { hasValue, optionalIndex } from './access.ts';
-import { every, hasNoItems, isEmpty, isOfType, segmentsOf, some, within } from './lists.ts';
+import { every, hasNoItems, hasSizeZero, isOfType, segmentsOf, some, within } from './lists.ts';
 import { isJson, materialized } from './materialize.ts';
 import {
   apply,
@@ -37,16 +37,16 @@ export function strict(
   operands: readonly Translated[],
   operation: (values: readonly Symbolic[]) => Translated,
 ): Translated {
-  const ok = and(...operands.map((one) => one.ok));
+  const ok = and(...operands.map((operand) => operand.ok));
   const values = operands.map(({ value }) => value);
   if (values.some(({ kind }) => kind === 'none')) return { ok, value: NONE };
 
   const first = values.find((value) => constantOf(value) === undefined);
   const test = first?.kind === 'choice' ? first.test : FALSE;
   const side = (name: 'yes' | 'no'): readonly Symbolic[] =>
-    values.map((one) => (one.kind === 'choice' && one.test.text === test.text ? one[name] : one));
+    values.map((operand) => (operand.kind === 'choice' && operand.test.text === test.text ? operand[name] : operand));
   const [yes, no] = [side('yes'), side('no')];
-  if (!first || ![yes, no].some((all) => all.every((one) => constantOf(one) !== undefined)))
+  if (!first || ![yes, no].some((all) => all.every((operand) => constantOf(operand) !== undefined)))
     return guarded(ok, operation(values));
   return guarded(ok, branch(test, strict(yes.map(sure), operation), strict(no.map(sure), operation)));
 }
@@ -82,8 +82,8 @@ function itemCount(segments: readonly Segment[]): Node {
     if ('guard' in first) return call('_?_:_', first.guard, nested(rest), constant(0));
     return method('sum', loop('map', first.range, [first.variable], nested(rest)));
   };
-  const flat = segments.filter((one) => loopsOf(one) < 2).map(({ steps }) => ({ steps, item: literal(0) }));
-  const counts = segments.filter((one) => loopsOf(one) >= 2).map(({ steps }) => nested(steps));
+  const flat = segments.filter((segment) => loopsOf(segment) < 2).map(({ steps }) => ({ steps, item: literal(0) }));
+  const counts = segments.filter((segment) => loopsOf(segment) >= 2).map(({ steps }) => nested(steps));
   return counts.reduce((sum, count) => call('_+_', sum, count), sizeNode({ kind: 'list', segments: flat }));
 }
 
@@ -91,7 +91,7 @@ function itemCount(segments: readonly Segment[]): Node {
 export function emptiness(of: Translated): Translated {
   if (of.value.kind === 'none') return of;
   const ok = and(of.ok, isOfType(of.value, 'list', 'map', 'string'));
-  return { ...condition(ok, hasNoItems(of.value)), isTrue: isEmpty(of) };
+  return { ...condition(ok, hasNoItems(of.value)), isTrue: hasSizeZero(of) };
 }
 
 /** For each operator, the results of `compare` for which it is true. */
@@ -165,7 +165,7 @@ function areComparable(a: Computed, b: Computed): Node {
 
 /** Like `strict`, but it never moves a choice outside of the operation. */
 const undivided: typeof strict = (operands, operation) => {
-  const ok = and(...operands.map((one) => one.ok));
+  const ok = and(...operands.map((operand) => operand.ok));
   const values = operands.map(({ value }) => value);
   return values.includes(NONE) ? { ok, value: NONE } : guarded(ok, operation(values));
 };
@@ -177,7 +177,7 @@ const undivided: typeof strict = (operands, operation) => {
 function isSearched(values: Symbolic): boolean {
   return (
     isOfType(values, 'list').value !== false &&
-    segmentsOf(values).some(({ steps }) => steps.some((one) => 'range' in one))
+    segmentsOf(values).some(({ steps }) => steps.some((step) => 'range' in step))
   );
 }
 
@@ -215,9 +215,9 @@ export function membership(item: Translated, collection: Translated, mayDiffer: 
         return condition(ok, and(or(isList, isString), isIn));
       }
 
-      const tested = segmentsOf(values).map((one) => ({
-        ...one,
-        test: asCondition(comparison('_==_', sure(wanted), sure(one.item), mayDiffer)),
+      const tested = segmentsOf(values).map((segment) => ({
+        ...segment,
+        test: asCondition(comparison('_==_', sure(wanted), sure(segment.item), mayDiffer)),
       }));
       return condition(
         every(tested, ({ test }) => test.ok),
@@ -251,14 +251,14 @@ function searchedList(wanted: Computed, values: Symbolic): Computed | undefined 
 /** Translates `left + right` if one side can only be a list or null. Otherwise it returns `undefined`. */
 export function concatenation(left: Translated, right: Translated): Translated | undefined {
   const values = [left.value, right.value];
-  if (!values.some((one) => isOfType(one, 'list', 'null_type').value === true) || values.includes(NONE))
+  if (!values.some((operand) => isOfType(operand, 'list', 'null_type').value === true) || values.includes(NONE))
     return undefined;
-  const areLists = and(...values.map((one) => isOfType(one, 'list')));
-  const parts = values.filter((one) => one.kind !== 'computed' || one.node.text !== '[]');
+  const areLists = and(...values.map((operand) => isOfType(operand, 'list')));
+  const parts = values.filter((operand) => operand.kind !== 'computed' || operand.node.text !== '[]');
   return guarded(areLists, {
     ok: and(left.ok, right.ok),
     value: joinedLists(parts),
-    isEmpty: and(isEmpty(left), isEmpty(right)),
+    isEmpty: and(hasSizeZero(left), hasSizeZero(right)),
   });
 }
 
@@ -270,10 +270,13 @@ function joinedLists(parts: readonly Symbolic[]): Symbolic {
   const isComputed = (value: Symbolic): boolean =>
     value.kind === 'choice' ? isComputed(value.yes) && isComputed(value.no) : value.kind === 'computed';
   const hasLoop = (value: Symbolic): boolean =>
-    segmentsOf(value).some(({ steps }) => steps.some((one) => 'range' in one));
+    segmentsOf(value).some(({ steps }) => steps.some((step) => 'range' in step));
   if (parts.length < 2) return parts[0] ?? literal([]);
-  if (!parts.every((one) => isComputed(one) && hasLoop(one)))
-    return { kind: 'list', segments: parts.flatMap((one) => (one.kind === 'list' ? one.segments : segmentsOf(one))) };
+  if (!parts.every((part) => isComputed(part) && hasLoop(part)))
+    return {
+      kind: 'list',
+      segments: parts.flatMap((part) => (part.kind === 'list' ? part.segments : segmentsOf(part))),
+    };
   const lists = parts.map(materialized);
   const item = oneOf(lists.map(({ shape }) => shape.item()));
   if (!isJson(item)) throw new Unsupported('it mixes values of different types');
@@ -288,7 +291,7 @@ export function flattened(lists: Translated): Translated {
   return apply(lists, (value) => {
     if (isOfType(value, 'list').value === false) return ERROR;
     const outer = segmentsOf(value);
-    const segments = outer.flatMap((one) => within(one, segmentsOf(one.item)));
+    const segments = outer.flatMap((segment) => within(segment, segmentsOf(segment.item)));
     const ok = and(
       isOfType(value, 'list'),
       every(outer, ({ item }) => isOfType(item, 'list')),

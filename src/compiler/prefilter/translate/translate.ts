@@ -17,7 +17,7 @@ import { ABSENT, content, hasValue, index, optionalIndex, present } from './acce
 import { formatted } from './format.ts';
 import { called } from './functions.ts';
 import { ofLastItem } from './last-item.ts';
-import { isEmpty, isOfType, onlyIf } from './lists.ts';
+import { hasSizeZero, isOfType, onlyIf } from './lists.ts';
 import { macro } from './macros.ts';
 import { materialized } from './materialize.ts';
 import { comparison, concatenation, emptiness, flattened, membership, size, strict } from './operators.ts';
@@ -44,7 +44,7 @@ import {
   Unsupported,
 } from './values.ts';
 
-type Scope = ReadonlyMap<string, Translated>;
+type VariableScope = ReadonlyMap<string, Translated>;
 
 /** The most nodes that the translation of one policy may visit for one case. Unrolled loops multiply them. */
 const MOST_STEPS = 30_000;
@@ -81,7 +81,7 @@ export function translator(
 
   // Translates a whole expression, or reuses an earlier translation that read the same values.
   const expression = (tree: Node): Translated => {
-    const same = earlier.get(tree)?.find((one) => isReusable(one, valueFor));
+    const same = earlier.get(tree)?.find((candidate) => isReusable(candidate, valueFor));
     if (same) {
       steps += same.steps;
       if (steps > MOST_STEPS) throw new TooComplex();
@@ -106,7 +106,7 @@ export function translator(
     return value;
   };
 
-  const translate = (tree: Node, scope: Scope): Translated => {
+  const translate = (tree: Node, scope: VariableScope): Translated => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     current.steps++;
     const inner = (part: Node): Translated => translate(part, scope);
@@ -158,7 +158,7 @@ const OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, Operation>([
   ['flatten', (lists, depth) => (depth ? undefined : flattened(lists))],
   ['value', content],
   ['hasValue', hasValue],
-  ['optional.of', (value) => apply(value, (one) => present(TRUE, one))],
+  ['optional.of', (value) => apply(value, (wrapped) => present(TRUE, wrapped))],
   ['optional.none', () => ABSENT],
 ]);
 
@@ -188,7 +188,7 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
   if (kind === 'has') return hasValue(optionalIndex(inner(arg(tree)), fieldName(name)));
   if (kind === 'list' || kind === 'map') {
     const items = args.map(inner);
-    const [ok, values] = [and(...items.map((one) => one.ok)), items.map(({ value }) => value)];
+    const [ok, values] = [and(...items.map((item) => item.ok)), items.map(({ value }) => value)];
     return guarded(ok, values.includes(NONE) ? sure(NONE) : (kind === 'list' ? listLiteral : mapLiteral)(args, values));
   }
 
@@ -208,13 +208,13 @@ function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Eva
     if (value.node.kind === 'const') return guarded(ok, inner(arg(tree, value.node.value ? 1 : 2)));
     const [yes, no] = [inner(arg(tree, 1)), inner(arg(tree, 2))];
     const result = guarded(ok, branch(value.node, yes, no));
-    const byBranch = (of: (one: Translated) => Node): Node =>
+    const byBranch = (of: (branch: Translated) => Node): Node =>
       ok.value === true ? either(value.node, of(yes), of(no)) : or(and(isTrue, of(yes)), and(isFalse, of(no)));
-    if (!result.isTrue) return { ...result, isEmpty: byBranch(isEmpty) };
+    if (!result.isTrue) return { ...result, isEmpty: byBranch(hasSizeZero) };
     return {
       ...result,
-      isTrue: byBranch((one) => asCondition(one).isTrue),
-      isFalse: byBranch((one) => asCondition(one).isFalse),
+      isTrue: byBranch((branch) => asCondition(branch).isTrue),
+      isFalse: byBranch((branch) => asCondition(branch).isFalse),
     };
   }
 
@@ -247,9 +247,9 @@ function fallback(
   [optional = ERROR, other = ERROR]: readonly Translated[],
   { dialect }: Evaluator,
 ): Translated {
-  return apply(optional, (one) => {
-    if (one.kind !== 'optional') return dialect.strictOptionals ? ERROR : sure(one);
-    return branch(one.isPresent, name === 'or' ? present(TRUE, one.value) : sure(one.value), other);
+  return apply(optional, (symbolic) => {
+    if (symbolic.kind !== 'optional') return dialect.strictOptionals ? ERROR : sure(symbolic);
+    return branch(symbolic.isPresent, name === 'or' ? present(TRUE, symbolic.value) : sure(symbolic.value), other);
   });
 }
 

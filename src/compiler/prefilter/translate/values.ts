@@ -35,11 +35,11 @@ export interface Computed {
  * single item of a list literal has no steps.
  */
 export interface Segment {
-  readonly steps: readonly Step[];
+  readonly steps: readonly SegmentStep[];
   readonly item: Symbolic;
 }
 
-export type Step = { readonly guard: Node } | { readonly variable: Node; readonly range: Node };
+export type SegmentStep = { readonly guard: Node } | { readonly variable: Node; readonly range: Node };
 
 /**
  * An expression of a policy, split into its value and the condition under which it has one. For an optional field,
@@ -155,9 +155,9 @@ export function asCondition(result: Translated): Condition {
   if (value.kind === 'none') return { ok, value: computed(ok, BOOL), isTrue: ok, isFalse: ok };
   if (isBool(value)) return isTrue && isFalse ? { ok, value, isTrue, isFalse } : condition(ok, value.node);
   return asCondition(
-    apply(result, (one) =>
-      one.kind === 'computed' && one.shape.types.includes('bool')
-        ? condition(hasType(one.node, one.shape, 'bool'), one.node)
+    apply(result, (symbolic) =>
+      symbolic.kind === 'computed' && symbolic.shape.types.includes('bool')
+        ? condition(hasType(symbolic.node, symbolic.shape, 'bool'), symbolic.node)
         : ERROR,
     ),
   );

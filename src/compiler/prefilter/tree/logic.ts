@@ -35,7 +35,7 @@ export function mapTerms(condition: Node, change: (term: Node) => Node): Node {
   if (!junction) return change(condition);
   return joined(
     junction,
-    condition.args.map((one) => mapTerms(one, change)),
+    condition.args.map((argument) => mapTerms(argument, change)),
   );
 }
 

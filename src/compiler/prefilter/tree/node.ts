@@ -8,7 +8,7 @@
  * in that way, and `loop` closes it again. So moving a tree into another loop never captures a variable.
  */
 import type { Value } from '#engine/cel/runtime.ts';
-import { constantText, textOf } from './text.ts';
+import { constantText, formatNode } from './text.ts';
 
 export interface Node extends Parts {
   readonly text: string;
@@ -72,7 +72,7 @@ const MOST_TEXT = 1_000_000;
 
 /** Builds a node, with its text and what is known of its arguments. Throws `TooComplex` if the text is too long. */
 export function node(parts: Parts): Node {
-  const text = textOf(parts);
+  const text = formatNode(parts);
   if (text.length > MOST_TEXT) throw new TooComplex();
 
   const { kind, name, args, value, variables, overload, place } = parts;
@@ -205,7 +205,7 @@ export function readsAny({ reads }: Node, ...names: readonly string[]): boolean 
 /** Builds `range.name(variables, bodies)`, and renames the bodies' `fresh` variables to `x0`, `y0`, `x1` and so on. */
 export function loop(name: string, range: Node, fresh: readonly Node[], ...bodies: readonly Node[]): Node {
   const variables = fresh.map((_, index) => `${'xy'[index]}${heightOf(bodies)}`);
-  const names = fresh.map((one) => one.name);
+  const names = fresh.map((variable) => variable.name);
   return node({ kind: 'loop', name, variables, args: [range, ...renamed(bodies, names, variables.map(ident))] });
 }
 
@@ -244,7 +244,7 @@ export function mapArgs(tree: Node, change: (part: Node) => Node): Node {
 }
 
 function areSame(nodes: readonly Node[], others: readonly Node[]): boolean {
-  return nodes.every((one, index) => one === others[index]);
+  return nodes.every((part, index) => part === others[index]);
 }
 
 /**
@@ -264,7 +264,7 @@ export function replaced(tree: Node, from: Node, to: Node): Node {
 /** How often `part` occurs in a tree. */
 export function occurrences(tree: Node, part: Node): number {
   if (!mayContain(tree, part)) return 0;
-  return tree.text === part.text ? 1 : tree.args.reduce((sum, one) => sum + occurrences(one, part), 0);
+  return tree.text === part.text ? 1 : tree.args.reduce((sum, argument) => sum + occurrences(argument, part), 0);
 }
 
 function mayContain(tree: Node, part: Node): boolean {

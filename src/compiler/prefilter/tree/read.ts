@@ -47,7 +47,7 @@ export function readTree(
     const macro = parsed.macros.get(id);
     if (macro?.kind === 'call' && macro.target) {
       const count = expr.kind === 'comprehension' && expr.variable2 !== undefined ? 2 : 1;
-      const names = macro.args.slice(0, count).map((one) => (one.kind === 'ident' ? one.name : ''));
+      const names = macro.args.slice(0, count).map((argument) => (argument.kind === 'ident' ? argument.name : ''));
       const bound = new Map(names.map((name) => [name, freshVariable()]));
       const bodies = macro.args.slice(count).map((body) => read(body, new Map([...scope, ...bound])));
       return { ...loop(macro.name, inner(macro.target), [...bound.values()], ...bodies), place };
@@ -85,7 +85,7 @@ export function readTree(
         return made(
           'list',
           '',
-          expr.elements.map((one, index) => marked(one, expr.optional.includes(index))),
+          expr.elements.map((element, index) => marked(element, expr.optional.includes(index))),
         );
       case 'map':
         return made(

@@ -61,7 +61,7 @@ function levelOf(written: Written): number {
 }
 
 /** The text of a node, from the texts of its arguments. */
-export function textOf(written: Written): string {
+export function formatNode(written: Written): string {
   return written.kind === 'const' || written.kind === 'ident' ? written.name : flatText(docOf(written));
 }
 

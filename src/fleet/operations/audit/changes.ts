@@ -10,7 +10,7 @@ import { isSameCheck, type Objection } from './findings.ts';
 
 export type Effect = (typeof EFFECTS)[number];
 
-export interface Change extends Workload {
+export interface WorkloadChange extends Workload {
   readonly effect: Effect;
   /** `<policy>: <message>`, or the paths that are patched otherwise. */
   readonly reasons: readonly string[];
@@ -98,14 +98,14 @@ function contentsOf(view: CompiledPolicies): ReadonlyMap<string, string> {
 }
 
 /** The first of `EFFECTS` that holds; `undefined` when the workload notices nothing. */
-export function effectOf(
+export function noticedEffect(
   { present, next, patched }: Verdicts,
   { policies, mutating }: Difference,
-): Pick<Change, 'effect' | 'reasons'> | undefined {
+): Pick<WorkloadChange, 'effect' | 'reasons'> | undefined {
   const having = (all: readonly Objection[], result: Objection['result']): readonly Objection[] =>
-    all.filter((one) => one.result === result);
+    all.filter((objection) => objection.result === result);
   const gained = (result: Objection['result']): readonly Objection[] =>
-    having(next, result).filter((one) => !having(present, result).some((other) => isSameCheck(one, other)));
+    having(next, result).filter((objection) => !having(present, result).some((other) => isSameCheck(objection, other)));
   const [wasDenied, isDenied] = [having(present, 'denied').length > 0, having(next, 'denied').length > 0];
   const undecided = having([...present, ...next], 'undecided').filter(
     ({ policy }) => policy === '' || policies.has(policy) || mutating.has(policy),
@@ -118,7 +118,7 @@ export function effectOf(
     patches: isDenied ? [] : patched,
     warns: isDenied ? [] : textsOf(gained('warned')),
   };
-  const effect = EFFECTS.find((one) => reasonsOf[one].length > 0);
+  const effect = EFFECTS.find((candidate) => reasonsOf[candidate].length > 0);
   return effect && { effect, reasons: reasonsOf[effect] };
 }
 

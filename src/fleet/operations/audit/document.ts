@@ -16,7 +16,7 @@ export const AUDIT_INTERVAL_MS = 3_600_000;
  * sender nor the project signed. Rejects with `StoreError` if the store does not answer.
  */
 export function readAudit(store: BundleStore, name: string, cluster: Cluster): Promise<Audit | Error | undefined> {
-  return signedReport(store, auditKey(name), reportSigners(name, cluster), parse)
+  return signedReport(store, auditKey(name), reportSigners(name, cluster), parseAudit)
     .then((document) => document && auditIn(document))
     .catch(unusable);
 }
@@ -32,7 +32,7 @@ export async function storeAudit(store: BundleStore, name: string, audit: Audit,
 }
 
 /** All numbers are small integers, so the parser of the platform is exact. */
-function parse(bytes: Buffer): JsonObject {
+function parseAudit(bytes: Buffer): JsonObject {
   try {
     return { ...JSON.parse(bytes.toString()) };
   } catch (cause) {

@@ -1,6 +1,6 @@
 /** What an audit keeps of a verdict: names and messages, and no part of the object. */
 
-import { type Finding, isSkipped, NOT_DECODED, type Result, type Workload } from '#authoring/check';
+import { isSkipped, NOT_DECODED, type ObjectFinding, type ObjectResult, type Workload } from '#authoring/check';
 import { keepingNote, notedExceptions } from '#engine/policy';
 import { cutUtf8 } from '#engine/values';
 import { type GAP_CODES, RESULTS } from '#runtime/report-schemas';
@@ -32,7 +32,7 @@ export interface Gap {
 const MAX_MESSAGE_BYTES = 500;
 
 /** Converts a result's findings into objections. Errors that `failurePolicy: Ignore` lets pass are left out. */
-export function objectionsOf(verdict: Result): readonly Objection[] {
+export function objectionsOf(verdict: ObjectResult): readonly Objection[] {
   // Variables are the only reason to skip a stored object. The skip's own text is not used: it would quote the object.
   if (isSkipped(verdict))
     return [{ policy: '', check: '', result: 'undecided', message: 'it has variables to substitute' }];
@@ -67,7 +67,7 @@ const ACTION_OF = {
 } as const;
 
 /** Converts an objection back into a finding, for the output formats of `check`. */
-export function asFinding({ policy, check, result, message, dependsOnWriter }: Objection): Finding {
+export function asFinding({ policy, check, result, message, dependsOnWriter }: Objection): ObjectFinding {
   return {
     policy,
     check,
@@ -98,12 +98,12 @@ export function firstEndOfExceptions(time: string, findings: readonly Objection[
  */
 export function withObjections(known: readonly Objection[], more: readonly Objection[]): readonly Objection[] {
   const kept = [...known];
-  for (const one of more) {
-    const index = kept.findIndex((other) => isSameCheck(one, other));
+  for (const objection of more) {
+    const index = kept.findIndex((other) => isSameCheck(objection, other));
     const other = kept[index];
     // A copy, because a string can keep the text of its whole page alive.
-    if (!other) kept.push(structuredClone(one));
-    else if (rankOf(one) < rankOf(other)) kept[index] = structuredClone(one);
+    if (!other) kept.push(structuredClone(objection));
+    else if (rankOf(objection) < rankOf(other)) kept[index] = structuredClone(objection);
   }
   return kept;
 }
@@ -116,6 +116,6 @@ function rankOf({ result, dependsOnWriter }: Objection): number {
   return dependsOnWriter ? RESULTS.length : RESULTS.indexOf(result);
 }
 
-export function isSameCheck(one: Objection, other: Objection): boolean {
-  return one.policy === other.policy && one.check === other.check;
+export function isSameCheck(first: Objection, other: Objection): boolean {
+  return first.policy === other.policy && first.check === other.check;
 }

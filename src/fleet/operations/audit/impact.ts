@@ -14,7 +14,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { poll } from '../retry.ts';
 import { policiesIn, type Transition } from './audit-views.ts';
-import { type Change, differenceOf, type Unjudged } from './changes.ts';
+import { differenceOf, type Unjudged, type WorkloadChange } from './changes.ts';
 import { readAudit } from './document.ts';
 import type { Gap } from './findings.ts';
 import { readInventory } from './inventory.ts';
@@ -34,7 +34,7 @@ export interface ClusterImpact {
   readonly auditedAt?: string;
   /** The objects that were read. */
   readonly objects: number;
-  readonly changes: readonly (Change & { readonly owner: string })[];
+  readonly changes: readonly (WorkloadChange & { readonly owner: string })[];
   readonly gaps: readonly Gap[];
   /**
    * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
@@ -57,12 +57,16 @@ export async function fleetImpact(
   waitMs = 0,
 ): Promise<readonly ClusterImpact[]> {
   const started = fleet.now();
-  const direct = await pMap(transitions, async (one) => ({ one, impact: await fromCluster(fleet, one) }), IN_PARALLEL);
+  const direct = await pMap(
+    transitions,
+    async (transition) => ({ one: transition, impact: await fromCluster(fleet, transition) }),
+    IN_PARALLEL,
+  );
   const withSender = async ({ one, impact }: (typeof direct)[number]): Promise<ClusterImpact> => {
     const { name, cluster } = one;
     // CI has no kubeconfig for an exported cluster, so the error of kubectl would only confuse.
     if (!cluster && impact.source === 'none' && deliveryTo(fleet.project.out).kind === 'export')
-      return { ...impact, ...unknown(name, 'it is new, so no sender has reported its objects yet') };
+      return { ...impact, ...unknownImpact(name, 'it is new, so no sender has reported its objects yet') };
 
     // Turn to the sender only if this machine could not read the cluster, or may not read all of it.
     const isBlind = impact.source === 'none' || impact.gaps.some(({ code }) => code === 'forbidden');
@@ -110,7 +114,7 @@ async function impactIn(fleet: Fleet, transition: Transition, open: () => Promis
     return await scanForImpact(fleet, transition, open);
   } catch (error) {
     if (!(error instanceof InputError || error instanceof BundleError)) throw error;
-    return unknown(transition.name, error.message);
+    return unknownImpact(transition.name, error.message);
   }
 }
 
@@ -151,7 +155,7 @@ async function scanForImpact(
     if (error instanceof InputError) return error;
     throw error;
   });
-  if (opened instanceof InputError) return { ...unknown(name, opened.message), ...head };
+  if (opened instanceof InputError) return { ...unknownImpact(name, opened.message), ...head };
   const { reader, kubernetes, provider, ...origin } = opened;
 
   const { present, next } = await setsFor(kubernetes);
@@ -171,27 +175,27 @@ async function scanForImpact(
 /** Takes the impact from the sender's audit. That counts only if it has compared exactly these two views. */
 async function fromSender(fleet: Fleet, { name, present, next }: Transition, cluster: Cluster): Promise<ClusterImpact> {
   const audit = await readAudit(fleet.store, name, cluster);
-  if (audit instanceof Error) return unknown(name, `the audit of its sender cannot be used: ${audit.message}`);
+  if (audit instanceof Error) return unknownImpact(name, `the audit of its sender cannot be used: ${audit.message}`);
   if (!audit?.shadow || canonicalJson([audit.view, audit.shadow.view]) !== canonicalJson([present, next])) {
     const command = syncCommand(fleet.project, deliveryTo(fleet.project.out), '--shadow', '--impact');
-    return unknown(
+    return unknownImpact(
       name,
       `this machine cannot read it, and its sender has not audited this change: ${command} asks for that. With \`inventory: true\`, each plan has its impact`,
     );
   }
   const problem = timeProblem(audit, fleet.now());
-  if (problem !== undefined) return unknown(name, problem);
+  if (problem !== undefined) return unknownImpact(name, problem);
   const { objects, shadow, owners, gaps, time: auditedAt } = audit;
   return { cluster: name, source: 'sender', auditedAt, objects, changes: owned(shadow, new Map(owners)), gaps };
 }
 
-function unknown(cluster: string, reason: string): ClusterImpact {
+function unknownImpact(cluster: string, reason: string): ClusterImpact {
   return { cluster, source: 'none', objects: 0, changes: [], gaps: [{ code: 'failed', what: 'the cluster', reason }] };
 }
 
 /** Adds the owner of its namespace to each change. It is empty if the namespace has none. */
 export function owned(
-  { changes }: { readonly changes: readonly Change[] },
+  { changes }: { readonly changes: readonly WorkloadChange[] },
   owners: ReadonlyMap<string, string>,
 ): ClusterImpact['changes'] {
   return changes.map((change) => ({ ...change, owner: owners.get(change.namespace) ?? '' }));

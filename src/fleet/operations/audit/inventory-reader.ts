@@ -17,12 +17,14 @@ const THINNED: readonly string[] = ['pods', 'replicasets.apps', 'jobs.batch'];
 
 export function inventoryReader({ resources, facts, unavailable }: Inventory): AuditReader {
   const fromResources = (query: Query): readonly JsonObject[] => {
-    const found = resources.find((one) =>
-      [groupResourceText(one), `${one.resource}.${one.version}.${one.group}`].includes(query.resource),
+    const found = resources.find((candidate) =>
+      [groupResourceText(candidate), `${candidate.resource}.${candidate.version}.${candidate.group}`].includes(
+        query.resource,
+      ),
     );
     const isAnswerable = found && !THINNED.includes(groupResourceText(found)) && query.selector === undefined;
-    return objectsOf(isAnswerable ? found : {}, query.resource)
-      .filter((one) => has(one, 'namespace', query.namespace) && has(one, 'name', query.name))
+    return requireListed(isAnswerable ? found : {}, query.resource)
+      .filter((object) => has(object, 'namespace', query.namespace) && has(object, 'name', query.name))
       .map(cutterFor(query));
   };
 
@@ -32,29 +34,32 @@ export function inventoryReader({ resources, facts, unavailable }: Inventory): A
 
     async page({ served, namespace }) {
       refuseSecrets(served);
-      const found = resources.find((one) => groupResourceText(one) === groupResourceText(served));
+      const found = resources.find((candidate) => groupResourceText(candidate) === groupResourceText(served));
       // The inventory names all that the cluster serves, so it has no objects of another resource.
       if (!found) return { objects: [], size: 0 };
 
-      const isInVersion = found.objects?.every((one) => `/${one['apiVersion']}`.endsWith(`/${served.version}`));
+      const isInVersion = found.objects?.every((object) => `/${object['apiVersion']}`.endsWith(`/${served.version}`));
       // In place of the preferred version it gives the one that it has. A policy that needs another is then undecided.
       if (isInVersion === false && served.version !== found.version)
         throw new InputError(`the inventory lacks the version ${served.version}`);
 
-      const objects = objectsOf(found, groupResourceText(served));
-      return { objects: objects.filter((one) => !served.namespaced || has(one, 'namespace', namespace)), size: 0 };
+      const objects = requireListed(found, groupResourceText(served));
+      return {
+        objects: objects.filter((object) => !served.namespaced || has(object, 'namespace', namespace)),
+        size: 0,
+      };
     },
 
     async list(query) {
-      const recorded = facts.find((one) => one.query === canonicalJson(query));
-      const objects = recorded ? objectsOf(recorded, query.resource) : fromResources(query);
+      const recorded = facts.find((fact) => fact.query === canonicalJson(query));
+      const objects = recorded ? requireListed(recorded, query.resource) : fromResources(query);
       if (query.lookup) for (const object of objects) refuseLeftOut(object, query.resource);
       return objects;
     },
   };
 }
 
-function objectsOf({ objects, failure }: Listed, resource: string): readonly JsonObject[] {
+function requireListed({ objects, failure }: Listed, resource: string): readonly JsonObject[] {
   if (objects) return objects;
   throw new InputError(`the inventory lacks ${resource}: ${failure ?? 'no published policy or shadow reads them'}`);
 }

@@ -42,7 +42,7 @@ export function auditRights(
 export function isInAuditRole(views: readonly CompiledPolicies[], name: string): boolean {
   const [resource = '', ...group] = name.split('.');
   return auditedResources(views, false).some(
-    (one) => ['*', resource].includes(one.resource) && ['*', group.join('.')].includes(one.group),
+    (candidate) => ['*', resource].includes(candidate.resource) && ['*', group.join('.')].includes(candidate.group),
   );
 }
 
@@ -57,7 +57,7 @@ function auditedResources(views: readonly CompiledPolicies[], withWorkloads: boo
     ...(auditScope(views).access ? RBAC_RESOURCES.map((resource) => ({ group: RBAC_GROUP, resource })) : []),
     ...views.flatMap(matchedBy),
     ...custom.filter(({ group, resource }) => couldMatch(rules, group, resource)),
-  ].filter((one) => !includesSecrets(one));
+  ].filter((candidate) => !includesSecrets(candidate));
 }
 
 const matched = memoFor<readonly Resource[]>();
@@ -71,7 +71,7 @@ function matchedBy(view: CompiledPolicies): readonly Resource[] {
       ...BUILTIN_RESOURCES.filter(({ group, resource }) => couldMatch(rules, group, resource)),
       ...rules.flatMap(namedBy),
     ];
-    return [...new Map(all.map((one) => [`${one.group}/${one.resource}`, one])).values()];
+    return [...new Map(all.map((candidate) => [`${candidate.group}/${candidate.resource}`, candidate])).values()];
   });
 }
 

@@ -13,7 +13,7 @@ import {
 } from '#authoring/check';
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
-import { type Change, differenceOf, effectOf, type Verdicts } from './changes.ts';
+import { differenceOf, noticedEffect, type Verdicts, type WorkloadChange } from './changes.ts';
 import { type AuditFinding, type Gap, isSameCheck, type Objection, objectionsOf, withObjections } from './findings.ts';
 import { type AuditReader, gapOf } from './reader.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -44,16 +44,16 @@ export interface Scan {
   /** The findings under the `present` policies. */
   readonly findings: readonly AuditFinding[];
   /** Empty without `next`. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly WorkloadChange[];
   readonly gaps: readonly Gap[];
 }
 
-interface Found extends Verdicts {
+interface ScanFindings extends Verdicts {
   /** Violations of the stored objects that a patch would cure. They deny no request, so an impact omits them. */
   readonly unpatched: readonly Objection[];
 }
 
-const NO_VERDICTS: Found = { present: [], next: [], patched: [], unpatched: [] };
+const NO_VERDICTS: ScanFindings = { present: [], next: [], patched: [], unpatched: [] };
 
 /**
  * Lists and judges a cluster's objects, and merges the results of each workload. A resource that cannot be listed, or a
@@ -62,7 +62,7 @@ const NO_VERDICTS: Found = { present: [], next: [], patched: [], unpatched: [] }
 export async function scanCluster(reader: AuditReader, around: Surroundings, request: ScanRequest): Promise<Scan> {
   const { present, next, rules, enforcedRules, mostFindings, keeps } = request;
   const judge = verdictsBy(present, next, around, reader);
-  const workloads = new Map<string, Found>();
+  const workloads = new Map<string, ScanFindings>();
   const gaps = [...around.gaps];
   let [objects, judged, kept] = [0, 0, 0];
 
@@ -94,16 +94,16 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
     if (sizeOf(found) === 0) continue;
     const key = JSON.stringify(workload);
     const known = workloads.get(key) ?? NO_VERDICTS;
-    const all = joined(known, found);
+    const all = joinFindings(known, found);
     workloads.set(key, all);
     kept += sizeOf(all) - sizeOf(known);
   }
 
   const difference = next && differenceOf(present, next);
-  const [findings, changes] = [[] as AuditFinding[], [] as Change[]];
+  const [findings, changes] = [[] as AuditFinding[], [] as WorkloadChange[]];
   for (const [key, verdicts] of workloads) {
     const workload: Workload = JSON.parse(key);
-    const effect = difference && effectOf(verdicts, difference);
+    const effect = difference && noticedEffect(verdicts, difference);
     if (keeps?.findings(workload) !== false)
       findings.push(...standingOf(verdicts).map((objection) => ({ ...workload, ...objection })));
     if (effect && keeps?.changes(workload) !== false) changes.push({ ...workload, ...effect });
@@ -112,16 +112,16 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
 }
 
 /** Returns a workload's violations under the present policies, including those that a patch would cure. */
-function standingOf({ present, unpatched }: Found): readonly Objection[] {
+function standingOf({ present, unpatched }: ScanFindings): readonly Objection[] {
   return [...present, ...unpatched.filter((objection) => !present.some((known) => isSameCheck(known, objection)))];
 }
 
-function sizeOf(found: Found): number {
+function sizeOf(found: ScanFindings): number {
   const { next, patched } = found;
   return standingOf(found).length + next.length + patched.length;
 }
 
-function joined(known: Found, more: Found): Found {
+function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
   return {
     unpatched: withObjections(known.unpatched, more.unpatched),
     present: withObjections(known.present, more.present),
@@ -135,7 +135,7 @@ function verdictsBy(
   next: CompiledPolicies | undefined,
   { facts, objects }: Surroundings,
   { isInventory }: AuditReader,
-): (subject: ObjectToJudge) => Promise<Found> {
+): (subject: ObjectToJudge) => Promise<ScanFindings> {
   const setup = { objects, facts, isInventory, user: undefined, isDraft: false, withoutDetails: true };
   const judgeUnpatched = unpatchedJudge({ ...setup, compiled: present });
   if (!next) {

@@ -2,7 +2,7 @@
  * The audit judges a stored object as if it were created now, and so with the patches of today's mutating policies. A
  * Pod that is older than those never got them, and runs on as a violator. This finds its violations.
  */
-import { isSkipped, judgeFor, type ObjectToJudge, type Result } from '#authoring/check';
+import { isSkipped, judgeFor, type ObjectResult, type ObjectToJudge } from '#authoring/check';
 import { once } from '#engine/values';
 import { type Objection, objectionsOf } from './findings.ts';
 
@@ -14,7 +14,7 @@ const VIOLATIONS: readonly Objection['result'][] = ['denied', 'warned', 'audited
 /** The function gets a stored object and its usual verdict. It can repeat the checks that fail in that verdict too. */
 export function unpatchedJudge(
   setup: Parameters<typeof judgeFor>[0],
-): (subject: ObjectToJudge, usual: Result) => Promise<readonly Objection[]> {
+): (subject: ObjectToJudge, usual: ObjectResult) => Promise<readonly Objection[]> {
   const { compiled } = setup;
   const withoutPatches = once(() => judgeFor({ ...setup, compiled: { ...compiled, mutating: [] } }, () => undefined));
 

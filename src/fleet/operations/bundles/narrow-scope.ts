@@ -4,7 +4,7 @@ import type { CompiledPolicies } from '#engine/policy';
 import { groupBy, memoFor, stringAt, stringifyJson } from '#engine/values';
 import { type FactsScope, isEmptyScope, joinScopes, partOfLookup, scopeOf, VOLATILE_FIELDS } from '#runtime/facts';
 
-type Policy = Parameters<typeof factsReadBy>[0];
+type FactReadingPolicy = Parameters<typeof factsReadBy>[0];
 type FactsRead = NonNullable<ReturnType<typeof factsReadBy>>;
 type Narrowing = NonNullable<FactsScope['narrowing']>;
 
@@ -29,12 +29,12 @@ export function policyScopesOf(
  * Caches `findScope` by the policy and its params, not by the view. Each cluster with params of its own has its own
  * view, in which most policies and their params are the same.
  */
-function scopeOfPolicy(view: CompiledPolicies, policy: Policy): FactsScope {
-  const params = paramsOf(view, policy);
+function scopeOfPolicy(view: CompiledPolicies, policy: FactReadingPolicy): FactsScope {
+  const params = nameableParams(view, policy);
   return scopes(policy, stringifyJson(params), () => findScope({ ...view, params }, policy));
 }
 
-function findScope(view: CompiledPolicies, policy: Policy): FactsScope {
+function findScope(view: CompiledPolicies, policy: FactReadingPolicy): FactsScope {
   const validating = view.validating.filter((other) => other === policy);
   const mutating = view.mutating.filter((other) => other === policy);
   const scope = scopeOf({ ...view, validating, mutating });
@@ -82,7 +82,10 @@ function reaches([step, ...path]: readonly string[], [key, ...field]: readonly s
 }
 
 /** The params of the bundle that a binding of the policy may name. */
-function paramsOf({ params }: CompiledPolicies, { paramKind, bindings }: Policy): CompiledPolicies['params'] {
+function nameableParams(
+  { params }: CompiledPolicies,
+  { paramKind, bindings }: FactReadingPolicy,
+): CompiledPolicies['params'] {
   // A binding without a name has a selector, which can match any param.
   const mayBeBound = (name: string): boolean =>
     bindings.some(({ paramRef }) => !paramRef?.name || paramRef.name === name);

@@ -67,7 +67,7 @@ export function makeRouting(
 
   const { routing: planned, diagnostics } = planRouting(views, request);
   const facts = joinScopes(
-    request.lacksFacts ? [] : views.map((one) => factsNeeded(planned, one, request.narrowsFacts)),
+    request.lacksFacts ? [] : views.map((view) => factsNeeded(planned, view, request.narrowsFacts)),
   );
   return withLabels({ routing: { ...planned, labels, facts }, diagnostics }, labels);
 }

@@ -8,9 +8,9 @@ const TIMEOUT_MS = 10_000;
 
 /** The certificates of a PEM text, in its order. Throws `InputError` for one that is damaged. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
-  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((one) => {
+  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => {
     try {
-      return new X509Certificate(one);
+      return new X509Certificate(block);
     } catch {
       throw new InputError('a certificate is damaged: restore the file that `certificate` in postern.yaml names');
     }
@@ -44,8 +44,12 @@ export async function presentedChain(url: URL, trusted: string | undefined): Pro
     socket.on('secureConnect', () => {
       // A self-signed certificate is its own issuer, and the last one of another chain may have none.
       const chain = new Set<DetailedPeerCertificate>();
-      for (let one = socket.getPeerCertificate(true); one && !chain.has(one); one = one.issuerCertificate)
-        chain.add(one);
+      for (
+        let certificate = socket.getPeerCertificate(true);
+        certificate && !chain.has(certificate);
+        certificate = certificate.issuerCertificate
+      )
+        chain.add(certificate);
       resolve([...chain].map(({ raw }) => new X509Certificate(raw)));
       socket.end();
     });

@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import { isAddress } from '#fleet/project';
 import type { Fleet } from '../fleet.ts';
 import { certificatesIn, hostOf, hostsOf } from './chain.ts';
-import { fits, isRenewable, pathOf } from './renewal.ts';
+import { isKeyOf, isRenewable, secretFilePath } from './renewal.ts';
 
 export interface Reissue {
   /** The file of the certificate. */
@@ -35,7 +35,7 @@ export async function neededReissue({ project, readFile }: Fleet): Promise<Reiss
   if (isIP(newHost) ? certificate.checkIP(newHost) : certificate.checkHost(newHost)) return undefined;
 
   const [, commonName] = /^CN=(postern.*)$/.exec(certificate.subject) ?? [];
-  const key = (await readFile(pathOf(project, 'tls.key'))) ?? '';
-  if (commonName === undefined || !fits(certificate, key)) return undefined;
+  const key = (await readFile(secretFilePath(project, 'tls.key'))) ?? '';
+  if (commonName === undefined || !isKeyOf(certificate, key)) return undefined;
   return { path, newHost, oldHosts: hostsOf(certificate), commonName, key };
 }

@@ -45,9 +45,9 @@ interface Files {
 /** Whether postern made the project's certificate, and so can renew it. */
 export function isRenewable(project: Project, trusted: readonly X509Certificate[]): boolean {
   return (
-    project.certificate === pathOf(project, 'tls.crt') &&
+    project.certificate === secretFilePath(project, 'tls.crt') &&
     trusted.length > 0 &&
-    trusted.every((one) => one.issuer === one.subject)
+    trusted.every((certificate) => certificate.issuer === certificate.subject)
   );
 }
 
@@ -62,13 +62,13 @@ export async function beginRenewal(fleet: Fleet, certify: Certify): Promise<stri
 
   // After step 2, the newest certificate is the first of several.
   const isSwitched =
-    others.length > 0 && others.every((one) => Date.parse(one.validFrom) <= Date.parse(first.validFrom));
+    others.length > 0 && others.every((other) => Date.parse(other.validFrom) <= Date.parse(first.validFrom));
   if (!next && isSwitched && (hasKey || (await presented(fleet, trusted))?.raw.equals(first.raw))) return undefined;
 
   if (!next) {
     const { cert, key } = await certify([...new Set([hostOf(new URL(urlOf(project))), ...hostsOf(first)])]);
-    await fleet.writeFile(pathOf(project, 'tls.next.key'), key, KEY_MODE);
-    await fleet.writeFile(pathOf(project, 'tls.crt'), `${trusted.join('')}${cert}`, {});
+    await fleet.writeFile(secretFilePath(project, 'tls.next.key'), key, KEY_MODE);
+    await fleet.writeFile(secretFilePath(project, 'tls.crt'), `${trusted.join('')}${cert}`, {});
   }
 
   // A sync needs a function that answers. One with an expired certificate, or one that cannot start, has nothing left
@@ -100,7 +100,7 @@ export async function continueRenewal(fleet: Fleet, isApplied: boolean): Promise
   if (!isVouchedFor && !(await awaitPresented(fleet)))
     return `${NOT_PRESENTED}${(await hasService(fleet)) ? '; this machine cannot see a Service, so then add --certificate-applied' : ''}`;
 
-  await fleet.writeFile(pathOf(fleet.project, 'tls.crt'), String((await readFiles(fleet)).trusted[0]), {});
+  await fleet.writeFile(secretFilePath(fleet.project, 'tls.crt'), String((await readFiles(fleet)).trusted[0]), {});
   return undefined;
 }
 
@@ -140,9 +140,9 @@ async function switchToNext(fleet: Fleet): Promise<void> {
   const { trusted, next } = await readFiles(fleet);
   if (!next) return;
   const old = trusted.filter(({ raw }) => !raw.equals(next.certificate.raw));
-  await fleet.writeFile(pathOf(project, 'tls.key'), next.key, KEY_MODE);
-  await fleet.writeFile(pathOf(project, 'tls.crt'), [next.certificate, ...old].join(''), {});
-  await fleet.removeFile(pathOf(project, 'tls.next.key'));
+  await fleet.writeFile(secretFilePath(project, 'tls.key'), next.key, KEY_MODE);
+  await fleet.writeFile(secretFilePath(project, 'tls.crt'), [next.certificate, ...old].join(''), {});
+  await fleet.removeFile(secretFilePath(project, 'tls.next.key'));
 }
 
 /**
@@ -169,22 +169,22 @@ async function hasService({ store }: Fleet): Promise<boolean> {
 }
 
 async function readFiles({ project, readFile }: Fleet): Promise<Files> {
-  const [first, ...others] = certificatesIn((await readFile(pathOf(project, 'tls.crt'))) ?? '');
+  const [first, ...others] = certificatesIn((await readFile(secretFilePath(project, 'tls.crt'))) ?? '');
   if (!first || !isRenewable(project, [first, ...others]))
     throw new InputError(
       `postern renews only the self-signed ${SECRETS}/tls.crt that \`postern init\` made. docs/operate/function.md#certificates says how to change a certificate of another authority`,
     );
-  const pem = (await readFile(pathOf(project, 'tls.next.key'))) ?? '';
-  const certificate = [first, ...others].find((one) => fits(one, pem));
+  const pem = (await readFile(secretFilePath(project, 'tls.next.key'))) ?? '';
+  const certificate = [first, ...others].find((candidate) => isKeyOf(candidate, pem));
   return {
     trusted: [first, ...others],
-    hasKey: fits(first, (await readFile(pathOf(project, 'tls.key'))) ?? ''),
+    hasKey: isKeyOf(first, (await readFile(secretFilePath(project, 'tls.key'))) ?? ''),
     next: certificate && { certificate, key: pem },
   };
 }
 
 /** Whether a private key in PEM belongs to a certificate. False for a key that is missing or damaged. */
-export function fits(certificate: X509Certificate, key: string): boolean {
+export function isKeyOf(certificate: X509Certificate, key: string): boolean {
   try {
     return certificate.checkPrivateKey(createPrivateKey(key));
   } catch {
@@ -192,6 +192,6 @@ export function fits(certificate: X509Certificate, key: string): boolean {
   }
 }
 
-export function pathOf({ folder }: Project, file: string): string {
+export function secretFilePath({ folder }: Project, file: string): string {
   return join(folder, SECRETS, file);
 }

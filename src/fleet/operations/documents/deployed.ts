@@ -21,7 +21,7 @@ export async function reasonToDeploy(fleet: Fleet, needed: number): Promise<stri
   if (fleet.isDeployed) return undefined;
   const clusters = [...(await readClusters(fleet.store)).clusters.values()];
   // Without clusters nothing depends on the function. With one in this format, it has been deployed.
-  if (clusters.length === 0 || clusters.some((one) => clusterFormatOf(one) >= needed)) return undefined;
+  if (clusters.length === 0 || clusters.some((cluster) => clusterFormatOf(cluster) >= needed)) return undefined;
   for (const name of new Set(clusters.map(({ channel }) => channel))) {
     const found = await readChannel(fleet.store, name);
     if (found && channelFormatOf(found.channel) >= Math.max(needed, FIRST_FORMAT.labels)) return undefined;

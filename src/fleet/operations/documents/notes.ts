@@ -33,7 +33,7 @@ export async function readNote<Schema extends GenericSchema<unknown, object>>(
   const got = await store.get(key, { maxBytes: MAX_DOCUMENT_BYTES });
   const found = got.kind === 'object' ? got : undefined;
   return {
-    value: found && decode(found.bytes, schema),
+    value: found && decodeNote(found.bytes, schema),
     etag: found?.etag,
     async replace(value) {
       const bytes = toBytes(`${JSON.stringify({ note: 3, ...value })}\n`);
@@ -44,7 +44,7 @@ export async function readNote<Schema extends GenericSchema<unknown, object>>(
   };
 }
 
-function decode<Schema extends GenericSchema>(bytes: Uint8Array, schema: Schema): Read<Schema> | undefined {
+function decodeNote<Schema extends GenericSchema>(bytes: Uint8Array, schema: Schema): Read<Schema> | undefined {
   try {
     return readFields(schema, parseDocument(bytes, 'note', DOCUMENT_FORMAT), 'note');
   } catch (error) {

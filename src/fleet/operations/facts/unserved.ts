@@ -11,7 +11,9 @@ import { groupOf } from './rights.ts';
 /** One sentence for each such resource. */
 export async function unservedLookups(client: ClusterClient, { lookups = [] }: FactsScope): Promise<readonly string[]> {
   const custom = lookups.filter(({ apiVersion }) => !hasGoTypes(groupOf(apiVersion)));
-  const byName = new Map(custom.map((one) => [`${one.resource}.${groupOf(one.apiVersion)}`, one]));
+  const byName = new Map(
+    custom.map((definition) => [`${definition.resource}.${groupOf(definition.apiVersion)}`, definition]),
+  );
   const notes = [...byName].map(async ([name, lookup]) =>
     (await isServed(client, lookup)) ? [] : [`the cluster does not serve ${name}, so look-ups of it find nothing`],
   );

@@ -124,7 +124,7 @@ export function yamlOf(objects: readonly JsonObject[]): string {
 }
 
 function documentOf(object: JsonObject): string {
-  const written = (one: JsonObject): string => manifestText([{ object: one, comments: [] }]);
+  const written = (manifest: JsonObject): string => manifestText([{ object: manifest, comments: [] }]);
   const json = stringifyJson(object);
   return object['kind'] === 'Deployment'
     ? deploymentAsYaml(json, (common) => written(parseJson(common) as JsonObject))

@@ -42,10 +42,10 @@ async function suspendExport(disk: Disk, folder: string): Promise<readonly strin
       `\`${join(folder, WEBHOOKS)}\` is missing or damaged: check the name and --out, or restore it from Git`,
     );
   const native = objectsIn(await disk.readFile(join(folder, NATIVE)));
-  const suspended = yamlOf(webhooks.map((one) => withEntries(one, SUSPENDED)));
+  const suspended = yamlOf(webhooks.map((configuration) => withEntries(configuration, SUSPENDED)));
   const files = {
     [WEBHOOKS]: suspended,
-    [NATIVE]: yamlOf(native.filter((one) => stringAt(one, 'kind') !== 'ValidatingAdmissionPolicyBinding')),
+    [NATIVE]: yamlOf(native.filter((object) => stringAt(object, 'kind') !== 'ValidatingAdmissionPolicyBinding')),
     // Leave out the chart's check of the token. During a rotation Argo CD can have a token that the check refuses, and
     // would then apply nothing.
     [TEMPLATE]: templateText(suspended),

@@ -1,9 +1,9 @@
 /** Checks with a line each: what it is, and how it is or how to fix it. */
 
 /** Resolves to what it found, and rejects with what is wrong. */
-export type Check = readonly [what: string, check: () => Promise<string>, marks?: Pick<Finding, 'warning'>];
+export type HealthCheck = readonly [what: string, check: () => Promise<string>, marks?: Pick<HealthFinding, 'warning'>];
 
-export interface Finding {
+export interface HealthFinding {
   readonly check: string;
   readonly result: 'ok' | 'failed' | 'skipped';
   readonly message: string;
@@ -11,7 +11,7 @@ export interface Finding {
   readonly warning?: true;
 }
 
-export function warningCheck(what: string, message: string): Check {
+export function warningCheck(what: string, message: string): HealthCheck {
   return [what, async () => message, { warning: true }];
 }
 
@@ -20,10 +20,10 @@ export class Skipped extends Error {}
 
 /** Runs checks one after the other. Never rejects. */
 export async function runChecks(
-  checks: readonly Check[],
+  checks: readonly HealthCheck[],
   progress: (text: string) => void,
-): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
+): Promise<readonly HealthFinding[]> {
+  const findings: HealthFinding[] = [];
   for (const [check, run, marks] of checks) {
     progress(check);
     try {

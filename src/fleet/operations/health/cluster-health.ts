@@ -54,7 +54,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
   if (installed && isSuspended(installed)) {
     // Nothing else matters while it admits everything.
     const suspension = unmet.filter(({ type }) => type === 'webhooks');
-    return { ...seen, ...summaryOf(suspension), suspended: true };
+    return { ...seen, ...summarizeUnmet(suspension), suspended: true };
   }
 
   const needsSync = unmet.length === 0 && outage?.outdated;
@@ -62,7 +62,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
     ...seen,
     ...(outage && { outage }),
     ...state.risks,
-    ...summaryOf(unmet),
+    ...summarizeUnmet(unmet),
     ...(probed?.kind === 'answered' && { revision: probed.report.revision, reserve: probed.report.reserve }),
     ...(installed && hasOldWebhooks(installed) && { lacksProbe: true }),
     ...(needsSync && {
@@ -71,7 +71,7 @@ export async function healthOf(fleet: Fleet, state: ClusterState): Promise<Healt
   };
 }
 
-function summaryOf(unmet: readonly Unmet[]): Pick<Health, 'state' | 'reason' | 'unmet'> {
+function summarizeUnmet(unmet: readonly Unmet[]): Pick<Health, 'state' | 'reason' | 'unmet'> {
   const [worst] = unmet;
   return worst ? { state: worst.state, reason: worst.reason, unmet } : { state: 'enforcing' };
 }

@@ -20,7 +20,7 @@ import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
-import { type Check, type Finding, runChecks, Skipped, warningCheck } from './checks.ts';
+import { type HealthCheck, type HealthFinding, runChecks, Skipped, warningCheck } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
@@ -33,12 +33,12 @@ import { snapshotChecks } from './snapshot-checks.ts';
 import { verifyStore } from './verify.ts';
 
 export interface Diagnosis {
-  readonly function: readonly Finding[];
+  readonly function: readonly HealthFinding[];
   /** Signatures, digests and bundles. Absent when only one cluster was asked for. */
-  readonly store?: readonly Finding[];
+  readonly store?: readonly HealthFinding[];
   /** A warning for each exception that ends within two weeks, or has ended. */
-  readonly exceptions: readonly Finding[];
-  readonly clusters: readonly { readonly name: string; readonly findings: readonly Finding[] }[];
+  readonly exceptions: readonly HealthFinding[];
+  readonly clusters: readonly { readonly name: string; readonly findings: readonly HealthFinding[] }[];
 }
 
 /** Checks the named cluster, or all that are connected or declared. Throws `InputError` if there is none. */
@@ -63,20 +63,21 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
   const outage = callsUrl ? await functionOutage(fleet) : undefined;
   const ofFunction = { functionOutage: outage, functionFormat: once(async () => outage ?? formatOfFunction(fleet)) };
 
-  const examine = async (one: string): Promise<Diagnosis['clusters'][number]> => {
-    const message = project.broken?.get(one);
-    if (message !== undefined) return { name: one, findings: [{ check: 'cluster', result: 'failed', message }] };
+  const examine = async (clusterName: string): Promise<Diagnosis['clusters'][number]> => {
+    const message = project.broken?.get(clusterName);
+    if (message !== undefined)
+      return { name: clusterName, findings: [{ check: 'cluster', result: 'failed', message }] };
 
-    const cluster = stored.clusters.get(one);
-    if (name === undefined && cluster && hasLeft(project, one, cluster))
+    const cluster = stored.clusters.get(clusterName);
+    if (name === undefined && cluster && hasLeft(project, clusterName, cluster))
       return {
-        name: one,
-        findings: [{ check: 'cluster', result: 'skipped', message: removedText(one) }],
+        name: clusterName,
+        findings: [{ check: 'cluster', result: 'skipped', message: removedText(clusterName) }],
       };
-    const checks = await clusterChecks(fleet, one, context, ofFunction).catch((error: unknown): readonly Check[] => [
-      ['store', () => Promise.reject(error)],
-    ]);
-    return { name: one, findings: await runChecks(checks, (text) => progress(`${one}: ${text}`)) };
+    const checks = await clusterChecks(fleet, clusterName, context, ofFunction).catch(
+      (error: unknown): readonly HealthCheck[] => [['store', () => Promise.reject(error)]],
+    );
+    return { name: clusterName, findings: await runChecks(checks, (text) => progress(`${clusterName}: ${text}`)) };
   };
   const clusters = await pMap(names, examine, IN_PARALLEL);
 
@@ -96,7 +97,7 @@ export async function diagnose(fleet: Fleet, name?: string, context?: string): P
 }
 
 /** Warns of the exceptions that end soon. It skips a channel that cannot be read: its clusters' checks report that. */
-async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promise<readonly Check[]> {
+async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promise<readonly HealthCheck[]> {
   const ending = await pMap(channels, (name) =>
     existingChannel(fleet.store, name)
       .then(({ channel }) => endingExceptions(fleet, [[name, channel]]))
@@ -108,7 +109,7 @@ async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promis
 /**
  * Returns the failed findings, or one summary if none failed. A large fleet would otherwise have one for each cluster.
  */
-function summarized(findings: readonly Finding[]): readonly Finding[] {
+function summarized(findings: readonly HealthFinding[]): readonly HealthFinding[] {
   const failed = findings.filter(({ result }) => result === 'failed');
   const message = `${plural(findings.length, 'document')} and what they name can be used`;
   return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
@@ -119,7 +120,7 @@ async function clusterChecks(
   name: string,
   givenContext: string | undefined,
   ofFunction: Pick<StateRequest, 'functionOutage' | 'functionFormat'>,
-): Promise<readonly Check[]> {
+): Promise<readonly HealthCheck[]> {
   const cluster = await existingCluster(fleet.store, name);
   const { channel } = await existingChannel(fleet.store, cluster.channel);
   const context = givenContext ?? contextOf(fleet.project, name, cluster);
@@ -146,9 +147,9 @@ async function clusterChecks(
   const { attestors = [] } = (await unlessLost(fleet.archive.policies(digestFor(channel, name)))) ?? {};
   const roots = rootChecks(attestors, fleet.now());
   // The line `probe` shows the worst unmet condition. Each further one gets a line of its own.
-  const conditions: readonly Check[] = [
+  const conditions: readonly HealthCheck[] = [
     ['probe', probe],
-    ...unmet.slice(1).map(({ type, reason }): Check => [`and ${type}`, () => Promise.reject(new Error(reason))]),
+    ...unmet.slice(1).map(({ type, reason }): HealthCheck => [`and ${type}`, () => Promise.reject(new Error(reason))]),
     ...(copy && unmet.length === 0 ? [['copy', async () => copyReminder(name, copy.uid)] as const] : []),
     ...(health.outageWarnings ?? []).map((warning) => warningCheck('outage', warningText(warning))),
     ...snapshotChecks(state.observed),
@@ -191,8 +192,8 @@ async function originalChecks(
   name: string,
   cluster: Cluster,
   channel: Channel,
-): Promise<readonly Check[]> {
-  const check = (result: string | Error): Check => [
+): Promise<readonly HealthCheck[]> {
+  const check = (result: string | Error): HealthCheck => [
     'native policy',
     () => (result instanceof Error ? Promise.reject(result) : Promise.resolve(result)),
   ];

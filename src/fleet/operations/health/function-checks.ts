@@ -6,7 +6,7 @@ import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
 import { deliveryFor, syncCommand } from '../hints.ts';
-import { type Check, Skipped } from './checks.ts';
+import { type HealthCheck, Skipped } from './checks.ts';
 import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
@@ -30,7 +30,7 @@ const OUTDATED = ['CERT_HAS_EXPIRED', 'ERR_TLS_CERT_ALTNAME_INVALID'];
  * Returns the checks of the function's address, certificate, clock and latency. `isReachedByCluster` says that a probe
  * has passed through `url`. Throws `InputError` for a project without `url`.
  */
-export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean): Promise<readonly Check[]> {
+export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean): Promise<readonly HealthCheck[]> {
   const url = new URL(urlOf(fleet.project));
 
   // A name like `host.minikube.internal`, or one of a private zone, exists only in the cluster.
@@ -63,7 +63,7 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
  * Returns the check of when the certificate that the clusters trust expires. Nothing more can be checked of a function
  * that this machine cannot call.
  */
-export function trustChecks(fleet: Fleet): readonly Check[] {
+export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
   const check = async (): Promise<string> => {
     const trusted = await fleet.certificate().catch(({ message }: Error) => Promise.reject(new Skipped(message)));
     // During a renewal the file has two. The one that lasts longer stays.

@@ -3,13 +3,13 @@ import type { ClusterClient } from '#cluster-client';
 import type { Cluster } from '#runtime/bundle';
 import { providedScope } from '../facts/send.ts';
 import { unservedLookups } from '../facts/unserved.ts';
-import type { Check } from './checks.ts';
+import type { HealthCheck } from './checks.ts';
 
 /**
  * Returns a note for each looked-up resource that the cluster does not serve. That is no failure, because a policy may
  * be meant for other clusters.
  */
-export async function lookupChecks({ routings = [] }: Cluster, client: ClusterClient): Promise<readonly Check[]> {
+export async function lookupChecks({ routings = [] }: Cluster, client: ClusterClient): Promise<readonly HealthCheck[]> {
   const notes = await unservedLookups(client, providedScope(routings.slice(-1)));
   return notes.map((note) => ['look-up', async () => note]);
 }

@@ -103,10 +103,10 @@ function boundPolicies({ validating, mutating, params, activeExceptions = [] }: 
   const found = new Map<string, Bound>();
   for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
     const action = strongest(
-      policy.bindings.flatMap((one) => ('validationActions' in one ? one.validationActions : [])),
+      policy.bindings.flatMap((binding) => ('validationActions' in binding ? binding.validationActions : [])),
     );
     const exceptions = activeExceptions.filter(
-      (one) => (action === 'deny' || action === 'mutate') && namesPolicy(one, policy),
+      (exception) => (action === 'deny' || action === 'mutate') && namesPolicy(exception, policy),
     );
     const content = canonicalJson([policy, exceptions, params.filter(({ kind }) => kind === policy.paramKind?.kind)]);
     found.set(`${action === 'mutate'} ${policy.name}`, { policy: policy.name, action, exceptions, content });

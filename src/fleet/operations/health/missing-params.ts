@@ -49,7 +49,10 @@ export async function missingParams(
       const param = scope && missing.find((candidate) => canonicalJson(candidate.scope) === canonicalJson(scope));
       if (!param) return [];
 
-      return sentence(param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny', causeOf(param));
+      return sentence(
+        param.isUnserved || binding.paramRef?.parameterNotFoundAction === 'Deny',
+        explainMissingParam(param),
+      );
     }),
   );
 }
@@ -61,7 +64,7 @@ async function missingInCluster(client: ClusterClient, view: CompiledPolicies): 
   return missingParamsIn(readSnapshot(document));
 }
 
-function causeOf({
+function explainMissingParam({
   scope: { apiVersion, kind, name, selector, namespace, namespaced },
   isUnserved,
 }: MissingParam): string {

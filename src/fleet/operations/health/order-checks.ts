@@ -13,13 +13,17 @@ import {
   seesFreshSidecars,
 } from '../objects/neighbours.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { type Check, Skipped, warningCheck } from './checks.ts';
+import { type HealthCheck, Skipped, warningCheck } from './checks.ts';
 
 /**
  * Returns warnings about the webhooks and LimitRanges that affect the result of postern's mutations. For a cluster that
  * this machine cannot reach, its sender's report takes the place of `client`.
  */
-export async function orderChecks(fleet: Fleet, state: ClusterState, client: ClusterReader): Promise<readonly Check[]> {
+export async function orderChecks(
+  fleet: Fleet,
+  state: ClusterState,
+  client: ClusterReader,
+): Promise<readonly HealthCheck[]> {
   const { installed, reported, neighbours: ofSender } = state.observed;
   if (!installed || earlyConfigurations(installed).length === 0) return [];
 
@@ -37,7 +41,7 @@ async function limitRangeChecks(
   { archive }: Fleet,
   { observed, wanted }: ClusterState,
   client: ClusterReader,
-): Promise<readonly Check[]> {
+): Promise<readonly HealthCheck[]> {
   const compiled = await unlessLost(archive.policies(wanted.digest));
   const policies = compiled ? resourceDefaulters(viewOf(compiled, wanted)) : [];
   if (policies.length === 0) return [];
@@ -50,6 +54,6 @@ async function limitRangeChecks(
   return [warningCheck('order', oneLine(text))];
 }
 
-function unchecked(what: string, need: string): Check {
+function unchecked(what: string, need: string): HealthCheck {
   return ['order', () => Promise.reject(new Skipped(`not checked ${what}: that needs ${need}`))];
 }

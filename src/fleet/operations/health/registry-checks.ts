@@ -5,17 +5,17 @@ import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
 import { once } from '#engine/values';
 import { PROBE_REGISTRIES, parseRegistryReports } from '#runtime/review';
-import { type Check, Skipped } from './checks.ts';
+import { type HealthCheck, Skipped } from './checks.ts';
 
 /** One check for each registry. Only the function can try a registry: it has the credentials. */
-export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly Check[] {
+export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly HealthCheck[] {
   const probe = probeObject('installed', PROBE_REGISTRIES);
   const reports = once(async () => parseRegistryReports((await client.dryRun(probe)).text));
   return [...new Set(attestors.flatMap(registriesOf))].map(
-    (host): Check => [
+    (host): HealthCheck => [
       'registry',
       async () => {
-        const report = (await reports()).find((one) => one.host === host);
+        const report = (await reports()).find((registry) => registry.host === host);
         if (report?.isReached) return `the function reaches ${host}, ${report.message}`;
         throw new Error(`${host}: ${report?.message ?? 'the function did not answer about it; fix the probe first'}`);
       },
@@ -24,7 +24,7 @@ export function registryChecks(attestors: readonly CompiledAttestor[], client: C
 }
 
 /** Returns the checks of whether the attestors' trusted roots are current. `now` is in milliseconds since the epoch. */
-export function rootChecks(attestors: readonly CompiledAttestor[], now: number): readonly Check[] {
+export function rootChecks(attestors: readonly CompiledAttestor[], now: number): readonly HealthCheck[] {
   const roots = attestors.flatMap((attestor) => rootStateOf(attestor, now) ?? []);
   return [...new Map(roots.map(({ message, state }) => [message, state]))].map(([message, state]) => [
     'trusted root',

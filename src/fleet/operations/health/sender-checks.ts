@@ -11,7 +11,7 @@ import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
 import type { ClusterState, ObservedCluster } from '../state/cluster-state.ts';
-import { type Check, Skipped } from './checks.ts';
+import { type HealthCheck, Skipped } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
@@ -19,7 +19,7 @@ const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
 const JOBS = { snapshot: 'send its snapshot', probe: 'probe', audit: 'audit', reports: 'keep its reports' } as const;
 
 /** Returns the sender's check for a cluster that `client` reaches. Empty if it has neither snapshots nor `sender`. */
-export function senderChecks(state: ClusterState, client: ClusterClient): readonly Check[] {
+export function senderChecks(state: ClusterState, client: ClusterClient): readonly HealthCheck[] {
   const { name, cluster, fix } = state;
   const { store, image } = state.project;
   const hasSender = cluster.facts?.source === 'snapshot' || connectionOf(name, cluster).sender;
@@ -54,7 +54,7 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
  * Returns the sender's check for a cluster that is known only from its sender's reports. A silent sender gets a check
  * only if its last status says why.
  */
-export function reportedSenderChecks(state: ObservedCluster): readonly Check[] {
+export function reportedSenderChecks(state: ObservedCluster): readonly HealthCheck[] {
   const failures = reportedFailures(state);
   if (failures) return [['sender', () => Promise.reject(failures)]];
   const { isSilent, time } = state.observed.reported ?? {};

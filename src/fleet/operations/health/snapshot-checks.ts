@@ -1,14 +1,14 @@
 /** What `doctor` advises before a snapshot fails. */
 import type { Observation } from '../observe/observation.ts';
 import { usageText } from '../observe/snapshot.ts';
-import { type Check, warningCheck } from './checks.ts';
+import { type HealthCheck, warningCheck } from './checks.ts';
 
 /** The manual promises that a change counts within three seconds, of which the function takes one. */
 const LONGEST_DELAY_MS = 2_000;
 /** As `init` writes it. docs/maintainers/benchmarks.md says how to measure the sender's CPU time for a change. */
 const CPU_REQUEST = '100m';
 
-export function snapshotChecks({ snapshot }: Observation): readonly Check[] {
+export function snapshotChecks({ snapshot }: Observation): readonly HealthCheck[] {
   if (snapshot?.kind !== 'stored') return [];
   const { usage, delayMs = 0 } = snapshot;
 

@@ -11,10 +11,16 @@ import type { Fleet } from '../fleet.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
 import { presentPins } from '../rollout/pins.ts';
 import { needsFacts, snapshotProblem } from '../state/facts-condition.ts';
-import { type Check, type Finding, runChecks } from './checks.ts';
+import { type HealthCheck, type HealthFinding, runChecks } from './checks.ts';
 
 /** Loads each channel and each cluster with their bundles and facts, and returns one finding for each. */
-export async function verifyStore({ store, archive, now, progress, project }: Fleet): Promise<readonly Finding[]> {
+export async function verifyStore({
+  store,
+  archive,
+  now,
+  progress,
+  project,
+}: Fleet): Promise<readonly HealthFinding[]> {
   const decider = createDecider();
   const checked = new Set<string>();
   const channels = new Map<string, Channel>();
@@ -62,8 +68,8 @@ export async function verifyStore({ store, archive, now, progress, project }: Fl
 
   // Channels come first, because `checkCluster` reads those that have passed.
   const checks = [
-    ...(await relevantChannelNames(store)).map((name): Check => [`channel ${name}`, () => checkChannel(name)]),
-    ...(await clusterNames(store)).map((name): Check => [`cluster ${name}`, () => checkCluster(name)]),
+    ...(await relevantChannelNames(store)).map((name): HealthCheck => [`channel ${name}`, () => checkChannel(name)]),
+    ...(await clusterNames(store)).map((name): HealthCheck => [`cluster ${name}`, () => checkCluster(name)]),
   ];
   return runChecks(
     checks.length > 0

@@ -44,7 +44,7 @@ export async function knowsDeletionPolicy(client: ClusterReader): Promise<boolea
   const [definition] = await client
     .get([KUSTOMIZATION_DEFINITION])
     .catch((error: unknown) => (hasCode(error, 'forbidden') ? [] : Promise.reject(error)));
-  const version = objectsAt(definition, 'spec', 'versions').find((one) => stringAt(one, 'name') === 'v1');
+  const version = objectsAt(definition, 'spec', 'versions').find((candidate) => stringAt(candidate, 'name') === 'v1');
   const fields = objectAt(version, 'schema', 'openAPIV3Schema', 'properties', 'spec', 'properties');
   return fields === undefined || 'deletionPolicy' in fields;
 }
@@ -64,9 +64,9 @@ export function fluxObjects(
 ): FluxObjects {
   const address = addressOfRemote(remote);
   const same = repositories.find(
-    (one) =>
-      stringAt(one, 'metadata', 'name') !== NAME &&
-      addressOfRemote(stringAt(one, 'spec', 'url')).toLowerCase() === address.toLowerCase(),
+    (repository) =>
+      stringAt(repository, 'metadata', 'name') !== NAME &&
+      addressOfRemote(stringAt(repository, 'spec', 'url')).toLowerCase() === address.toLowerCase(),
   );
   const url = secretField(gitSecret, 'identity') === '' ? `https://${address}` : `ssh://git@${address}`;
   const access = same

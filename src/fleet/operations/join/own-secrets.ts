@@ -88,7 +88,7 @@ export async function ownSecrets(
   const state = stateOf(
     present,
     newest,
-    found.inUse.some((one) => one !== token),
+    found.inUse.some((used) => used !== token),
   );
   const isDeclared = state === 'settled' || state === 'rotating';
   // Another rotation would drop the pair that the webhooks still use.
@@ -105,7 +105,7 @@ export async function ownSecrets(
   const nextToken = tokens.get(nextGeneration) ?? newToken();
   const nextKey = key === undefined || replaces('key') ? await createSigningKey() : key;
   const pair = await publicHalves(nextToken, nextKey, nextGeneration);
-  const older = (newest || !present ? kept : [present]).filter((one) => one.token !== pair.token);
+  const older = (newest || !present ? kept : [present]).filter((earlier) => earlier.token !== pair.token);
   return {
     tokens: new Map(
       [...tokens, [nextGeneration, nextToken] as const].filter(([number]) => number >= nextGeneration - 1),

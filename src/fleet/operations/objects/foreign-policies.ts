@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { type ClusterReader, hasCode } from '#cluster-client';
 import { groupBy, isList, type JsonObject, objectAt, objectsAt, stringAt, valueAt } from '#engine/values';
 import type { ForeignPolicy } from '#runtime/report-schemas';
-import { type BindingFields, type PolicyFields, termsOf } from './native-terms.ts';
+import { type BindingFields, nativeTerms, type PolicyFields } from './native-terms.ts';
 import { isOwn } from './objects.ts';
 
 export type PolicyPhase = 'validating' | 'mutating';
@@ -37,7 +37,7 @@ export async function foreignPolicies(
     .filter((object) => stringAt(object, 'kind').endsWith('Policy'))
     .flatMap((policy) => {
       const own = bindings.get(stringAt(policy, 'metadata', 'name'));
-      return own ? summaryOf(policy, own) : [];
+      return own ? summarizePolicy(policy, own) : [];
     });
 }
 
@@ -47,18 +47,20 @@ function isEnforcingBinding(object: JsonObject): boolean {
   return stringAt(object, 'kind').endsWith('Binding') && actions.includes('Deny');
 }
 
-function summaryOf(policy: JsonObject, bindings: readonly JsonObject[]): ForeignPolicy {
+function summarizePolicy(policy: JsonObject, bindings: readonly JsonObject[]): ForeignPolicy {
   const rules = objectsAt(objectAt(policy, 'spec', 'matchConstraints'), 'resourceRules');
-  const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((one) => stringAt(one, 'expression'));
+  const sources = objectsAt(objectAt(policy, 'spec'), 'validations').map((validation) =>
+    stringAt(validation, 'expression'),
+  );
   // Unrelated policies can both have the validation `false`, so such a policy gets no digest to be matched by.
   const isDistinctive = sources.length > 0 && !sources.includes('false');
   return {
     name: stringAt(policy, 'metadata', 'name'),
     hasWildcard: rules.some(
-      ({ resources }) => isList(resources) && resources.some((one) => String(one).startsWith('*')),
+      ({ resources }) => isList(resources) && resources.some((resource) => String(resource).startsWith('*')),
     ),
     ...(isDistinctive && { validations: digestOfValidations(sources) }),
-    terms: termsOf(policyFields(policy), bindings.map(bindingFields)),
+    terms: nativeTerms(policyFields(policy), bindings.map(bindingFields)),
   };
 }
 
@@ -82,5 +84,5 @@ function bindingFields(binding: JsonObject): BindingFields {
  * INVARIANT: it must not change, because a sender and a command of different releases compare it.
  */
 export function digestOfValidations(expressions: readonly string[]): string {
-  return hash('sha256', JSON.stringify(expressions.map((one) => one.trim())));
+  return hash('sha256', JSON.stringify(expressions.map((expression) => expression.trim())));
 }

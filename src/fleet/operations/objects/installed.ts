@@ -148,13 +148,13 @@ export function asObject(configuration: WebhookConfiguration): JsonObject {
 }
 
 /** Returns the webhooks that get real requests: all but that of the probe. */
-export function entriesOf(configurations: readonly WebhookConfiguration[]): readonly Webhook[] {
+export function admissionWebhooks(configurations: readonly WebhookConfiguration[]): readonly Webhook[] {
   return configurations.flatMap(({ webhooks = [] }) => webhooks).filter(({ name }) => name !== PROBE_WEBHOOK);
 }
 
 /** Whether some requests are refused while the function does not answer. */
 export function failsClosed(configurations: readonly WebhookConfiguration[]): boolean {
-  return entriesOf(configurations).some(({ failurePolicy }) => failurePolicy !== 'Ignore');
+  return admissionWebhooks(configurations).some(({ failurePolicy }) => failurePolicy !== 'Ignore');
 }
 
 /**
@@ -162,8 +162,8 @@ export function failsClosed(configurations: readonly WebhookConfiguration[]): bo
  * metadata is reduced to its name and postern's labels.
  */
 export function withEntries(configuration: WebhookConfiguration, changes: Partial<Webhook>): JsonObject {
-  const webhooks = (configuration.webhooks ?? []).map((one) =>
-    one.name === PROBE_WEBHOOK ? one : { ...one, ...changes },
+  const webhooks = (configuration.webhooks ?? []).map((webhook) =>
+    webhook.name === PROBE_WEBHOOK ? webhook : { ...webhook, ...changes },
   );
   if (webhooks.length === 0) return asObject(configuration);
 
@@ -180,7 +180,7 @@ export async function nativeIn(client: ClusterReader): Promise<readonly ObjectRe
  * Returns references to the native objects, except the policies that watch params. Those stay in a cluster for good.
  */
 export function removableNatives(natives: readonly JsonObject[]): readonly ObjectReference[] {
-  return natives.map(referenceOf).filter((one) => !isParamWatch(one));
+  return natives.map(referenceOf).filter((reference) => !isParamWatch(reference));
 }
 
 /** The native copies as whole objects, with the policies that watch params. Throws `InputError`. */

@@ -13,11 +13,13 @@ export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject,
   const kind = stringAt(wanted, 'kind');
   if (kind === 'MutatingWebhookConfiguration') {
     const own = objectsAt(wanted, 'webhooks');
-    const webhooks = objectsAt(actual, 'webhooks').map((one, index) => restored(one, own[index], managedNamespaces));
+    const webhooks = objectsAt(actual, 'webhooks').map((webhook, index) =>
+      restored(webhook, own[index], managedNamespaces),
+    );
     return { ...actual, webhooks };
   }
   if (kind !== 'ValidatingAdmissionPolicy') return actual;
-  const [stored = {}, own] = [actual, wanted].map((one) => objectAt(one, 'spec', 'matchConstraints'));
+  const [stored = {}, own] = [actual, wanted].map((object) => objectAt(object, 'spec', 'matchConstraints'));
   const spec = { ...objectAt(actual, 'spec'), matchConstraints: restored(stored, own, managedNamespaces) };
   return { ...actual, spec };
 }
@@ -27,13 +29,15 @@ export function withoutManagedNamespaces(actual: JsonObject, wanted: JsonObject,
  * extra `managed` namespaces. The provider may have put their names into a new requirement or into an existing one.
  */
 function restored(actual: JsonObject, wanted: JsonObject | undefined, managed: RegExp): JsonObject {
-  const [has, needs] = [partsOf(actual), partsOf(wanted)];
+  const [has, needs] = [splitRequirements(actual), splitRequirements(wanted)];
   const isSame =
     needs.excluded.every((name) => has.excluded.includes(name)) &&
     has.excluded.every((name) => needs.excluded.includes(name) || managed.test(name));
   if (!isSame) return actual;
   const others = [...has.others];
-  const matchExpressions = needs.all.flatMap((one) => (isExclusion(one) ? [one] : others.splice(0, 1)));
+  const matchExpressions = needs.all.flatMap((requirement) =>
+    isExclusion(requirement) ? [requirement] : others.splice(0, 1),
+  );
   const selector = objectAt(actual, 'namespaceSelector');
   return { ...actual, namespaceSelector: { ...selector, matchExpressions: [...matchExpressions, ...others] } };
 }
@@ -46,10 +50,10 @@ interface Parts {
   readonly others: readonly JsonObject[];
 }
 
-function partsOf(match: JsonObject | undefined): Parts {
+function splitRequirements(match: JsonObject | undefined): Parts {
   const all = objectsAt(match, 'namespaceSelector', 'matchExpressions');
   const excluded = all.filter(isExclusion).flatMap(({ values }) => (isList(values) ? values.map(String) : []));
-  return { all, excluded, others: all.filter((one) => !isExclusion(one)) };
+  return { all, excluded, others: all.filter((requirement) => !isExclusion(requirement)) };
 }
 
 function isExclusion({ key, operator }: JsonObject): boolean {

@@ -20,7 +20,7 @@ export function manifestText(documents: readonly Commented[]): string {
 /** The objects of a file; none if it is missing or damaged. */
 export function objectsIn(text = ''): readonly JsonObject[] {
   return parseAllDocuments(text)
-    .flatMap((one) => (one.errors.length > 0 ? [] : [one.toJS()]))
+    .flatMap((document) => (document.errors.length > 0 ? [] : [document.toJS()]))
     .filter(isObject);
 }
 

@@ -7,7 +7,7 @@ import { type JsonObject, stringAt } from '#engine/values';
 import { coversRule, type Rule } from '#engine/webhook';
 import { canonicalJson } from '#runtime/bundle';
 import type { PolicyTerms } from '#runtime/report-schemas';
-import { type PolicyFields, restrictionsOf, termsOf } from './native-terms.ts';
+import { nativeTerms, type PolicyFields, restrictionsOf } from './native-terms.ts';
 
 export type OwnPolicy = CompiledValidatingPolicy | CompiledMutatingPolicy;
 
@@ -26,7 +26,7 @@ export interface ParamSources {
  * be read.
  */
 export async function findGap(native: PolicyTerms, own: OwnPolicy, params: ParamSources): Promise<string | undefined> {
-  const { rules, expressions, variables } = termsOf(fieldsOf(own), []);
+  const { rules, expressions, variables } = nativeTerms(fieldsOf(own), []);
   const requests = requestsBeyond(native.rules, rules);
   if (requests.length > 0) return `only the native one matches ${someOf(requests, 'requests')}`;
 
@@ -58,7 +58,7 @@ function bindingGap(
   ownBinding: CompiledBinding,
 ): string | undefined {
   const fields = fieldsOf(own);
-  const [terms] = termsOf(fields, [ownBinding]).bindings;
+  const [terms] = nativeTerms(fields, [ownBinding]).bindings;
 
   // The native binding matches only what its own rules and those of its policy both match.
   const limits = [native.rules, binding.rules].filter((rules) => rules.length > 0);

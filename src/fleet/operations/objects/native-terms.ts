@@ -40,14 +40,14 @@ export interface Restriction {
 }
 
 /** Reduces a policy and its bindings to their rules, and to digests of their expressions, restrictions and params. */
-export function termsOf(policy: PolicyFields, bindings: readonly BindingFields[]): PolicyTerms {
+export function nativeTerms(policy: PolicyFields, bindings: readonly BindingFields[]): PolicyTerms {
   return {
-    rules: rulesOf(policy.matchConstraints),
+    rules: completeRules(policy.matchConstraints),
     expressions: policy.expressions.map((expression) => digestOfTerm(expression.trim())),
     variables: policy.variables.map(({ name, expression }) => digestOfTerm([name, expression.trim()])),
     bindings: bindings.map((binding) => ({
       name: binding.name,
-      rules: rulesOf(binding.matchResources),
+      rules: completeRules(binding.matchResources),
       restrictions: restrictionsOf(policy, binding).map(({ digest }) => digest),
       params: digestOfParams(policy, binding),
     })),
@@ -101,7 +101,7 @@ function digestOfParams({ paramKind }: PolicyFields, { paramRef }: BindingFields
   return digestOfTerm([paramKind.apiVersion, paramKind.kind, namespace, name, requirementsIn(selector)]);
 }
 
-function rulesOf(match: MatchResources | undefined): PolicyTerms['rules'] {
+function completeRules(match: MatchResources | undefined): PolicyTerms['rules'] {
   return (match?.resourceRules ?? []).map(withAllFields);
 }
 

@@ -18,10 +18,10 @@ type Own = Pick<Installed, 'configurations'>;
 export function neighboursAmong(all: readonly WebhookConfiguration[]): readonly Neighbour[] {
   return all
     .filter((configuration) => isMutating(configuration) && !callsPostern(configuration))
-    .map((configuration) => ({ name: configuration.metadata.name, rules: rulesOf(configuration) }));
+    .map((configuration) => ({ name: configuration.metadata.name, rules: neighbourRules(configuration) }));
 }
 
-function rulesOf({ webhooks = [] }: WebhookConfiguration): Neighbour['rules'] {
+function neighbourRules({ webhooks = [] }: WebhookConfiguration): Neighbour['rules'] {
   return webhooks.flatMap(({ rules = [] }) => rules);
 }
 
@@ -38,7 +38,7 @@ export function earlierWebhooks(neighbours: readonly Neighbour[], own: Own): rea
   if (!first) return [];
 
   return neighbours.flatMap(({ name, rules }) => {
-    const resources = name < first.metadata.name ? sharedResources(rulesOf(first), rules) : [];
+    const resources = name < first.metadata.name ? sharedResources(neighbourRules(first), rules) : [];
     if (resources.length === 0) return [];
 
     const fix =
@@ -81,7 +81,7 @@ const NEW_PODS: NamedRule = { ...EVERYTHING, operations: ['CREATE'], apiGroups: 
 /** Whether another webhook can add a container that postern sees before the API server's plugins do. */
 export function seesFreshSidecars(neighbours: readonly Neighbour[], own: Own): boolean {
   const last = own.configurations.find(isLate) ?? earlyConfigurations(own)[0];
-  if (!last || sharedResources(rulesOf(last), [NEW_PODS]).length === 0) return false;
+  if (!last || sharedResources(neighbourRules(last), [NEW_PODS]).length === 0) return false;
 
   return neighbours.some(
     ({ name, rules }) => name < last.metadata.name && sharedResources(rules, [NEW_PODS]).length > 0,

@@ -56,7 +56,7 @@ export function marked(object: JsonObject): JsonObject {
 export type ExistingObjects = ReadonlyMap<string, JsonObject>;
 
 export function indexObjects(objects: readonly JsonObject[]): ExistingObjects {
-  return new Map(objects.map((object) => [keyOf(object), object]));
+  return new Map(objects.map((object) => [referenceKey(object), object]));
 }
 
 /** Reads what `objectChanges` needs. Throws `InputError`. */
@@ -79,19 +79,19 @@ export function objectChanges(
   provider: Provider = 'self-managed',
 ): ObjectChanges {
   const namespaces = namespacesOf(wanted);
-  const keys = new Set(wanted.map(keyOf));
+  const keys = new Set(wanted.map(referenceKey));
   const unwanted = owned.filter((reference) => !keys.has(referenceText(reference)));
 
-  const apply = namespaces.filter((namespace) => !existing.has(keyOf(namespace)));
+  const apply = namespaces.filter((namespace) => !existing.has(referenceKey(namespace)));
   for (const object of wanted) {
-    const actual = existing.get(keyOf(object));
+    const actual = existing.get(referenceKey(object));
     if (!isCurrent(object, actual, provider)) apply.push(replacing(actual, object));
   }
 
   return {
     apply,
     foreign: apply
-      .filter((object) => existing.has(keyOf(object)) && !isOwn(existing.get(keyOf(object))))
+      .filter((object) => existing.has(referenceKey(object)) && !isOwn(existing.get(referenceKey(object))))
       .map(referenceOf),
     // Delete in reverse order: a binding before its policy, and the policy before its params.
     prune: unwanted.filter((reference) => isOwn(existing.get(referenceText(reference)))).reverse(),
@@ -112,8 +112,8 @@ export const NO_CHANGES: ObjectChanges = { apply: [], foreign: [], prune: [] };
 /** One line for each change: `apply ValidatingWebhookConfiguration postern`. */
 export function actionsOf({ apply, prune }: ObjectChanges): readonly string[] {
   return [
-    ...apply.map((one) => `apply ${referenceText(referenceOf(one))}`),
-    ...prune.map((one) => `delete ${referenceText(one)}`),
+    ...apply.map((object) => `apply ${referenceText(referenceOf(object))}`),
+    ...prune.map((reference) => `delete ${referenceText(reference)}`),
   ];
 }
 
@@ -127,7 +127,9 @@ export function namespacesOf(objects: readonly JsonObject[]): JsonObject[] {
 export function joinReferences(
   ...lists: readonly (readonly ObjectReference[] | undefined)[]
 ): readonly ObjectReference[] {
-  return [...new Map(lists.flatMap((list) => list ?? []).map((one) => [referenceText(one), one])).values()];
+  return [
+    ...new Map(lists.flatMap((list) => list ?? []).map((reference) => [referenceText(reference), reference])).values(),
+  ];
 }
 
 /**
@@ -135,9 +137,9 @@ export function joinReferences(
  * policies and bindings an extra field can switch something off, so their `webhooks` or `spec` must be equivalent.
  */
 export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, provider: Provider): boolean {
-  if (!actual || !contains(actual['metadata'], wanted['metadata'])) return false;
+  if (!actual || !containsWanted(actual['metadata'], wanted['metadata'])) return false;
   if (!stringAt(wanted, 'apiVersion').startsWith('admissionregistration.k8s.io/'))
-    return contains(actual, withoutDefaults(wanted));
+    return containsWanted(actual, withoutDefaults(wanted));
   const content = ({ webhooks, spec }: JsonObject): Json | undefined => webhooks ?? spec;
   return isEquivalent(content(wanted), content(withoutManagedNamespaces(actual, wanted, provider)));
 }
@@ -145,7 +147,7 @@ export function isCurrent(wanted: JsonObject, actual: JsonObject | undefined, pr
 /** Whether two parts of a webhook or a policy are equal, apart from what the API server fills in. */
 export function isEquivalent(wanted: Json | undefined, actual: Json | undefined): boolean {
   const [left, right] = [withoutDefaults(wanted) ?? null, withoutDefaults(actual) ?? null];
-  return contains(left, right) && contains(right, left);
+  return containsWanted(left, right) && containsWanted(right, left);
 }
 
 /** Whether postern made an object. */
@@ -164,7 +166,7 @@ export function isOwn(object: JsonObject | undefined): boolean {
 function isOwnConfiguration(object: JsonObject | undefined): boolean {
   const entries = objectsAt(object, 'webhooks');
   const labels = Object.keys(objectAt(object, 'metadata', 'labels') ?? {});
-  if (entries.length === 0) return labels.length === 0 || labels.some((one) => one in NO_AKS_EXEMPTIONS);
+  if (entries.length === 0) return labels.length === 0 || labels.some((label) => label in NO_AKS_EXEMPTIONS);
   return entries.some(
     (entry) =>
       stringAt(entry, 'name').endsWith('.policy.admission.k8s.io') ||
@@ -191,19 +193,21 @@ export function replacing(actual: JsonObject | undefined, object: JsonObject): J
   return { ...object, metadata: { ...objectAt(object, 'metadata'), resourceVersion } };
 }
 
-function keyOf(object: JsonObject): string {
+function referenceKey(object: JsonObject): string {
   return referenceText(referenceOf(object));
 }
 
 /** Whether `actual` has all that `wanted` has. Its maps may have more keys, but lists must have the same length. */
-function contains(actual: Json | undefined, wanted: Json | undefined): boolean {
+function containsWanted(actual: Json | undefined, wanted: Json | undefined): boolean {
   if (actual === wanted) return true;
   if (isList(wanted))
     return (
-      isList(actual) && actual.length === wanted.length && wanted.every((item, index) => contains(actual[index], item))
+      isList(actual) &&
+      actual.length === wanted.length &&
+      wanted.every((item, index) => containsWanted(actual[index], item))
     );
   if (isObject(wanted))
-    return isObject(actual) && Object.keys(wanted).every((key) => contains(actual[key], wanted[key]));
+    return isObject(actual) && Object.keys(wanted).every((key) => containsWanted(actual[key], wanted[key]));
   return canonicalJson(actual ?? null) === canonicalJson(wanted ?? null);
 }
 

@@ -33,7 +33,7 @@ export async function outageIn(
   const view = viewOf(compiled, { ...served, cluster: name, now: fleet.now() });
   const outage = outages(view, JSON.stringify([served.routing, policies]), () => outageOf(routing, view, policies));
   const isOld = routing.entries.some(({ prefilter }) => prefilter && !prefilter.exact);
-  return { outage: { ...outage, summary: isOld ? OLD_FILTER : summaryOf(outage) } };
+  return { outage: { ...outage, summary: isOld ? OLD_FILTER : summarizeOutage(outage) } };
 }
 
 const OLD_FILTER =
@@ -43,7 +43,7 @@ const OLD_FILTER =
  * Describes an outage in one sentence. For each list, it claims only what test/cluster/prefilter/outage.cluster.ts and
  * the property tests show.
  */
-function summaryOf({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
+function summarizeOutage({ refusesViolators, refusesAll, skips, outdated, widened }: Outage): string {
   const { stillRefused = [], notYetRefused = [] } = outdated ?? {};
   const lasting = skips.filter((name) => !notYetRefused.includes(name));
   const said = (what: string, names: readonly string[] = [], noun = 'bindings'): readonly string[] =>

@@ -12,7 +12,15 @@ import type { JsonObject } from '#engine/values';
 import type { Connection } from '../documents/connection.ts';
 import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { retry } from '../retry.ts';
-import { asObject, entriesOf, failsClosed, type Installed, installedIn, nativeIn, withEntries } from './installed.ts';
+import {
+  admissionWebhooks,
+  asObject,
+  failsClosed,
+  type Installed,
+  installedIn,
+  nativeIn,
+  withEntries,
+} from './installed.ts';
 import { replacing } from './objects.ts';
 
 /**
@@ -73,7 +81,7 @@ export async function suspendCluster(
 
   await sleep(RELOAD_MS);
   if (
-    !entriesOf((await installedIn(client, name)).configurations).every(isSuspendedEntry) ||
+    !admissionWebhooks((await installedIn(client, name)).configurations).every(isSuspendedEntry) ||
     (await bindingsIn()).length > 0
   )
     throw new InputError(
@@ -87,7 +95,7 @@ export async function suspendCluster(
 }
 
 export function isSuspended({ configurations }: Pick<Installed, 'configurations'>): boolean {
-  return entriesOf(configurations).some(isSuspendedEntry);
+  return admissionWebhooks(configurations).some(isSuspendedEntry);
 }
 
 /** Retries a write while a binding or a webhook that was just deleted still refuses it. */
@@ -115,7 +123,7 @@ export function failingOpen(
   if (failClosed || !failsClosed(present)) return [];
   // The entry of a prefilter fails closed in either mode. Webhooks of store format 1 have neither a routing nor a
   // prefilter.
-  const hasRouting = entriesOf(present).some(({ clientConfig: { url, service } }) =>
+  const hasRouting = admissionWebhooks(present).some(({ clientConfig: { url, service } }) =>
     /\/routing-/.test(url ?? service?.path ?? ''),
   );
   if (prefilter && hasRouting && !routing?.failClosed) return [];

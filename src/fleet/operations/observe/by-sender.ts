@@ -14,7 +14,7 @@ export const MAX_REPORT_AGE_MS = 5 * 60_000;
 /** A report from further in the future would go on counting after its sender has stopped. */
 const MAX_SKEW_MS = 60_000;
 
-type Context = Pick<Fleet, 'project' | 'now'>;
+type ReportContext = Pick<Fleet, 'project' | 'now'>;
 
 /**
  * Turns a sender's report into an observation. Of a silent sender, only the version of Kubernetes and the time of its
@@ -24,7 +24,7 @@ type Context = Pick<Fleet, 'project' | 'now'>;
  * and still wrong: the cluster may have applied an urgent exception since.
  */
 export function observeBySender(
-  context: Context,
+  context: ReportContext,
   name: string,
   cluster: Cluster,
   report: SenderReport | Error,
@@ -66,7 +66,7 @@ const CUT_OFF = 'its sender cannot report while the function does not answer';
 
 /** Why a report says nothing about the present, with the fix. */
 function silenceOf(
-  { project, now }: Context,
+  { project, now }: ReportContext,
   name: string,
   cluster: Cluster,
   report: SenderReport | Error,

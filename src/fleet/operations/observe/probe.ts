@@ -46,7 +46,7 @@ export async function probeCluster(client: ClusterClient, kind: ProbeKind, quest
     /failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]+": )?(.*)/.exec(text) ?? [];
   // With a wildcard rule, another entry of postern can be the first to fail.
   if (webhook.endsWith(PROBE_WEBHOOK.slice(PROBE.length))) {
-    const cause = causeOf(why);
+    const cause = explainProbeError(why);
     return { kind: 'failed', ...cause, reason: `the API server cannot use the function: ${cause.reason}` };
   }
 
@@ -76,7 +76,7 @@ const CAUSES: Readonly<Record<string, ProbeCause>> = {
 };
 
 /** Translates the API server's error. It retries a 503 until its deadline, so a timeout can hide one. */
-function causeOf(said: string): ProbeCause {
+function explainProbeError(said: string): ProbeCause {
   return CAUSES[said] ?? { reason: said, ...(said.includes('deadline') && { code: 'unavailable' }) };
 }
 

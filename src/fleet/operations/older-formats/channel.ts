@@ -54,9 +54,9 @@ export async function oldestFormat(
 ): Promise<number> {
   if (format < FIRST_FORMAT.bundleFormatInChannel) return format;
   let oldest: number = FIRST_FORMAT.labels;
-  for (const one of new Set([digest, candidate?.digest, ...pins.flatMap((pin) => [pin.digest, pin.shadow])])) {
-    if (one === undefined) continue;
-    const compiled = await unlessLost(archive.policies(one));
+  for (const bundleDigest of new Set([digest, candidate?.digest, ...pins.flatMap((pin) => [pin.digest, pin.shadow])])) {
+    if (bundleDigest === undefined) continue;
+    const compiled = await unlessLost(archive.policies(bundleDigest));
     oldest = Math.max(oldest, compiled ? bundleFormatOf(compiled) : format);
   }
   return oldest;

@@ -72,7 +72,9 @@ export function podTemplate(own: OwnPod, pod: PodSettings = {}): JsonObject {
   const affinity = { ...spec.affinity, ...pod.affinity };
   const resources = mergeResources(container.resources, pod.resources);
   // Keep only the last variable of each name, because server-side apply refuses a name that occurs twice.
-  const env = [...new Map([...container.env, ...(pod.env ?? [])].map((one) => [one['name'], one])).values()];
+  const env = [
+    ...new Map([...container.env, ...(pod.env ?? [])].map((variable) => [variable['name'], variable])).values(),
+  ];
 
   return {
     metadata: {

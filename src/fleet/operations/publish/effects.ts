@@ -14,7 +14,7 @@ import { assumedRouting } from '../older-formats/routing.ts';
 import { lostDenials, refuseLostDenials } from '../rollout/gains.ts';
 import { MOST_ROUTINGS, nextPin, presentPins } from '../rollout/pins.ts';
 import { firstLabels, isSameView, refuseConflicts, wantedView } from '../rollout/views.ts';
-import type { Intent, Target } from './intent.ts';
+import type { Intent, MoveTarget } from './intent.ts';
 
 export interface Effects {
   readonly pins: NonNullable<Channel['pins']>;
@@ -39,7 +39,7 @@ export async function effectsOf(
   fleet: Fleet,
   { channel: channelName, allowRemoval }: Intent,
   channel: Channel,
-  { found, restored }: Target,
+  { found, restored }: MoveTarget,
   { clusters, unreadable }: StoredClusters,
 ): Promise<Effects> {
   const { archive } = fleet;
@@ -121,8 +121,8 @@ function addToGroup(groups: PinGroups, pin: Pin, cluster: string): void {
 type Lag = 'pending' | 'unconfirmed';
 
 /**
- * Says in which list of `Effects` a cluster belongs, if in any. Its `pins` have the newest last. It may still use any of
- * them since the routing that was last seen `applied`.
+ * Says in which list of `Effects` a cluster belongs, if in any. Its `pins` have the newest last. It may still use any
+ * of them since the routing that was last seen `applied`.
  */
 function lagOfPins(
   pins: readonly Pin[],

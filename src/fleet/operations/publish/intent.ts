@@ -41,7 +41,7 @@ export type Intent = { readonly channel: string; readonly allowRemoval?: boolean
   | { readonly kind: 'rollback'; readonly to?: number | undefined }
 );
 
-export interface Target {
+export interface MoveTarget {
   /** The channel as it is stored now, if it exists. */
   readonly found: StoredChannel | undefined;
   readonly content: Pick<Channel, 'digest' | 'labels' | 'candidate' | 'reason' | 'restored'>;
@@ -58,7 +58,7 @@ export async function targetOf(
   intent: Intent,
   clusters: ReadonlyMap<string, Cluster>,
   members: readonly Member[],
-): Promise<Target> {
+): Promise<MoveTarget> {
   if (!isName(intent.channel))
     throw new InputError(`invalid channel name \`${intent.channel}\`: use a-z, 0-9, dots and dashes`);
 
@@ -76,7 +76,7 @@ export async function targetOf(
 
 type IntentTo<Kind extends Intent['kind']> = Extract<Intent, { readonly kind: Kind }>;
 
-async function rollbackTarget({ store }: Fleet, { channel: name, to }: IntentTo<'rollback'>): Promise<Target> {
+async function rollbackTarget({ store }: Fleet, { channel: name, to }: IntentTo<'rollback'>): Promise<MoveTarget> {
   const found = await existingChannel(store, name);
   const before = found.channel.candidate ? beforeCandidate : previousRevision;
   const restored = await (to === undefined ? before(store, name, found.channel) : revisionOf(store, name, to));
@@ -96,7 +96,7 @@ async function relabelTarget(
   { store }: Fleet,
   intent: IntentTo<'relabel'>,
   members: readonly Member[],
-): Promise<Target> {
+): Promise<MoveTarget> {
   const found = await existingChannel(store, intent.channel);
   const { digest, candidate } = found.channel;
 
@@ -109,7 +109,7 @@ async function promotionTarget(
   { store }: Fleet,
   { channel: name, from }: IntentTo<'promote'>,
   members: readonly Member[],
-): Promise<Target> {
+): Promise<MoveTarget> {
   const source = await existingChannel(store, from);
   const { digest, revision, candidate } = source.channel;
 
@@ -130,7 +130,7 @@ async function publicationTarget(
   intent: IntentTo<'publish'>,
   clusters: ReadonlyMap<string, Cluster>,
   members: readonly Member[],
-): Promise<Target> {
+): Promise<MoveTarget> {
   const { channel: name } = intent;
   const { digest } = intent.bundle;
   const found = await readChannel(fleet.store, name);

@@ -34,13 +34,13 @@ import { changesBetween, changeText, refuseLoss, shortened } from '../rollout/ch
 import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
-import { type Intent, type Target, targetOf } from './intent.ts';
+import { type Intent, type MoveTarget, targetOf } from './intent.ts';
 import { labelChanges, type Member, membersOf } from './members.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
 
-export interface MovePlan extends Target, Effects {
+export interface MovePlan extends MoveTarget, Effects {
   readonly intent: Intent;
   /** The channel afterwards. */
   readonly channel: Channel;
@@ -174,7 +174,7 @@ export async function applyMove(
 }
 
 /** Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. */
-async function originOf(fleet: Fleet, intent: Intent, { restored }: Target): Promise<Origin> {
+async function originOf(fleet: Fleet, intent: Intent, { restored }: MoveTarget): Promise<Origin> {
   const origin = await fleet.origin();
   if (!restored) return origin;
 
@@ -189,7 +189,7 @@ async function originOf(fleet: Fleet, intent: Intent, { restored }: Target): Pro
 async function syncAfter(
   { project, store }: Fleet,
   intent: Intent,
-  { content, restored }: Target,
+  { content, restored }: MoveTarget,
   { clusters }: StoredClusters,
 ): Promise<string> {
   const own =
@@ -213,7 +213,7 @@ function expiryOf(intent: Intent, current: Channel | undefined, now: number): st
 }
 
 /** Whether both have the same bundle and the same candidate, with the same labels for the newer of those. */
-function hasSameBundles(current: Channel, content: Target['content'], members: readonly Member[]): boolean {
+function hasSameBundles(current: Channel, content: MoveTarget['content'], members: readonly Member[]): boolean {
   const withoutLabels = (candidate: Channel['candidate']): string => canonicalJson({ ...candidate, labels: undefined });
 
   if (current.digest !== content.digest) return false;

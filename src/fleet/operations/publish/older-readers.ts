@@ -18,7 +18,7 @@ import { type Fleet, IN_PARALLEL } from '../fleet.ts';
 import { isRecent } from '../observe/by-sender.ts';
 import { LOCAL_SERVICE } from '../pods/local-copy.ts';
 import { without } from '../without.ts';
-import type { Target } from './intent.ts';
+import type { MoveTarget } from './intent.ts';
 
 export interface OlderReader {
   readonly cluster: string;
@@ -71,7 +71,7 @@ export async function olderReaderIn(
 export async function readersToHold(
   fleet: Fleet,
   name: string,
-  { found, restored }: Target,
+  { found, restored }: MoveTarget,
   next: Channel,
   clusters: ReadonlyMap<string, Cluster>,
 ): Promise<readonly OlderReader[]> {

@@ -8,9 +8,9 @@ import { revisionIfKept } from '../documents/channels.ts';
 import { readClusters } from '../documents/clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { rollbacksOf } from '../older-formats/history.ts';
-import { objectsOf } from '../rollout/changes.ts';
+import { canonicalObjects } from '../rollout/changes.ts';
 import { labelsText, type Side, sideView } from '../rollout/views.ts';
-import type { Intent, Target } from './intent.ts';
+import type { Intent, MoveTarget } from './intent.ts';
 import { type Member, membersOf } from './members.ts';
 
 const MOST_KEPT = 16;
@@ -33,7 +33,7 @@ export async function rolledBackIn(
       (member) =>
         [`the labels of ${member.name}`, labelsText(sideView(side, member.name, member.first).labels)] as const,
     );
-    return new Map([...objectsOf(compiled), ...labels]);
+    return new Map([...canonicalObjects(compiled), ...labels]);
   };
 
   // Find what this revision would change.
@@ -66,7 +66,7 @@ export async function rolledBackIn(
 export async function republishedBy(
   fleet: Fleet,
   name: string,
-  { found, content }: Target,
+  { found, content }: MoveTarget,
 ): Promise<readonly string[]> {
   if (!found || content.candidate?.shadow) return [];
 
@@ -78,11 +78,11 @@ export async function republishedBy(
 export async function rollbackFields(
   store: BundleStore,
   intent: Intent,
-  { found, content, restored }: Target,
+  { found, content, restored }: MoveTarget,
 ): Promise<Pick<Channel, 'rollbacks' | 'withdrawn'>> {
   if (!found) return {};
   const { channel } = found;
-  const digestsOf = ({ digest, candidate }: Target['content']): readonly string[] =>
+  const digestsOf = ({ digest, candidate }: MoveTarget['content']): readonly string[] =>
     candidate ? [digest, candidate.digest] : [digest];
   const earlier =
     intent.kind === 'publish' && intent.settlesRollbacks ? [] : await rollbacksOf(store, intent.channel, channel);

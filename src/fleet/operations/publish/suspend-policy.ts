@@ -21,7 +21,7 @@ import { presentPins } from '../rollout/pins.ts';
 import { type Bundles, checkPolicyName, extentWarnings, policyNamed } from './suspended-name.ts';
 import { localCopyWarnings, suspensionGaps } from './suspension-gaps.ts';
 
-type Clusters = ReadonlyMap<string, Cluster>;
+type ClustersByName = ReadonlyMap<string, Cluster>;
 
 export interface SuspensionResult {
   readonly policy: string;
@@ -42,7 +42,7 @@ const MOST_ENDED = 20;
  */
 export async function suspendPolicy(
   fleet: Fleet,
-  clusters: Clusters,
+  clusters: ClustersByName,
   given: string,
   durationMs: number,
 ): Promise<SuspensionResult> {
@@ -72,10 +72,10 @@ export async function suspendPolicy(
 }
 
 /** Ends a suspension early, also that of a policy which was removed since. Throws `InputError` before any change. */
-export async function resumePolicy(fleet: Fleet, clusters: Clusters, given: string): Promise<SuspensionResult> {
+export async function resumePolicy(fleet: Fleet, clusters: ClustersByName, given: string): Promise<SuspensionResult> {
   requireSigner(fleet);
   const now = fleet.now();
-  const withSuspension = (name: string): Clusters =>
+  const withSuspension = (name: string): ClustersByName =>
     new Map(
       [...clusters].filter(([, { suspensions }]) => suspensions?.some((suspension) => mayHold(suspension, name, now))),
     );
@@ -134,7 +134,7 @@ function changeEach(
 }
 
 /** Reads all bundles that the clusters run or are about to run. A pending cluster has an older one than its channel. */
-async function bundlesOf({ store, archive }: Fleet, clusters: Clusters): Promise<Bundles> {
+async function bundlesOf({ store, archive }: Fleet, clusters: ClustersByName): Promise<Bundles> {
   const digests = new Set<string>();
 
   for (const channelName of new Set([...clusters.values()].map(({ channel }) => channel))) {

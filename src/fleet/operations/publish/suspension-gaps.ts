@@ -133,14 +133,16 @@ async function outageGap(
 
   // Flux or Argo CD may not have applied the newest webhooks yet.
   const { routings = [] } = cluster;
-  for (const pin of routings.filter((one) => one === routings.at(-1) || one.routing === record.applied)) {
+  for (const pin of routings.filter(
+    (candidate) => candidate === routings.at(-1) || candidate.routing === record.applied,
+  )) {
     const routing = await unlessLost(archive.routing(pin.routing));
     const compiled = await unlessLost(archive.policies(pin.digest));
     if (!routing || !compiled) return REFUSES_VIOLATORS;
 
     const view = viewOf(compiled, pin);
-    const bindings = [...view.validating, ...view.mutating].flatMap((one) =>
-      one.name === policy ? one.bindings.map((binding) => binding.name) : [],
+    const bindings = [...view.validating, ...view.mutating].flatMap((candidate) =>
+      candidate.name === policy ? candidate.bindings.map((binding) => binding.name) : [],
     );
     const { refusesAll, refusesViolators, outdated } = outageOf(routing, view, []);
     const refused = [...refusesViolators, ...(outdated?.stillRefused ?? [])];

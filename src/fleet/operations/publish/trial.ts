@@ -8,7 +8,7 @@ import type { BundleStore, Channel } from '#runtime/bundle';
 import { unlessLost } from '../bundles/archive.ts';
 import { existingChannel, revisionIfKept } from '../documents/channels.ts';
 import type { Fleet } from '../fleet.ts';
-import { objectsOf } from '../rollout/changes.ts';
+import { canonicalObjects } from '../rollout/changes.ts';
 
 /**
  * Whether a sync of the bundle `digest` leaves the channel's candidate alone. It does not if the bundle changes one of
@@ -24,7 +24,9 @@ export async function isUnrelatedToCandidate(
   if (!candidate || candidate.digest === digest) return false;
   const base = await baseOfCandidate(store, name, channel);
   const [ofBase, ofCandidate, ofBundle] = await Promise.all(
-    [base, candidate.digest, digest].map((bundleDigest) => unlessLost(archive.policies(bundleDigest).then(objectsOf))),
+    [base, candidate.digest, digest].map((bundleDigest) =>
+      unlessLost(archive.policies(bundleDigest).then(canonicalObjects)),
+    ),
   );
   if (!ofBase || !ofCandidate || !ofBundle) return false;
   const tried = [...ofBase.keys(), ...ofCandidate.keys()].filter((key) => ofBase.get(key) !== ofCandidate.get(key));

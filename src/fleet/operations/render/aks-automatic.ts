@@ -38,7 +38,7 @@ export function aksAutomaticWarnings(
       hasWebhooks ? KEEP_AWAY : 'on AKS Automatic, delete it from the file: it has no webhooks',
     );
 
-  const refused = REFUSED.filter((one) => mutating.some((configuration) => matches(configuration, one)));
+  const refused = REFUSED.filter((refused) => mutating.some((configuration) => matches(configuration, refused)));
   const names = refused.map(([, resource]) => resource).join(', ');
   return refused.length === 0 ? [] : warning(`AKS Automatic refuses mutating webhooks for ${names}`, KEEP_AWAY);
 }
@@ -48,7 +48,7 @@ function matches({ webhooks = [] }: WebhookConfiguration, [group, resource]: (ty
     .flatMap(({ rules = [] }) => rules)
     .some(
       ({ apiGroups = [], resources = [] }) =>
-        apiGroups.some((one) => one === '*' || one === group) &&
+        apiGroups.some((apiGroup) => apiGroup === '*' || apiGroup === group) &&
         resources.some((entry) => ['*', resource].includes(splitResource(entry).resource)),
     );
 }

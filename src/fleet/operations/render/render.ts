@@ -84,7 +84,7 @@ export function render(input: RenderInput): Wanted {
     address,
     callsCopy: copy.callsCopy,
     reserve,
-    facts: factsOf(input, { ...design, installation: { ...design.installation, reserve } }, stage),
+    facts: wantedFacts(input, { ...design, installation: { ...design.installation, reserve } }, stage),
     configurations: [...orderedConfigurations(input, made.routing, address, connection), ...preflight],
     nativeCopies: nativeCopiesAt(now, name, document, published.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
@@ -203,7 +203,11 @@ function documentOf(
   };
 }
 
-function factsOf(input: RenderInput, { connection, made, routings, installation }: Design, stage: Stage): WantedFacts {
+function wantedFacts(
+  input: RenderInput,
+  { connection, made, routings, installation }: Design,
+  stage: Stage,
+): WantedFacts {
   const { request, project, published, given } = input;
   const { source } = installation;
   // The store keeps older routings for a cluster that lags, which then has their old rights too. Files need only their

@@ -20,7 +20,7 @@ export function usageWarning({ snapshot }: Observation): readonly Diagnostic[] {
  */
 export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
   const validating = view.validating.filter(({ bindings }) =>
-    bindings.some((one) => one.validationActions.includes('Deny')),
+    bindings.some((binding) => binding.validationActions.includes('Deny')),
   );
   const alone = [
     ...validating.map((policy) => ({ policy, view: { ...view, validating: [policy], mutating: [] } })),
@@ -28,7 +28,9 @@ export function noNodeWarning(view: CompiledPolicies): readonly Diagnostic[] {
   ];
 
   const names = alone
-    .filter((one) => couldMatch(storedRules(one.view), '', 'pods') && !isEmptyScope(scopeOf(one.view)))
+    .filter(
+      (candidate) => couldMatch(storedRules(candidate.view), '', 'pods') && !isEmptyScope(scopeOf(candidate.view)),
+    )
     .map(({ policy }) => policy.name);
   if (names.length === 0) return [];
 

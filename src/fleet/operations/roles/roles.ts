@@ -49,7 +49,7 @@ export async function syncRoles(
   clusters: Project['clusters'],
   subjects: readonly JsonObject[],
 ): Promise<readonly JsonObject[]> {
-  const grants: Grant[] = SYNC_RULES.map((one) => ({ rule: one }));
+  const grants: Grant[] = SYNC_RULES.map((rule) => ({ rule: rule }));
   for (const [name, declared] of Object.entries(clusters)) {
     const cluster = await readCluster(fleet.store, name);
     const views = [
@@ -62,12 +62,12 @@ export async function syncRoles(
       ...views.flatMap(nativeGrants),
     );
   }
-  const distinct = [...new Map(grants.map((one) => [JSON.stringify([one.namespace, one.rule]), one])).values()];
+  const distinct = [...new Map(grants.map((grant) => [JSON.stringify([grant.namespace, grant.rule]), grant])).values()];
   return [...new Set(distinct.map(({ namespace }) => namespace))].flatMap((namespace) =>
     boundRole(
       'postern-sync',
       namespace,
-      distinct.filter((one) => one.namespace === namespace).map((one) => one.rule),
+      distinct.filter((grant) => grant.namespace === namespace).map((grant) => grant.rule),
       subjects,
     ),
   );
@@ -152,7 +152,7 @@ function installationGrants(
 }
 
 function grantsIn(role: JsonObject): readonly Grant[] {
-  return objectsAt(role, 'rules').map((one) => ({ namespace: referenceOf(role).namespace, rule: one }));
+  return objectsAt(role, 'rules').map((rule) => ({ namespace: referenceOf(role).namespace, rule: rule }));
 }
 
 /** k8s: whoever writes a policy with a `paramKind` must be allowed to get all objects of that kind. */
@@ -161,8 +161,10 @@ function nativeGrants(view: CompiledPolicies): readonly Grant[] {
   return view.validating.flatMap(({ paramKind }) => {
     if (!paramKind?.resource) return [];
     const { apiVersion, kind, resource } = paramKind;
-    const isRead = objects.some((one) =>
-      Object.entries({ apiVersion, kind }).every(([key, value]) => stringAt(one, 'spec', 'paramKind', key) === value),
+    const isRead = objects.some((object) =>
+      Object.entries({ apiVersion, kind }).every(
+        ([key, value]) => stringAt(object, 'spec', 'paramKind', key) === value,
+      ),
     );
     return isRead ? [{ rule: rule(groupOf(apiVersion), [resource.name], ['get']) }] : [];
   });

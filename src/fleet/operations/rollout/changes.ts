@@ -6,7 +6,7 @@ import { memo, memoFor, objectAt, stringAt } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 
 /** A policy, binding, param, exception or attestor that differs. */
-export interface Change {
+export interface BundleChange {
   /** `+` is new, `~` is changed, `-` is gone. */
   readonly sign: '+' | '~' | '-';
   /** Its kind and name: `ValidatingAdmissionPolicy a`. */
@@ -16,8 +16,8 @@ export interface Change {
 }
 
 /** Lists the objects that are new, changed or gone, in the order of their kinds and names. */
-export function changesBetween(before: CompiledPolicies | undefined, after: CompiledPolicies): readonly Change[] {
-  const [old, current] = [objectsOf(before), objectsOf(after)];
+export function changesBetween(before: CompiledPolicies | undefined, after: CompiledPolicies): readonly BundleChange[] {
+  const [old, current] = [canonicalObjects(before), canonicalObjects(after)];
   const deciding = new Set([...decidersOf(before).keys(), ...decidersOf(after).keys()]);
   const names = [...new Set([...old.keys(), ...current.keys()])].sort();
   return names
@@ -30,7 +30,7 @@ export function changesBetween(before: CompiledPolicies | undefined, after: Comp
 }
 
 /** Formats a change: `+ ValidatingAdmissionPolicy a`. */
-export function changeText({ sign, object }: Change): string {
+export function changeText({ sign, object }: BundleChange): string {
   return `${sign} ${object}`;
 }
 
@@ -52,7 +52,7 @@ function decidersOf(policies: CompiledPolicies | undefined): ReadonlyMap<string,
 const texts = memoFor<ReadonlyMap<string, string>>();
 
 /** The canonical JSON of each object, by its kind and name. */
-export function objectsOf(policies: CompiledPolicies | undefined): ReadonlyMap<string, string> {
+export function canonicalObjects(policies: CompiledPolicies | undefined): ReadonlyMap<string, string> {
   return policies ? texts(policies, '', () => textsOf(policies)) : new Map();
 }
 
@@ -89,8 +89,8 @@ function textsOf(policies: CompiledPolicies): ReadonlyMap<string, string> {
   }
   // Apart from its policy, or a new `help` of the project would make a policy that was rolled back look corrected.
   for (const { name, help } of policies.validating) if (help) objects.set(`Help ${name}`, canonicalJson(help));
-  for (const one of policies.validating)
-    if (one.class) objects.set(`Severity and category of ${one.name}`, canonicalJson(one.class));
+  for (const policy of policies.validating)
+    if (policy.class) objects.set(`Severity and category of ${policy.name}`, canonicalJson(policy.class));
   for (const exception of policies.exceptions ?? [])
     objects.set(`Exception ${exception.name}`, canonicalJson(exception));
   // The name and the date of a trusted root verify nothing, and bundles of store format 3 lack them.
@@ -109,14 +109,14 @@ export function shortened(lines: readonly string[], length: number): readonly st
 
 /** Policies must not vanish by accident, with a wrong path or an empty file. Throws `InputError`. */
 export function refuseLoss(
-  changes: readonly Change[],
+  changes: readonly BundleChange[],
   { validating, mutating }: CompiledPolicies,
   allowDeletion = false,
 ): void {
   const decides = [...validating, ...mutating].some(({ bindings }) => bindings.length > 0);
   if (!decides)
     throw new InputError('no policy has a binding, so everything would be admitted; `--allow-any-loss` publishes that');
-  const removed = changes.filter((one) => one.sign === '-' && one.decides).map(({ object }) => object);
+  const removed = changes.filter((change) => change.sign === '-' && change.decides).map(({ object }) => object);
   if (removed.length > 0 && !allowDeletion)
     throw new InputError(`${shortened(removed, 10).join(', ')} would be removed; \`--allow-any-loss\` publishes that`);
 }

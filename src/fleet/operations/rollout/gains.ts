@@ -9,7 +9,7 @@ import { memoFor } from '#engine/values';
 import { canonicalJson } from '#runtime/bundle';
 import { unlessLost, type View } from '../bundles/archive.ts';
 import type { Fleet } from '../fleet.ts';
-import { type Change, changesBetween } from './changes.ts';
+import { type BundleChange, changesBetween } from './changes.ts';
 import { isSameView, labelsText } from './views.ts';
 
 /** The differences between two views. The lists hold texts for people, such as `Deny binding a` or `Exception b`. */
@@ -56,7 +56,7 @@ const boundViews = memoFor<CompiledPolicies>();
 
 /**
  * Narrows a view to the policies that have a binding and the exceptions that hold. It returns the same object for the
- * same view, so that `objectsOf` in changes.ts finds it in its cache.
+ * same view, so that `canonicalObjects` in changes.ts finds it in its cache.
  */
 function boundIn(view: CompiledPolicies): CompiledPolicies {
   return boundViews(view, '', () => ({
@@ -70,7 +70,7 @@ function boundIn(view: CompiledPolicies): CompiledPolicies {
 function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolicies | undefined): Gains {
   const [had, has] = [actionsOf(old), actionsOf(current)];
   const changes = current ? changesBetween(old, current) : [];
-  const others = (sign: Change['sign']): readonly string[] =>
+  const others = (sign: BundleChange['sign']): readonly string[] =>
     changes.filter((change) => change.sign === sign && !change.decides).map(({ object }) => object);
   const onlyIn = (some: Bindings, other: Bindings): readonly string[] =>
     [...some]

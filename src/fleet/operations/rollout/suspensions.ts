@@ -6,12 +6,12 @@ export interface FleetSuspension extends PolicySuspension {
   readonly clusters: readonly string[];
 }
 
-type Clusters = Iterable<readonly [name: string, cluster: Pick<Cluster, 'suspensions'>]>;
+type SuspendingClusters = Iterable<readonly [name: string, cluster: Pick<Cluster, 'suspensions'>]>;
 
 /**
  * Lists the clusters' suspensions, also those that have ended. What one command did in several clusters is one entry.
  */
-export function suspensionsIn(clusters: Clusters): readonly FleetSuspension[] {
+export function suspensionsIn(clusters: SuspendingClusters): readonly FleetSuspension[] {
   const rows = [...clusters].flatMap(([name, { suspensions = [] }]) =>
     suspensions.map((suspension) => ({ name, suspension })),
   );
@@ -33,7 +33,7 @@ export function describeSuspension(suspension: FleetSuspension, now: number): st
 }
 
 /** A line for each suspension that is in effect. */
-export function suspensionLines(clusters: Clusters, now: number): readonly string[] {
+export function suspensionLines(clusters: SuspendingClusters, now: number): readonly string[] {
   return suspensionsIn(clusters)
     .filter((suspension) => isInEffect(suspension, now))
     .map((suspension) => `the policy ${describeSuspension(suspension, now)}`);

@@ -28,8 +28,8 @@ export function firstLabels(name: string, cluster: Cluster): Labels {
   return record.firstLabels ?? labels;
 }
 
-export function isSameView(one: View, other: View): boolean {
-  return one.digest === other.digest && isSameLabels(one.labels, other.labels);
+export function isSameView(first: View, other: View): boolean {
+  return first.digest === other.digest && isSameLabels(first.labels, other.labels);
 }
 
 export function isSameLabels(one: Labels = {}, other: Labels = {}): boolean {

@@ -1,18 +1,18 @@
 /** Webhooks of store format 1 have no probe entry. Clusters keep them until their next sync. */
 import type { Project } from '#fleet/project';
 import type { Cluster } from '#runtime/bundle';
-import { entriesOf, type Installed } from '../objects/installed.ts';
+import { admissionWebhooks, type Installed } from '../objects/installed.ts';
 
 export function hasOldWebhooks({ configurations, routings }: Installed): boolean {
-  return configurations.length > 0 && routings.every((one) => one === undefined);
+  return configurations.length > 0 && routings.every((routing) => routing === undefined);
 }
 
 /** What is wrong with them, as far as that shows without a probe. */
 export function oldWebhooksProblem({ url }: Project, cluster: Cluster, installed: Installed): string | undefined {
-  if (!installed.tokenDigests.every((one) => cluster.tokens.includes(one)))
+  if (!installed.tokenDigests.every((digest) => cluster.tokens.includes(digest)))
     return 'the function does not accept the token of its webhooks';
-  const urls = entriesOf(installed.configurations).flatMap(({ clientConfig }) => clientConfig.url ?? []);
-  if (url !== undefined && !urls.every((one) => one.startsWith(`${url}/`)))
+  const urls = admissionWebhooks(installed.configurations).flatMap(({ clientConfig }) => clientConfig.url ?? []);
+  if (url !== undefined && !urls.every((called) => called.startsWith(`${url}/`)))
     return `its webhooks call another address than ${url}`;
   return undefined;
 }

@@ -45,7 +45,9 @@ export function webhooksProblem(state: ClusterState): Problem | undefined {
 function isExempting({ name, cluster }: ClusterState, { configurations }: Installed): boolean {
   const isAks = connectionOf(name, cluster).provider === 'aks';
   return configurations.some(
-    (one) => hasAksExemptions(one) && (isAks || one.webhooks?.some((entry) => entry.name === PROBE_WEBHOOK)),
+    (configuration) =>
+      hasAksExemptions(configuration) &&
+      (isAks || configuration.webhooks?.some((entry) => entry.name === PROBE_WEBHOOK)),
   );
 }
 

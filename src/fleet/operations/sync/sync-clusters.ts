@@ -128,7 +128,7 @@ export function deliverClusters(
     const { name } = plan.request;
     fleet.progress(`${done} of ${plans.length} clusters; now ${name}`);
     const result = await deliver(plan)
-      .then((delivered) => resultOf(fleet, delivered))
+      .then((delivered) => clusterResult(fleet, delivered))
       .catch((error: unknown) => failed(name, error));
     done += 1;
     return result;
@@ -138,7 +138,7 @@ export function deliverClusters(
 }
 
 /** Builds the row of a cluster in the sync's report. */
-async function resultOf(fleet: Fleet, { plan, actions, ...outcome }: Delivery): Promise<ClusterResult> {
+async function clusterResult(fleet: Fleet, { plan, actions, ...outcome }: Delivery): Promise<ClusterResult> {
   const {
     request: { name, joinFailure },
     document,

@@ -8,13 +8,13 @@ import { groupBy, stringAt } from '#engine/values';
 import type { DeclaredCluster } from '#fleet/project';
 import { labelsText } from '../rollout/views.ts';
 
-type Clusters = Readonly<Record<string, DeclaredCluster>>;
+type DeclaredClusters = Readonly<Record<string, DeclaredCluster>>;
 
 /**
  * Warnings of bindings without a cluster, of exceptions for an unknown cluster, and of clusters without any binding or
  * the param that others have.
  */
-export function unmatched(compiled: CompiledPolicies, clusters: Clusters): readonly string[] {
+export function unmatched(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly string[] {
   return [
     ...idleBindings(compiled, clusters).map(
       (binding) => `binding ${binding.name}: \`${binding.clusterSelector}\` selects no cluster`,
@@ -41,7 +41,7 @@ export function unmatched(compiled: CompiledPolicies, clusters: Clusters): reado
  * A warning for each path in `inventoryFields` that looks like a typo. The inventory would lack the field that was
  * meant.
  */
-export function misspeltFields(clusters: Clusters): readonly string[] {
+export function misspeltFields(clusters: DeclaredClusters): readonly string[] {
   const uses = Object.entries(clusters).flatMap(([name, { inventoryFields = [] }]) =>
     inventoryFields.map((path) => ({ name, path })),
   );
@@ -54,7 +54,11 @@ export function misspeltFields(clusters: Clusters): readonly string[] {
 }
 
 /** A binding that loses its last cluster is as good as removed. Throws `InputError`. */
-export function refuseIdleBindings(before: CompiledPolicies, after: CompiledPolicies, clusters: Clusters): void {
+export function refuseIdleBindings(
+  before: CompiledPolicies,
+  after: CompiledPolicies,
+  clusters: DeclaredClusters,
+): void {
   const used = usedBindings(before, clusters);
   const lost = idleBindings(after, clusters).flatMap(({ name }) => (used.has(name) ? [name] : []));
   if (lost.length > 0)
@@ -63,12 +67,12 @@ export function refuseIdleBindings(before: CompiledPolicies, after: CompiledPoli
     );
 }
 
-function idleBindings(compiled: CompiledPolicies, clusters: Clusters): readonly CompiledBinding[] {
+function idleBindings(compiled: CompiledPolicies, clusters: DeclaredClusters): readonly CompiledBinding[] {
   const used = usedBindings(compiled, clusters);
   return bindingsOf(compiled).filter(({ name }) => !used.has(name));
 }
 
-function usedBindings(compiled: CompiledPolicies, clusters: Clusters): ReadonlySet<string> {
+function usedBindings(compiled: CompiledPolicies, clusters: DeclaredClusters): ReadonlySet<string> {
   const views = Object.values(clusters).map(({ labels }) => viewOf(compiled, { labels }));
   return new Set(views.flatMap(bindingsOf).map(({ name }) => name));
 }
@@ -78,7 +82,7 @@ function bindingsOf({ validating, mutating }: CompiledPolicies): readonly Compil
 }
 
 /** A copied file would let one cluster ask and report in the name of another. Throws `InputError`. */
-export function refuseSharedCredentials(clusters: Clusters): void {
+export function refuseSharedCredentials(clusters: DeclaredClusters): void {
   const owners = new Map<string, string>();
   for (const [name, { credentials = [] }] of Object.entries(clusters))
     for (const secret of credentials.flatMap(({ token, key }) => [token, key])) {

@@ -27,7 +27,7 @@ import {
 } from '#runtime/review';
 import type { PolicyWords } from '../telemetry/error-cause.ts';
 import { cutText, type ReviewSubject } from '../telemetry/log.ts';
-import { resultOf, subjectOf } from '../telemetry/review-subject.ts';
+import { outcomeFields, requestSubject } from '../telemetry/review-subject.ts';
 import type { Waited } from '../telemetry/waits.ts';
 import { workloadIn } from '../telemetry/workload.ts';
 import type { SnapshotDecision, SnapshotUse } from './snapshot-decision.ts';
@@ -111,9 +111,9 @@ export async function answerReview(input: ReviewQuestion): Promise<ReviewAnswer>
 /** Encodes a decision as the response, and collects what the log says of it. */
 function encodeAnswer(input: ReviewQuestion, review: Review, decided: FinalOutcome | Undecided): ReviewAnswer {
   const { listsMatches, failsOpen = false, phase } = input;
-  const subject = subjectOf(review.request);
+  const subject = requestSubject(review.request);
   const reported = (outcome: Outcome): Partial<ReviewSubject> =>
-    resultOf(review.request, withOwnDecisions(input, review.request, outcome), input.policyWords);
+    outcomeFields(review.request, withOwnDecisions(input, review.request, outcome), input.policyWords);
 
   if ('kind' in decided) {
     if (!isDenial(decided)) return answerUndecided(review, decided, failsOpen, subject, reported);

@@ -12,7 +12,7 @@ export interface Weight {
 }
 
 /** An object of the cache. It stays after an eviction, until `retain` drops it. */
-export interface Entry<Form extends Weight = Weight> {
+export interface CachedObject<Form extends Weight = Weight> {
   /** As it is stored. */
   bytes: Uint8Array<ArrayBuffer> | undefined;
   decoded: Form | undefined;
@@ -27,12 +27,13 @@ const ALWAYS_KEPT = 2;
 /** A compact snapshot that keeps more than this part of the heap's share decoded counts as bulky. */
 const BULKY_SHARE = 1 / 20;
 
-export const isCompact = ({ decoded }: Entry): boolean => decoded?.packedBytes !== undefined;
-const heapBytesOf = ({ decoded }: Entry): number => decoded?.heapBytes() ?? 0;
-const bufferBytesOf = ({ bytes, decoded }: Entry): number => (bytes?.byteLength ?? 0) + (decoded?.packedBytes ?? 0);
+export const isCompact = ({ decoded }: CachedObject): boolean => decoded?.packedBytes !== undefined;
+const heapBytesOf = ({ decoded }: CachedObject): number => decoded?.heapBytes() ?? 0;
+const bufferBytesOf = ({ bytes, decoded }: CachedObject): number =>
+  (bytes?.byteLength ?? 0) + (decoded?.packedBytes ?? 0);
 
 /** A whole snapshot, or a compact one of which much is unpacked. */
-function isBulky(entry: Entry, shares: MemoryShares): boolean {
+function isBulky(entry: CachedObject, shares: MemoryShares): boolean {
   if (!entry.isEvictable || entry.decoded?.isAddition) return false;
   return !isCompact(entry) || heapBytesOf(entry) > BULKY_SHARE * shares.decoded;
 }
@@ -41,7 +42,7 @@ function isBulky(entry: Entry, shares: MemoryShares): boolean {
  * Evicts until the entries fit into their shares, but spares what the last review has used. `all` has the least
  * recently used entry first. `growth` is the bytes of heap that one of them is about to take in addition.
  */
-export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): void {
+export function evict(all: readonly CachedObject[], shares: MemoryShares, growth = 0): void {
   const hasAddition = all.slice(-ALWAYS_KEPT).some(({ decoded }) => decoded?.isAddition);
   const candidates = all.slice(0, -(ALWAYS_KEPT + (hasAddition ? 1 : 0)));
 
@@ -50,7 +51,7 @@ export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): 
 
   // Then drop other decoded forms. A bulky snapshot that is in use must not push out all that is small already, so it
   // does not count here.
-  const smallBytesOf = (entry: Entry): number => (isBulky(entry, shares) ? 0 : heapBytesOf(entry));
+  const smallBytesOf = (entry: CachedObject): number => (isBulky(entry, shares) ? 0 : heapBytesOf(entry));
   freeUntil({ all, sizeOf: smallBytesOf, limit: shares.decoded }, candidates, dropDecoded);
 
   // Last, free memory outside the heap. Compact snapshots go first, since they still work without their stored bytes. A
@@ -62,24 +63,33 @@ export function evict(all: readonly Entry[], shares: MemoryShares, growth = 0): 
 }
 
 /** Drops bulky snapshots until `heapBytes` more fit. It spares none, because two large ones can exhaust a Worker. */
-export function makeRoomIn(all: readonly Entry[], shares: MemoryShares, heapBytes: number): void {
+export function makeRoomIn(all: readonly CachedObject[], shares: MemoryShares, heapBytes: number): void {
   dropBulky(all, all, shares, heapBytes);
 }
 
-function dropBulky(all: readonly Entry[], candidates: readonly Entry[], shares: MemoryShares, room: number): void {
+function dropBulky(
+  all: readonly CachedObject[],
+  candidates: readonly CachedObject[],
+  shares: MemoryShares,
+  room: number,
+): void {
   const bulky = candidates.filter((entry) => isBulky(entry, shares));
   freeUntil({ all, sizeOf: heapBytesOf, limit: shares.decoded - room }, bulky, dropDecoded);
 }
 
 /** The sizes of `all` together may have `limit` bytes. */
 interface Budget {
-  readonly all: readonly Entry[];
-  readonly sizeOf: (entry: Entry) => number;
+  readonly all: readonly CachedObject[];
+  readonly sizeOf: (entry: CachedObject) => number;
   readonly limit: number;
 }
 
 /** Applies `drop` to one victim after the other, until the budget holds. */
-function freeUntil({ all, sizeOf, limit }: Budget, victims: readonly Entry[], drop: (entry: Entry) => void): void {
+function freeUntil(
+  { all, sizeOf, limit }: Budget,
+  victims: readonly CachedObject[],
+  drop: (entry: CachedObject) => void,
+): void {
   let excess = all.reduce((sum, entry) => sum + sizeOf(entry), 0) - limit;
   for (const victim of victims) {
     if (excess <= 0) return;
@@ -89,15 +99,15 @@ function freeUntil({ all, sizeOf, limit }: Budget, victims: readonly Entry[], dr
   }
 }
 
-function dropDecoded(entry: Entry): void {
+function dropDecoded(entry: CachedObject): void {
   entry.decoded = undefined;
 }
 
-function dropBytes(entry: Entry): void {
+function dropBytes(entry: CachedObject): void {
   entry.bytes = undefined;
 }
 
-function dropAll(entry: Entry): void {
+function dropAll(entry: CachedObject): void {
   dropDecoded(entry);
   dropBytes(entry);
 }

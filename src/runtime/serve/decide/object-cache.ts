@@ -8,7 +8,7 @@
 import { unpackedSize } from '#runtime/bundle';
 import { DeadlineError } from '../deadline.ts';
 import { createMemoryBudget } from '../http/memory-budget.ts';
-import { type Entry, evict, isCompact, makeRoomIn, type Weight } from './eviction.ts';
+import { type CachedObject, evict, isCompact, makeRoomIn, type Weight } from './eviction.ts';
 import type { MemoryShares } from './memory.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -60,7 +60,7 @@ export interface ObjectCache {
   onMiss(listener: () => void): void;
 }
 
-type CacheEntry = Entry<Decoded<unknown>>;
+type CacheEntry = CachedObject<Decoded<unknown>>;
 
 const LONGEST_WAIT_MS = 30_000;
 

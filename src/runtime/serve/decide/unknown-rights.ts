@@ -12,7 +12,7 @@ import { type SnapshotReads, unknownRightText } from './snapshot-source.ts';
 /** Enough for every combination of four rights. */
 const MAX_DECISIONS = 31;
 
-type Result = FinalOutcome | Undecided;
+type DecisionResult = FinalOutcome | Undecided;
 
 /**
  * Decides a request, and tries both answers for each right that RBAC cannot judge. It is denied if any combination
@@ -24,7 +24,7 @@ export async function decideWithUnknownRights(
   question: Question,
   reads: SnapshotReads,
   isStrict: (binding: Skipped) => boolean,
-): Promise<Result> {
+): Promise<DecisionResult> {
   /** Decides with these answers assumed. `right` is a further unknown right that it asked for, unless it denied. */
   const decideWith = async (access: Facts['access']) => {
     reads.unknownRight = undefined;
@@ -39,7 +39,7 @@ export async function decideWithUnknownRights(
   const cause = unknownRightText(first.right);
   const skipped = ('kind' in first.result && first.result.skipped) || [];
   const denying = skipped.find((binding) => question.phase === 'validate' || isStrict(binding));
-  const inexact: Result = denying
+  const inexact: DecisionResult = denying
     ? {
         ...first.result,
         kind: 'undecided',
@@ -50,7 +50,7 @@ export async function decideWithUnknownRights(
 
   // Depth first and "no" first: that is the likely answer, so its message or its warnings are sent.
   const open = bothAnswers(first.access, first.right);
-  const results: Result[] = [];
+  const results: DecisionResult[] = [];
   for (let access = open.shift(), decisions = 1; access; access = open.shift(), decisions++) {
     if (decisions === MAX_DECISIONS) return inexact;
 
@@ -70,12 +70,12 @@ function bothAnswers(known: Facts['access'], { key }: AccessNeed): Facts['access
   return decisions.map((decision) => new Map(known).set(key, { kind: 'found', value: { decision } }));
 }
 
-function patchOf(result: Result): string {
+function patchOf(result: DecisionResult): string {
   return stringifyJson(('kind' in result ? result.partial : result.outcome)?.patch ?? []);
 }
 
 /** Adds a remark of postern to the warnings, and to the message of a denial. */
-export function withCause(result: Result, cause: string): Result {
+export function withCause(result: DecisionResult, cause: string): DecisionResult {
   if ('kind' in result) return result;
 
   const { outcome } = result;

@@ -6,7 +6,7 @@ import type { ReviewHttpRequest } from './body.ts';
 import { createTokenCheck } from './token.ts';
 import { createTokenAlarm } from './token-alarm.ts';
 
-interface Call {
+interface SourceCall {
   readonly cluster: string;
   readonly source: string;
   readonly request: ReviewHttpRequest;
@@ -21,7 +21,7 @@ interface Call {
 export function createSourceCheck(
   now: () => number,
   log: AppOptions['log'],
-): (call: Call, sources: Cluster['sources'], isProbe: boolean) => Promise<boolean> {
+): (call: SourceCall, sources: Cluster['sources'], isProbe: boolean) => Promise<boolean> {
   const isAccepted = createTokenCheck();
   let address = '';
   const alarm = createTokenAlarm(now, (cluster, count) => log({ event: 'rejected-source', cluster, count, address }));

@@ -1,7 +1,7 @@
 /** One worker thread as the server sees it: calls with promises, and what it has loaded. */
 import { Worker } from 'node:worker_threads';
 import { BundleError, type BundleErrorCode } from '#runtime/bundle';
-import type { Call, Reply, ThreadData } from './thread.ts';
+import type { DeciderCall, DeciderReply, ThreadData } from './thread.ts';
 
 /** The thread was stuck or crashed. */
 export class ThreadEnded extends Error {
@@ -15,7 +15,7 @@ export interface Thread {
    * `onWait` is called when the thread waits for the API of a cluster. Rejects with `ThreadEnded`, or as the method
    * does.
    */
-  call(method: Call['method'], values: readonly unknown[], onWait?: () => void): Promise<unknown>;
+  call(method: DeciderCall['method'], values: readonly unknown[], onWait?: () => void): Promise<unknown>;
   end(): Promise<unknown>;
 }
 
@@ -34,7 +34,7 @@ export function startThread(file: URL, workerData: ThreadData, onExit: () => voi
   let nextId = 0;
   let hasEnded = false;
 
-  worker.on('message', (reply: Reply) => {
+  worker.on('message', (reply: DeciderReply) => {
     const call = calls.get(reply.id);
     if ('isWaiting' in reply) return call?.onWait?.();
     calls.delete(reply.id);
@@ -57,7 +57,7 @@ export function startThread(file: URL, workerData: ThreadData, onExit: () => voi
         if (hasEnded) return reject(new ThreadEnded());
         nextId += 1;
         calls.set(nextId, { resolve, reject, onWait });
-        worker.postMessage({ id: nextId, method, arguments: values } satisfies Call);
+        worker.postMessage({ id: nextId, method, arguments: values } satisfies DeciderCall);
       }),
     end: () => worker.terminate(),
   };

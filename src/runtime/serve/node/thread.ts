@@ -6,7 +6,7 @@ import { createDecider } from '../decide/decider.ts';
 import { clusterApi } from './cluster-api.ts';
 
 /** A call of one of the decider's methods. */
-export interface Call {
+export interface DeciderCall {
   readonly id: number;
   readonly method: 'loadBundle' | 'checkBundle' | 'loadFacts' | 'retain' | 'decide';
   readonly arguments: readonly unknown[];
@@ -19,7 +19,7 @@ export interface ThreadData {
 }
 
 /** Errors lose their class on the way between threads. */
-export type Reply = { readonly id: number } & (
+export type DeciderReply = { readonly id: number } & (
   | { readonly value: unknown }
   /** The call waits for the API of a cluster. Its value follows. */
   | { readonly isWaiting: true }
@@ -33,16 +33,19 @@ if (process.platform === 'linux') setPriority(10);
 const { unsealingKey, memoryBytes }: ThreadData = workerData;
 const keys = unsealingKey === undefined ? {} : { connectApi: clusterApi(unsealingKey), unsealingKey };
 const decider = createDecider({ ...keys, memoryBytes });
-const methods: Readonly<Record<Call['method'], (...values: never[]) => unknown>> = decider;
+const methods: Readonly<Record<DeciderCall['method'], (...values: never[]) => unknown>> = decider;
 
-parentPort?.on('message', async ({ id, method, arguments: values }: Call) => {
-  const onWait = (): void => parentPort?.postMessage({ id, isWaiting: true } satisfies Reply);
+parentPort?.on('message', async ({ id, method, arguments: values }: DeciderCall) => {
+  const onWait = (): void => parentPort?.postMessage({ id, isWaiting: true } satisfies DeciderReply);
   const extra = method === 'decide' ? [onWait as never] : [];
   try {
-    parentPort?.postMessage({ id, value: await methods[method](...(values as never[]), ...extra) } satisfies Reply);
+    parentPort?.postMessage({
+      id,
+      value: await methods[method](...(values as never[]), ...extra),
+    } satisfies DeciderReply);
   } catch (error) {
     const { name, message } = error instanceof Error ? error : new Error(String(error));
     const code = error instanceof BundleError ? { code: error.code } : {};
-    parentPort?.postMessage({ id, error: { name, message, ...code } } satisfies Reply);
+    parentPort?.postMessage({ id, error: { name, message, ...code } } satisfies DeciderReply);
   }
 });

@@ -7,7 +7,7 @@ import { createSourceCheck } from '../http/source-check.ts';
 import { createTokenCheck, NO_TOKENS } from '../http/token.ts';
 import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { Instance } from '../instance.ts';
-import { unreadable } from '../telemetry/store-failures.ts';
+import { storeRejection } from '../telemetry/store-failures.ts';
 import { isProbe, type ReviewRequest } from './review-request.ts';
 
 /** Resolves to why the caller is refused, or to `undefined`. Rejects when the cluster cannot be looked up in time. */
@@ -23,7 +23,7 @@ export function createAuthenticate({ clusters, metrics, log, now }: Instance): A
 
   /** Refuses a caller without a valid token. Unknown clusters, removed ones and wrong tokens all get the same 404. */
   const refuseToken = (cluster: string, { document, failure }: ClusterState): Rejection => {
-    if (!document && failure) return unreadable(failure.message);
+    if (!document && failure) return storeRejection(failure.message);
 
     metrics.refused(document ? cluster : undefined);
     if (document) tokenAlarm.rejected(cluster);

@@ -42,10 +42,10 @@ function lateReadText(facts: FactsReference, arrivedAt: number, now: number): st
   if (!wasClockSetBack && arrivedAt - seenInStoreAt <= LATE_READ_MS) return undefined;
 
   const age = wasClockSetBack ? '' : ` by up to ${ageText(now - seenInStoreAt)}`;
-  return `the facts may be out of date${age}, because ${causeOf(facts)}`;
+  return `the facts may be out of date${age}, because ${explainLateFacts(facts)}`;
 }
 
-function causeOf({ refused, failure }: FactsReference): string {
+function explainLateFacts({ refused, failure }: FactsReference): string {
   if (failure === undefined && refused)
     return 'the store now has a snapshot with an earlier date, after a restore or from a wrong clock';
 

@@ -31,13 +31,13 @@ export async function compareShadow(
 }
 
 /** Whether two responses are equal. The same patch from a policy with another name does not count as a difference. */
-function isSameResponse(one: ReviewAnswer, other: ReviewAnswer): boolean {
-  if (one.body === other.body) return true;
-  if (!one.subject?.patches || !other.subject?.patches) return false;
+function isSameResponse(first: ReviewAnswer, other: ReviewAnswer): boolean {
+  if (first.body === other.body) return true;
+  if (!first.subject?.patches || !other.subject?.patches) return false;
 
   const withoutNames = ({ body = '{}' }: ReviewAnswer): string =>
     JSON.stringify(JSON.parse(body, (key, value: unknown) => (key === PATCHES_ANNOTATION ? undefined : value)));
-  return withoutNames(one) === withoutNames(other);
+  return withoutNames(first) === withoutNames(other);
 }
 
 /** Sums up an answer for the log: `allowed`, `allowed, 2 changes, 3 warnings`, `denied (Invalid)` or `undecided`. */

@@ -19,7 +19,7 @@ const MAX_RUNNING = 12;
 /** On Workers, a request whose client goes away never ends its turn. */
 const LONGEST_TURN_MS = 30_000;
 
-export interface Turn {
+export interface QuotaTurn {
   /** The bucket can go into debt: the size of an object is known only after it was read. */
   charge(bytes: number): void;
   chargeUnpacking(bytes: number): void;
@@ -33,7 +33,7 @@ interface Account {
 }
 
 /** The result gives a cluster its turn, or `undefined` when it must wait. Call it only for clusters that exist. */
-export function createQuota(now: () => number): (cluster: string) => Turn | undefined {
+export function createQuota(now: () => number): (cluster: string) => QuotaTurn | undefined {
   const accounts = new Map<string, Account>();
 
   return (cluster) => {

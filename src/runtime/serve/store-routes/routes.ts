@@ -28,16 +28,16 @@ import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
 import { isBaseInUse, MAX_SKEW_MS, objectionTo } from './check-document.ts';
 import { createMembers } from './members.ts';
-import { createQuota, type Turn } from './quota.ts';
+import { createQuota, type QuotaTurn } from './quota.ts';
 import { type Claim, rightFor } from './rights.ts';
 
 /** A request with a valid signature. */
-interface Call {
+interface SignedCall {
   readonly name: string;
   readonly cluster: Cluster;
   readonly key: string;
   readonly request: Request;
-  readonly turn: Turn;
+  readonly turn: QuotaTurn;
   readonly signal: AbortSignal;
 }
 
@@ -59,7 +59,7 @@ export function createStoreRoutes(
    * Finds the right that allows a call. Without one it reads the cluster's document again: the cluster can have read a
    * newer one than is cached here, which names another channel or bundle.
    */
-  const rightOf = async (call: Call, access: Claim['access']): Promise<ClusterRight | undefined> => {
+  const rightOf = async (call: SignedCall, access: Claim['access']): Promise<ClusterRight | undefined> => {
     const { name, cluster, key, request, signal } = call;
     const claim = { name, cluster, key, access, retired: request.headers.get(RETIRED_HEADER)?.split(' ') ?? [] };
     const right = await rightFor(store, claim);
@@ -67,7 +67,7 @@ export function createStoreRoutes(
     return newer && newer.revision !== cluster.revision ? rightFor(store, { ...claim, cluster: newer }) : right;
   };
 
-  const read = async (call: Call): Promise<Response | Rejection> => {
+  const read = async (call: SignedCall): Promise<Response | Rejection> => {
     const { name, key, request, turn, signal } = call;
     if (!(await rightOf(call, 'read'))) return reject(403, `the cluster \`${name}\` may not read this`);
     const ifNoneMatch = fromEntityTag(request.headers.get('if-none-match'));
@@ -77,7 +77,7 @@ export function createStoreRoutes(
     return answer(200, got.etag, got.bytes);
   };
 
-  const write = async (call: Call): Promise<Response | Rejection> => {
+  const write = async (call: SignedCall): Promise<Response | Rejection> => {
     const { name, cluster, key, request, turn, signal } = call;
 
     // Check the condition and the right.

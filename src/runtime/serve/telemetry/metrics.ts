@@ -8,11 +8,11 @@ const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
  * `unavailable` is a review that was not decided whole: a 5xx, a 429, or a 200 that skips bindings. `invalid` is any
  * other 4xx.
  */
-export type Result = 'allowed' | 'denied' | 'unavailable' | 'invalid';
+export type MetricResult = 'allowed' | 'denied' | 'unavailable' | 'invalid';
 
 export interface Metrics {
   /** Counts one response to a review. */
-  answered(cluster: string, phase: string, result: Result, seconds: number): void;
+  answered(cluster: string, phase: string, result: MetricResult, seconds: number): void;
   /** Counts what policies decided about one review. */
   decided(cluster: string, phase: string, decisions: readonly Decision[]): void;
   /** Counts a review with bindings that could not be decided. */
@@ -57,7 +57,7 @@ export function createMetrics(): Metrics {
   return {
     answered(cluster, phase, result, seconds) {
       const key = `cluster="${escaped(cluster)}",phase="${phase}"`;
-      add(answers, `${key},result="${result}"`);
+      addCount(answers, `${key},result="${result}"`);
       const entry = durations.get(key) ?? { counts: BUCKETS.map(() => 0), sum: 0, total: 0 };
       BUCKETS.forEach((bound, index) => {
         if (seconds <= bound) entry.counts[index] = (entry.counts[index] ?? 0) + 1;
@@ -71,28 +71,28 @@ export function createMetrics(): Metrics {
       for (const { policy, action } of decisions) {
         const series = labelText({ cluster, phase, policy, action });
         const fits = decisionCounts.has(series) || decisionCounts.size < MAX_DECISION_SERIES;
-        add(decisionCounts, fits ? series : labelText({ cluster, phase, policy: 'other', action }));
+        addCount(decisionCounts, fits ? series : labelText({ cluster, phase, policy: 'other', action }));
       }
     },
 
     undecided(cluster, phase) {
-      add(undecided, labelText({ cluster, phase }));
+      addCount(undecided, labelText({ cluster, phase }));
     },
 
     waited(cluster, waited) {
-      for (const [cause, seconds] of Object.entries(waited)) add(waits, labelText({ cluster, cause }), seconds);
+      for (const [cause, seconds] of Object.entries(waited)) addCount(waits, labelText({ cluster, cause }), seconds);
     },
 
     postponed(cluster, phase) {
-      add(postponed, labelText({ cluster, phase }));
+      addCount(postponed, labelText({ cluster, phase }));
     },
 
     checked(cluster, result) {
-      add(checks, labelText({ cluster, result }));
+      addCount(checks, labelText({ cluster, result }));
     },
 
     refused(cluster) {
-      add(
+      addCount(
         refusals,
         labelText(cluster === undefined ? { reason: 'unknown-cluster' } : { reason: 'wrong-token', cluster }),
       );
@@ -141,7 +141,7 @@ export function createMetrics(): Metrics {
   };
 }
 
-function add(counts: Map<string, number>, key: string, amount = 1): void {
+function addCount(counts: Map<string, number>, key: string, amount = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + amount);
 }
 

@@ -16,7 +16,7 @@ export function withMetrics(log: AppOptions['log'], sink: MetricSink | undefined
   if (!sink) return log;
   return (record) => {
     log(record);
-    const values = valuesOf(record);
+    const values = metricValues(record);
     try {
       if (values) sink('cluster' in record ? record.cluster : '', values);
     } catch (error) {
@@ -26,7 +26,7 @@ export function withMetrics(log: AppOptions['log'], sink: MetricSink | undefined
   };
 }
 
-function valuesOf(record: LogRecord): Readonly<Record<string, number>> | undefined {
+function metricValues(record: LogRecord): Readonly<Record<string, number>> | undefined {
   switch (record.event) {
     case 'review':
       return {

@@ -3,7 +3,7 @@ import { NOT_FOUND } from '#runtime/review';
 import type { Instance } from '../instance.ts';
 import type { ReviewRequest, ReviewResult } from '../review/review-request.ts';
 import { requestIn } from './log.ts';
-import type { Result } from './metrics.ts';
+import type { MetricResult } from './metrics.ts';
 
 export function recordReview(instance: Instance, review: ReviewRequest, answer: ReviewResult): void {
   const { clusters, expectedClusters, metrics, violations, log, now } = instance;
@@ -14,7 +14,7 @@ export function recordReview(instance: Instance, review: ReviewRequest, answer: 
   const exists = clusters.peek(cluster)?.document || expectedClusters.includes(cluster);
   if (rejection === NOT_FOUND || !exists) return;
 
-  const result = resultOf(answer);
+  const result = metricResult(answer);
   const seconds = (now() - arrivedAt) / 1000;
   if (subject?.undecided !== undefined) metrics.undecided(cluster, phase);
   metrics.answered(cluster, phase, result, seconds);
@@ -52,7 +52,7 @@ export function recordPostponed(
   log(waits.addedTo({ event: 'postponed', cluster, phase, ...requestIn(subject) } as const));
 }
 
-function resultOf({ body, rejection, subject }: ReviewResult): Result {
+function metricResult({ body, rejection, subject }: ReviewResult): MetricResult {
   if (body === undefined)
     return rejection && rejection.code < 500 && rejection.code !== 429 ? 'invalid' : 'unavailable';
   if (subject?.undecided !== undefined) return 'unavailable';

@@ -9,7 +9,7 @@ import { messageWithCause, type PolicyWords } from './error-cause.ts';
 import { cutText, type ReviewSubject } from './log.ts';
 import { workloadIn } from './workload.ts';
 
-export function subjectOf(request: AdmissionRequest): ReviewSubject {
+export function requestSubject(request: AdmissionRequest): ReviewSubject {
   const { uid, operation, resource, subResource, namespace, object, oldObject, dryRun } = request;
   const prefix = stringAt(object, 'metadata', 'generateName');
   // The API server sends no name when it makes one: `web-7d9f8c6b5-*` tells at least whose Pod it is.
@@ -29,7 +29,11 @@ export function subjectOf(request: AdmissionRequest): ReviewSubject {
 /** So many decisions of one review are logged and counted. */
 const MAX_DECISIONS = 50;
 
-export function resultOf(request: AdmissionRequest, outcome: Outcome, wordsOf?: PolicyWords): Partial<ReviewSubject> {
+export function outcomeFields(
+  request: AdmissionRequest,
+  outcome: Outcome,
+  wordsOf?: PolicyWords,
+): Partial<ReviewSubject> {
   const { verdict, patch, decisions, excepted } = outcome;
   const { allowed, status, warnings } = verdict;
   const shown = decisions.slice(0, MAX_DECISIONS);

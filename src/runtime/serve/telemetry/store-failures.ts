@@ -47,7 +47,7 @@ export function withFailureLog({ store, log, now = Date.now }: AppOptions): Bund
  * The answer while no token can be checked, so anybody gets it. It has the provider's error code for `doctor`, and not
  * the provider's message, which follows a semicolon and can name roles and hosts.
  */
-export function unreadable(failure: string): Rejection {
+export function storeRejection(failure: string): Rejection {
   const [, why = 'the log says why'] = /^get `[^`]*`: ([^;]*)/.exec(failure) ?? [];
   return reject(503, `the documents of the cluster cannot be read: ${why}`, 1);
 }
