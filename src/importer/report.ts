@@ -112,8 +112,8 @@ function printRequirements(entries: readonly Entry[], io: Io): void {
   for (const minor of unique(rows.map((row) => row.minor)).sort()) {
     io.err(
       minor === undefined
-        ? 'Only the function runs\n'
-        : `The function runs, and so does Kubernetes 1.${minor} or newer\n`,
+        ? 'postern enforces these policies. Kubernetes could not run them natively:\n'
+        : `postern enforces these policies. Kubernetes 1.${minor} or newer could also run them natively:\n`,
     );
     const names = rows.filter((row) => row.minor === minor).map(({ name }) => name);
     const isMost = names.length > MOST_NAMES && names.length > rows.length / 2;

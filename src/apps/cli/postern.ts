@@ -12,6 +12,7 @@ import { didYouMean, readArguments } from './arguments.ts';
 import { ALL, COMMANDS, loadVerbs, TASKS } from './commands.ts';
 import { exitCodeOf } from './exit-code.ts';
 import { flagsOf, helpOf, overview } from './help.ts';
+import { withTerms } from './help-terms.ts';
 
 /** After `help`, either shows the rare commands and flags too. */
 const ALL_WORDS: readonly string[] = ['--all', 'all'];
@@ -45,7 +46,7 @@ async function run([name, ...rest]: readonly string[], io: Io): Promise<ExitCode
   }
   const parsed = isHelp ? undefined : readArguments(rest, flagsOf(verb), (text) => io.err(`warning: ${text}\n`));
   if (!parsed || parsed.given('help')) {
-    io.out(helpOf(verb, showsAll));
+    io.out(withTerms(helpOf(verb, showsAll)));
     return 0;
   }
 

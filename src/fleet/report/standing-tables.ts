@@ -22,7 +22,14 @@ export function standingHeadline({ clusters }: Standing): string {
   const violations = clusters.reduce((sum, { results }) => sum + (results ? violationsIn(results) : 0), 0);
   const undecided = clusters.reduce((sum, { results }) => sum + (results?.undecided ?? 0), 0);
   const current = clusters.filter(({ state }) => state === 'current').length;
-  return `${plural(violations, 'standing violation')}${undecided > 0 ? `, ${undecided} undecided` : ''}; a whole and recent audit of ${current} of ${plural(clusters.length, 'cluster')}`;
+  if (clusters.every(({ results }) => !results))
+    return 'violations by existing objects are not known: no cluster has an audit';
+
+  const counts = [
+    `${plural(violations, 'violation')} by existing objects`,
+    ...(undecided > 0 ? [`${undecided} undecided`] : []),
+  ];
+  return `${counts.join(', ')}; a complete, recent audit exists for ${current} of ${plural(clusters.length, 'cluster')}`;
 }
 
 /** The tables that have rows. `now` is in milliseconds since the epoch. */

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { COMMANDS, HIDDEN, loadVerbs, TASKS } from '#apps/cli/commands.ts';
+import { TERMS } from '#apps/cli/help-terms.ts';
 import { postern } from '#apps/cli/postern.ts';
 import { testIo } from '../../support/fake-io.ts';
 
@@ -27,6 +28,15 @@ it('--help lists at most 20 commands, and `help --all` every one', async () => {
   expect(await listed('--help')).toEqual(namesIn(TASKS));
   expect(namesIn(TASKS).length).toBeLessThanOrEqual(20);
   expect(await listed('help', '--all')).toEqual([...COMMANDS.keys()]);
+});
+
+it("a command's help explains the terms that it uses, and only those", async () => {
+  const [, terms] = (await printed('promote', '--help')).split('\nterms:\n');
+  expect(terms).toMatch(/^ {2}channel +a named series/m);
+  expect(terms).not.toMatch(/^ {2}sender/m);
+
+  const glossary = readFileSync('docs/reference/glossary.md', 'utf8');
+  expect(Object.keys(TERMS).filter((term) => !glossary.includes(`\n### ${term}\n`))).toEqual([]);
 });
 
 it('`help all` is the same as `help --all`', async () => {

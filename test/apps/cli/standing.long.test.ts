@@ -89,8 +89,8 @@ const report = (...flags) => runPostern(['report', '-C', folder, ...flags]);
 it('counts standing violations beside requests, and names each cluster that they leave out', async () => {
   const { code, out } = await report();
   expect(out).toMatch(/^no-latest +8 /m);
-  expect(out.slice(out.search(/^\d+ standing/m))).toMatchInlineSnapshot(`
-    "4 standing violations; a whole and recent audit of 2 of 4 clusters
+  expect(out.slice(out.search(/^\d+ violations by existing/m))).toMatchInlineSnapshot(`
+    "4 violations by existing objects; a complete, recent audit exists for 2 of 4 clusters
 
     OWNER     DENIED  WARNED  AUDITED  EXCEPTED  UNDECIDED
     checkout  2       0       0        0         0
@@ -137,7 +137,7 @@ it('counts standing violations beside requests, and names each cluster that they
 it('exits with 0 when each audit is current, also without any request', async () => {
   expect(await report('--cluster', 'us', '--cluster', 'plain')).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/no request is recorded.*1 standing violation;/s),
+    out: expect.stringMatching(/no request is recorded.*1 violation by existing objects;/s),
   });
 });
 

@@ -101,7 +101,7 @@ it('reports appear, change only with their findings, and go', async () => {
       /lacks the CustomResourceDefinitions\s+reports\.openreports\.io/,
     ),
   );
-  expect(await run('test -e pod/ready; postern report')).toContain('a whole and recent audit of 1 of 1');
+  expect(await run('test -e pod/ready; postern report')).toContain('a complete, recent audit exists for 1 of 1');
 
   await prod.kubectl(['apply', '--server-side', '-f', DEFINITIONS]);
   await prod.kubectl(['wait', '--for=condition=established', 'crd', '--all']);

@@ -113,7 +113,7 @@ it('join, canary, shadow, promote, rollbacks, rotate, renew, outage, suspend, le
   await enforcing(1);
   expect(await ci('sync')).toContain('0 changed');
   await ci('doctor --all');
-  await soon(async () => expect(await ci('report')).toContain('a whole and recent audit of 2 of 2 clusters'));
+  await soon(async () => expect(await ci('report')).toContain('a complete, recent audit exists for 2 of 2 clusters'));
 
   // A canary, which is then dropped.
   await setPolicies(MAPS, SECRETS);
