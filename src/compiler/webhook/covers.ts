@@ -143,7 +143,10 @@ function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
   return some.every((item) => all.some((other) => comparableJson(item) === comparableJson(other)));
 }
 
-/** INVARIANT: one generator makes both sides, and routings are stored with the order of their fields. */
+/**
+ * Returns a text that is equal for equal values, without sorting their keys. INVARIANT: one generator makes both sides,
+ * and routings are stored with the order of their fields.
+ */
 function comparableJson(value: unknown): string {
   return JSON.stringify(value);
 }

@@ -21,7 +21,10 @@ import { canExist, exactName, impossibleName } from './names.ts';
 /** The objects of each namespace that the cluster has now; the key of cluster-scoped ones is empty. */
 export type Existing = ReadonlyMap<string, readonly NamedObject[]>;
 
-/** `note` gets a line for each record that is left out, or that cannot be excepted narrowly. */
+/**
+ * Turns the records of objects that the cluster no longer has into violators. `note` gets a line for each record that
+ * is left out, or that cannot be excepted narrowly.
+ */
 export function goneViolators(
   records: readonly Violation[],
   existing: Existing,
@@ -99,7 +102,10 @@ function wasStored({ action, operation, resource }: Violation): boolean {
   return ['Warn', 'Audit'].includes(action) && ['CREATE', 'UPDATE'].includes(operation) && !resource.includes('/');
 }
 
-/** For the records of functions that did not write the check yet. */
+/**
+ * Finds a violation's check by its message, for the records of functions that did not write the check yet. Returns
+ * `undefined` unless the policy has several validations, and exactly one has that message.
+ */
 function checkByMessage({ validations }: CompiledValidatingPolicy, message: string): string | undefined {
   const found = validations.filter((validation) => validation.message?.trim() === message);
   return validations.length > 1 && found.length === 1 && found[0] ? checkOf(found[0]) : undefined;

@@ -80,7 +80,10 @@ export async function evaluateRequest(test: JsonObject, origin: RequestOrigin, c
   }
 }
 
-/** `about` says whether the request is for a dependent, and becomes part of each finding. */
+/**
+ * Admits one request, and returns its findings, its patch and the object that would be stored. `about` says whether the
+ * request is for a dependent, and becomes part of each finding.
+ */
 async function evaluateSubmission(
   submission: ReturnType<typeof submit>,
   { creator, isStored, isWriterUnknown }: RequestOrigin,
@@ -140,7 +143,10 @@ async function evaluateSubmission(
   };
 }
 
-/** With `isOfWriter`, another user could pass the check, so the decision does not count as a violation. */
+/**
+ * Turns a decision of the engine into a finding. With `isOfWriter`, another user could pass the check, so the decision
+ * does not count as a violation.
+ */
 function toFinding(decision: Decision, withoutDetails: boolean, isOfWriter: boolean): RequestFinding {
   const { detail, ...finding } = decision;
   const message = withoutDetails ? publishedMessage(decision) : (detail ?? finding.message);

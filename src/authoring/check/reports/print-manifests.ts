@@ -89,7 +89,7 @@ function changeIn(admission: Admission | undefined): ObjectChange {
   return { before, after: (mutated?.patch.length ? mutated.object : undefined) ?? before };
 }
 
-/** For requests that only show what mutations do. They are not reported. */
+/** Returns a function that admits an object only to see what mutations do. Its result is not reported. */
 function silentAdmitter(setup: Setup): Admitter {
   const admissions: Admission[] = [];
   const judge = once(() =>

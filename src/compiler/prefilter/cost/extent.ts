@@ -65,7 +65,9 @@ export function literalExtent(entries: readonly (readonly [Extent, Extent])[]): 
   return {
     size: plus(entries.length),
     sum: (bound) =>
-      entries.length > MOST_SUMMED ? times(entries.length, bound(key())) : plus(...entries.map(([one]) => bound(one))),
+      entries.length > MOST_SUMMED
+        ? times(entries.length, bound(key()))
+        : plus(...entries.map(([entryKey]) => bound(entryKey))),
     at: (wanted) => (typeof wanted?.constant === 'string' ? under(wanted.constant) : value()),
   };
 }

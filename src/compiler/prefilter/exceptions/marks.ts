@@ -100,9 +100,11 @@ export function marksFor(
     const followsNew = root === 'old' && allowedLists(exception).length === 0;
     return or(holds ?? TRUE, followsNew ? holdsFor(policy, exception, of, 'pod') : FALSE);
   };
+
   return {
     widened,
     isExcepted: (policy) => excepted.has(policy),
+
     of(exception, wanted) {
       const own = groups.flatMap((group, number) =>
         group.some((part) => wanted.has(part.policy) && covers(exception, part)) ? [number] : [],
@@ -111,6 +113,7 @@ export function marksFor(
         .map((number) => markOf(number, exception))
         .flatMap((mark) => markedContainers(exception)?.map((name) => `${mark}/${name}`) ?? mark);
     },
+
     unlessExcepted(policy, { objects, validation }, of) {
       const failed = validation === undefined ? undefined : validationsOf(policy)[validation];
       const part = { policy: policy.name, check: failed && checkOf(failed) };

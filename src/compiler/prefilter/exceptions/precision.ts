@@ -70,6 +70,7 @@ export function exceptionsAt(
       return row.marks.length > 0 ? [row] : [];
     });
   };
+
   return {
     marks,
     closed: (tests) => lookUp(rowsFor(tests), ''),

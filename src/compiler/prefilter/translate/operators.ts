@@ -113,8 +113,8 @@ export function comparison(operator: string, left: Translated, right: Translated
     const isEqual = binary(left, right, (a, b) => equality(a, b, mayDiffer));
     return operator === '_==_' ? isEqual : negation(asCondition(isEqual));
   }
-  return binary(left, right, (one, other) => {
-    const [a, b] = [materialized(one), materialized(other)];
+  return binary(left, right, (first, other) => {
+    const [a, b] = [materialized(first), materialized(other)];
     const ok = or(...ORDERED.map((types) => and(isOfType(a, ...types), isOfType(b, ...types))));
     // One form for a size, so that the simplifier sees that `size(a) <= 1` is the opposite of `size(a) > 1`.
     if (operator === '_<=_' && isCall(a.node, 'size') && Number.isInteger(b.node.value))

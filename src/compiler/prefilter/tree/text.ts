@@ -65,6 +65,7 @@ export function formatNode(written: Written): string {
   return written.kind === 'const' || written.kind === 'ident' ? written.name : flatText(docOf(written));
 }
 
+/** Lays out one node as CEL. For `_&&_` with the arguments `a || b` and `c`, that is `(a || b) && c`. */
 function docOf({ kind, name, args, variables = [] }: Written): Doc {
   // An argument, in parentheses if its precedence is below `level`.
   const at = (index: number, level = 0): Doc => {

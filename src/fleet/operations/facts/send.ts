@@ -105,6 +105,7 @@ export async function sendFacts(
       stored,
       isPastGrace,
     };
+
     const sent = await send(request, {
       store,
       name,

@@ -41,29 +41,15 @@ export interface LocalCopy {
 
 /** Throws `InputError` for a project without `url`. */
 export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
-  const { project, name: cluster, certificate, kubernetes, reserve, pod } = copy;
+  const { certificate, kubernetes, reserve, pod } = copy;
   const labels = { 'app.kubernetes.io/name': COPY_NAME };
   const metadata = { name: COPY_NAME, namespace: OWN_NAMESPACE, labels };
   const selector = { matchLabels: labels };
-  const spec = {
-    serviceAccountName: COPY_NAME,
-    // The Service would set POSTERN_PORT to tcp://<address>.
-    enableServiceLinks: false,
-    terminationGracePeriodSeconds: 45,
-    ...spreading(selector),
-    volumes: [
-      secretVolume('tls', LOCAL_TLS_SECRET),
-      secretVolume('keys', SENDER_KEY_SECRET),
-      { name: 'project', configMap: { name: COPY_NAME } },
-    ],
-  };
-  const container = containerOf(project, cluster, certificate !== undefined);
-  // The server reads the function's certificate only at its start.
-  const annotations = certificate === undefined ? {} : { 'postern/certificate': tokenDigest(certificate) };
   const data = {
     ...(certificate && { [CERTIFICATE_FILE]: certificate }),
     ...(reserve?.text && { [RESERVE_FILE]: reserve.text }),
   };
+
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata, automountServiceAccountToken: false },
     {
@@ -104,10 +90,33 @@ export function localCopyManifests(copy: LocalCopy): readonly JsonObject[] {
         // A new Pod is ready only once it has the policies. Until then, the old Pods stay.
         strategy: { rollingUpdate: { maxUnavailable: 0 } },
         selector,
-        template: podTemplate({ labels, annotations, spec, container }, pod),
+        template: copyPodTemplate(copy, labels),
       },
     },
   ];
+}
+
+function copyPodTemplate(
+  { project, name: cluster, certificate, pod }: LocalCopy,
+  labels: Readonly<Record<string, string>>,
+): JsonObject {
+  const spec = {
+    serviceAccountName: COPY_NAME,
+    // The Service would set POSTERN_PORT to tcp://<address>.
+    enableServiceLinks: false,
+    terminationGracePeriodSeconds: 45,
+    ...spreading({ matchLabels: labels }),
+    volumes: [
+      secretVolume('tls', LOCAL_TLS_SECRET),
+      secretVolume('keys', SENDER_KEY_SECRET),
+      { name: 'project', configMap: { name: COPY_NAME } },
+    ],
+  };
+
+  const container = containerOf(project, cluster, certificate !== undefined);
+  // The server reads the function's certificate only at its start.
+  const annotations = certificate === undefined ? {} : { 'postern/certificate': tokenDigest(certificate) };
+  return podTemplate({ labels, annotations, spec, container }, pod);
 }
 
 /**

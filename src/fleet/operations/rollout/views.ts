@@ -32,8 +32,8 @@ export function isSameView(first: View, other: View): boolean {
   return first.digest === other.digest && isSameLabels(first.labels, other.labels);
 }
 
-export function isSameLabels(one: Labels = {}, other: Labels = {}): boolean {
-  return canonicalJson(one) === canonicalJson(other);
+export function isSameLabels(first: Labels = {}, other: Labels = {}): boolean {
+  return canonicalJson(first) === canonicalJson(other);
 }
 
 /** Formats labels as `env=prod,ring=1`, or as `none`. */
