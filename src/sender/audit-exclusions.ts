@@ -19,18 +19,18 @@ export function keptBy(
 ): ScanRequest['keeps'] {
   return {
     findings: (workload) =>
-      !isIn(namespaces ?? excluded, workload) &&
+      !isInNamespaces(namespaces ?? excluded, workload) &&
       !objects.some(
         ({ kind, name, namespace = '*' }) =>
           kind === workload.kind && matchesName(name, workload.name) && matchesName(namespace, workload.namespace),
       ),
-    changes: (workload) => !isIn(excluded, workload),
+    changes: (workload) => !isInNamespaces(excluded, workload),
   };
 }
 
 /**
  * Whether a workload is in one of the namespaces. A Namespace is matched by its own name, as in a webhook's selector.
  */
-function isIn(namespaces: readonly string[], { kind, namespace, name }: Workload): boolean {
+function isInNamespaces(namespaces: readonly string[], { kind, namespace, name }: Workload): boolean {
   return namespaces.some((pattern) => matchesName(pattern, kind === 'Namespace' ? name : namespace));
 }

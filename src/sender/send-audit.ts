@@ -5,6 +5,7 @@ import { timeSince } from '#engine/values';
 import {
   AUDIT_INTERVAL_MS,
   type Audit,
+  type AuditGap,
   auditReader,
   auditViews,
   connectionOf,
@@ -16,7 +17,6 @@ import {
   existingCluster,
   type Fleet,
   firstEndOfExceptions,
-  type Gap,
   isAudited,
   isInAuditRole,
   iso,
@@ -223,7 +223,7 @@ async function sendAudit(
 
   // A forbidden resource is a gap only if the audit's role should allow it. A rule for all resources also matches those
   // of any operator, and no role can grant them all without granting the Secrets.
-  const isPromised = ({ code, what }: Gap): boolean =>
+  const isPromised = ({ code, what }: AuditGap): boolean =>
     code !== 'forbidden' || what === 'facts' || isInAuditRole(sets, what);
   const scan = { ...found, gaps: found.gaps.filter(isPromised) };
 

@@ -78,7 +78,7 @@ export async function sendProbe(
   );
 
   const lostRevision = probed.kind === 'answered' ? await findLost?.(cluster, probed.report.revision) : undefined;
-  const sender = { ...statusOf(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
+  const sender = { ...senderStatus(fleet, uid, failures), time, ...(lostRevision && { lostRevision }) };
   const report = { proof, sender: withoutTokens(sender, installed) };
   await storeReport(fleet, name, cluster, await lastReport(fleet, name, cluster), report);
   return { context, ...report };
@@ -103,13 +103,13 @@ export async function sendStatus(
   if (typeof uid === 'string') {
     // Drop the last probe if it was made in another cluster.
     const proof = uid === '' || last.proof?.uid === uid ? last.proof : undefined;
-    return storeReport(fleet, name, cluster, last, { proof, sender: statusOf(fleet, uid, failures) });
+    return storeReport(fleet, name, cluster, last, { proof, sender: senderStatus(fleet, uid, failures) });
   }
 
   // `uid` is an error, so the sender cannot tell which cluster it runs in. That is worth reporting, unless a recent
   // probe shows that another sender is still at work.
   if (last.proof && timeSince(Date.parse(last.proof.time), fleet.now()) < TWO_REPORTS_MS) throw uid;
-  const sender = statusOf(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
+  const sender = senderStatus(fleet, last.sender?.uid ?? '', { probe: uid.message, ...failures });
   await storeReport(fleet, name, cluster, {}, { ...last, sender });
 }
 
@@ -158,7 +158,7 @@ async function storeReport(
   if (copy) await storeCopyNotice(fleet, name, cluster, { uid: copy.uid, replacesFacts: true });
 }
 
-function statusOf({ now, signer }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {
+function senderStatus({ now, signer }: Fleet, uid: string, failures: SenderStatus['failures']): SenderStatus {
   const key = signer?.publicKey;
   return { time: iso(now()), format: DOCUMENT_FORMAT, ...(key && { key }), ...(uid && { uid }), failures };
 }

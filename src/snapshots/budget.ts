@@ -36,7 +36,7 @@ export function isOfLookup({ part }: ObjectTable): boolean {
   return part.subject.kind === 'lookup';
 }
 
-export function bytesOf(tables: readonly ObjectTable[]): number {
+export function tableBytes(tables: readonly ObjectTable[]): number {
   return tables.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
@@ -47,7 +47,7 @@ export function bytesOf(tables: readonly ObjectTable[]): number {
  * all requests can read go last, unless they take a quarter of the limit or more.
  */
 export function shrinkTo(tables: readonly ObjectTable[], maxBytes: number): void {
-  let excess = bytesOf(tables) - maxBytes;
+  let excess = tableBytes(tables) - maxBytes;
   if (excess <= 0) return;
 
   // In a cluster of thousands of small namespaces, the ClusterRoles are the largest group, but are not to blame. A

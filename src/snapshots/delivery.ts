@@ -31,7 +31,7 @@ export interface DeliveryCheck {
   awaitedForMs(): number | undefined;
 }
 
-interface Question {
+interface VersionQuestion {
   readonly time: number;
   /** By `performance.now()`. */
   readonly startedAt: number;
@@ -41,7 +41,7 @@ interface Question {
 
 export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirmed }: DeliveryOptions): DeliveryCheck {
   let delivered = listedVersion;
-  let awaited: Question | undefined;
+  let awaited: VersionQuestion | undefined;
 
   const confirmIfReached = (): void => {
     if (awaited?.version === undefined || !hasReached(delivered, awaited.version)) return;
@@ -60,7 +60,7 @@ export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirme
     },
 
     async ask(kind) {
-      const question: Question = { time: now(), startedAt: performance.now() };
+      const question: VersionQuestion = { time: now(), startedAt: performance.now() };
       awaited = question;
       question.version = await askVersion(kind).catch(() => undefined);
 

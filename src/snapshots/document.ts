@@ -19,7 +19,7 @@ import { type Content, isTooLarge } from './contents.ts';
 import { type ByteText, fromByteText, type ObjectTable, type TableEntry, toByteText } from './table.ts';
 
 /** All that a snapshot is made from. */
-export interface Draft {
+export interface SnapshotDraft {
   /** What was asked for. */
   readonly scope: FactsScope;
   readonly contents: readonly Content[];
@@ -50,7 +50,7 @@ const SECRETS_SECTION = paramsSection('v1/Secret');
  * Assigns the draft's tables to the sections of the document, and reduces the scope to the entries that have a table.
  * RBAC is kept only if all of its lists have one.
  */
-export function layoutOf({ scope, contents, otherAuthorizers, named }: Draft): Layout {
+export function layoutOf({ scope, contents, otherAuthorizers, named }: SnapshotDraft): Layout {
   const known = contents.flatMap(({ table }) => table ?? []);
   const subjects = known.map(({ part }) => part.subject);
   const params = subjects.flatMap((subject) => (subject.kind === 'params' ? [subject.param] : []));
@@ -93,7 +93,11 @@ function sectionOf({ part: { subject } }: ObjectTable, lookups: readonly Compile
  * Builds postern's own entries among the `params`: look-ups that are too large, kinds that the cluster does not serve,
  * the named namespaces that exist, and the narrowing. An entry is left out where it does not apply.
  */
-function notesOf(contents: Draft['contents'], named: Draft['named'], narrowing: FactsScope['narrowing']): JsonObject {
+function notesOf(
+  contents: SnapshotDraft['contents'],
+  named: SnapshotDraft['named'],
+  narrowing: FactsScope['narrowing'],
+): JsonObject {
   const oversized = contents.flatMap(({ part: { subject }, error }) =>
     subject.kind === 'lookup' && isTooLarge(error) ? [oversizedEntry(subject.lookup)] : [],
   );
@@ -110,7 +114,7 @@ function notesOf(contents: Draft['contents'], named: Draft['named'], narrowing: 
 }
 
 /** The members of a JSON object, in order. */
-type Members = readonly (readonly [name: string, value: Pieces])[];
+type JsonMembers = readonly (readonly [name: string, value: Pieces])[];
 /** A JSON text in pieces. They are never joined into one string, because a snapshot can have 64 MiB. */
 export type Pieces = readonly ByteText[];
 
@@ -132,20 +136,20 @@ export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): P
     sortedText(sections.get(section)?.flatMap((table) => [...table.entries()]) ?? []);
 
   const prefix = paramsSection('');
-  const params: Members = [...sections.keys()]
+  const params: JsonMembers = [...sections.keys()]
     .filter((section) => section.startsWith(prefix) && section !== SECRETS_SECTION)
     .map((section) => [section.slice(prefix.length), textOf(section)]);
-  const rbac: Members = RBAC_RESOURCES.map((resource) => [resource, textOf(rbacSection(resource))]);
+  const rbac: JsonMembers = RBAC_RESOURCES.map((resource) => [resource, textOf(rbacSection(resource))]);
   const objects = (scope.lookups ?? []).map((_, index) => textOf(objectsSection(index)));
 
   // Version 1 knows neither what was looked for, nor which namespaces exist.
   const isFirstVersion = head['facts'] === 1;
-  const members: [string, Pieces][] = [...membersOf(head)];
-  if (!isFirstVersion) members.push(...membersOf({ scope: storedScope, created: createdOf(layout) }));
+  const members: [string, Pieces][] = [...jsonMembers(head)];
+  if (!isFirstVersion) members.push(...jsonMembers({ scope: storedScope, created: createdOf(layout) }));
   if (scope.namespaces) members.push(['namespaces', textOf(NAMESPACES_SECTION)]);
-  members.push(['params', joinMembers([...params, ...membersOf({ ...layout.notes, ...notes })])]);
+  members.push(['params', joinMembers([...params, ...jsonMembers({ ...layout.notes, ...notes })])]);
   if (scope.lookups || head['facts'] === 8) members.push(['objects', listText(objects)]);
-  if (scope.access) members.push(['rbac', joinMembers([...rbac, ...membersOf({ otherAuthorizers })])]);
+  if (scope.access) members.push(['rbac', joinMembers([...rbac, ...jsonMembers({ otherAuthorizers })])]);
   return joinMembers(members);
 }
 
@@ -162,16 +166,16 @@ export function changesText({ sections }: Layout, head: JsonObject): Pieces {
   const changed = [...sections].filter(
     ([section, tables]) => section !== SECRETS_SECTION && tables.some((table) => table.changed.size > 0),
   );
-  const changes: Members = changed.map(([section, tables]) => {
+  const changes: JsonMembers = changed.map(([section, tables]) => {
     const keys = [...new Set(tables.flatMap((table) => [...table.changed]))].sort(order);
     const texts = keys.map((key) => tables.findLast((table) => table.get(key) !== undefined)?.get(key));
 
     const put = listText(texts.flatMap((text) => (text === undefined ? [] : [[text]])));
     const deleted = keys.filter((_, index) => texts[index] === undefined);
-    return [section, joinMembers([['put', put], ...membersOf({ deleted })])];
+    return [section, joinMembers([['put', put], ...jsonMembers({ deleted })])];
   });
 
-  return joinMembers([...membersOf(head), ['changes', joinMembers(changes)]]);
+  return joinMembers([...jsonMembers(head), ['changes', joinMembers(changes)]]);
 }
 
 /** Renders objects as a JSON list, sorted by key. Of two with the same key, the later one is kept. */
@@ -191,11 +195,11 @@ function createdOf({ sections }: Layout): JsonObject {
   return Object.fromEntries(created.sort(([a], [b]) => order(a, b)));
 }
 
-function membersOf(object: JsonObject): [string, Pieces][] {
+function jsonMembers(object: JsonObject): [string, Pieces][] {
   return Object.entries(object).map(([name, value]) => [name, [toByteText(value)]]);
 }
 
-function joinMembers(members: Members): Pieces {
+function joinMembers(members: JsonMembers): Pieces {
   return [
     '{',
     ...members.flatMap(([name, value], index) => [`${index ? ',' : ''}${toByteText(name)}:`, ...value]),

@@ -17,7 +17,7 @@ import {
   UNSERVED_KINDS,
 } from '#runtime/facts';
 import type { Content } from './contents.ts';
-import type { Subject } from './lists.ts';
+import type { ScopeEntry } from './lists.ts';
 import { isOfSecrets, ObjectTable } from './table.ts';
 
 export type LastState = Omit<Content, 'part' | 'error'>;
@@ -59,7 +59,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
 }
 
 /** Builds a scope with only this one entry, and the narrowing of the given scope. */
-export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: FactsScope): FactsScope {
+export function scopeOfSubject(subject: ScopeEntry, { namespaces, narrowing }: FactsScope): FactsScope {
   return {
     namespaces: subject.kind === 'namespaces' && namespaces,
     access: subject.kind === 'rbac',
@@ -70,16 +70,18 @@ export function scopeOfSubject(subject: Subject, { namespaces, narrowing }: Fact
 }
 
 /** Returns the stored objects of one entry, with the snapshot's changes applied; `undefined` if it has no such list. */
-function storedObjectsOf(subject: Subject, stored: Snapshot): readonly JsonObject[] | undefined {
+function storedObjectsOf(subject: ScopeEntry, stored: Snapshot): readonly JsonObject[] | undefined {
   const inSection = (section: string, list: readonly JsonObject[] | undefined): readonly JsonObject[] | undefined =>
     list && selectWithChanges(list, stored.changes?.get(section), (objects) => objects);
 
   switch (subject.kind) {
     case 'namespaces':
-      return namespacesOf(stored);
+      return storedNamespaces(stored);
     case 'params': {
       const type = paramType(subject.param);
-      return inSection(paramsSection(type), stored.params.get(type))?.filter((object) => isIn(subject.param, object));
+      return inSection(paramsSection(type), stored.params.get(type))?.filter((object) =>
+        belongsToEntry(subject.param, object),
+      );
     }
     case 'lookup': {
       const index = stored.scope?.lookups?.findIndex((lookup) => holdsLookup(lookup, subject.lookup)) ?? -1;
@@ -94,7 +96,7 @@ function storedObjectsOf(subject: Subject, stored: Snapshot): readonly JsonObjec
  * Returns the stored namespaces. One that is only in `created` gets just its name and creation time. Every cluster has
  * namespaces, so a snapshot without any has not listed them, and the result is `undefined`.
  */
-function namespacesOf({ namespaces, created }: Snapshot): readonly JsonObject[] | undefined {
+function storedNamespaces({ namespaces, created }: Snapshot): readonly JsonObject[] | undefined {
   const objects = [...(created?.keys() ?? [])].map((name) => {
     const time = created?.get(name);
     return namespaces?.get(name) ?? { metadata: { name, creationTimestamp: time ? new Date(time).toISOString() : '' } };
@@ -110,7 +112,7 @@ function paramType({ apiVersion, kind }: ParamScope): string {
  * Whether an object belongs to this entry of the scope. The stored list of a kind mixes the params of all entries, and
  * an entry that works must not get old objects through one that fails.
  */
-function isIn({ namespace, name, selector = '' }: ParamScope, object: JsonObject): boolean {
+function belongsToEntry({ namespace, name, selector = '' }: ParamScope, object: JsonObject): boolean {
   const has = (field: string, value: string | undefined): boolean =>
     value === undefined || stringAt(object, 'metadata', field) === value;
   return has('namespace', namespace) && has('name', name) && (selector === '' || isSelected(selector, object));

@@ -2,10 +2,10 @@
 import { SNAPSHOT_LIMITS } from '#cluster-client';
 import { groupBy } from '#engine/values';
 import type { SnapshotUsage } from '#runtime/facts';
-import { bytesOf, isOfLookup } from './budget.ts';
+import { isOfLookup, tableBytes } from './budget.ts';
 import type { ObjectTable } from './table.ts';
 
-export interface Limits {
+export interface SnapshotLimits {
   /** Bytes of JSON that the writer may hold. */
   readonly held: number;
   /** Bytes of JSON that the function reads. */
@@ -24,11 +24,15 @@ const NOTICE_PERCENT = 70;
 export function usageOf(
   tables: readonly ObjectTable[],
   packedBytes: number,
-  limits: Limits,
+  limits: SnapshotLimits,
 ): SnapshotUsage | undefined {
   const lookups = tables.filter(isOfLookup);
   const rows = [
-    { of: tables, share: bytesOf(tables) / limits.read, limit: `the ${sizeText(limits.read)} that the function reads` },
+    {
+      of: tables,
+      share: tableBytes(tables) / limits.read,
+      limit: `the ${sizeText(limits.read)} that the function reads`,
+    },
     {
       of: tables,
       share: packedBytes / limits.packed,
@@ -36,12 +40,12 @@ export function usageOf(
     },
     {
       of: tables,
-      share: bytesOf(tables) / limits.held,
+      share: tableBytes(tables) / limits.held,
       limit: `the ${sizeText(limits.held)} that fit into its sender's \`pod.resources.limits.memory\``,
     },
     {
       of: lookups,
-      share: bytesOf(lookups) / SNAPSHOT_LIMITS.length,
+      share: tableBytes(lookups) / SNAPSHOT_LIMITS.length,
       limit: `the ${sizeText(SNAPSHOT_LIMITS.length)} for all look-ups`,
     },
   ];
@@ -54,7 +58,10 @@ export function usageOf(
 }
 
 function largestSourceOf(tables: readonly ObjectTable[]): string {
-  const sizes = [...groupBy(tables, ({ part }) => part.source)].map(([name, all]) => ({ name, bytes: bytesOf(all) }));
+  const sizes = [...groupBy(tables, ({ part }) => part.source)].map(([name, all]) => ({
+    name,
+    bytes: tableBytes(all),
+  }));
   return sizes.sort((a, b) => b.bytes - a.bytes)[0]?.name ?? '';
 }
 

@@ -18,7 +18,7 @@ import {
 import { decisive, listsNamespaces, lookupQuery, paramQuery, rbacQuery } from './queries.ts';
 
 /** One entry of a scope. */
-export type Subject =
+export type ScopeEntry =
   | { readonly kind: 'namespaces' }
   | { readonly kind: 'params'; readonly param: ParamScope }
   | { readonly kind: 'lookup'; readonly lookup: CompiledLookup }
@@ -26,7 +26,7 @@ export type Subject =
 
 /** What the snapshot keeps of a list for one entry of its scope. */
 export interface ListPart {
-  readonly subject: Subject;
+  readonly subject: ScopeEntry;
   /** The name of its source (`runtime/facts/sources.ts`). */
   readonly source: string;
   /** Reduces an object to the fields that are kept. Returns `undefined` for an object that is not kept at all. */

@@ -1,8 +1,8 @@
 /** Makes the bytes of a whole snapshot, within its limits. */
 import { gzipSync } from 'node:zlib';
-import { bytesOf, shrinkTo } from './budget.ts';
+import { shrinkTo, tableBytes } from './budget.ts';
 import { type Layout, type Pieces, toBuffer } from './document.ts';
-import type { Limits } from './limits.ts';
+import type { SnapshotLimits } from './limits.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface Packed {
@@ -17,7 +17,7 @@ export function pack(text: Pieces): Packed {
 }
 
 /** By how many bytes a document exceeds the limit for JSON or for gzip, whichever is more. 0 if it fits. */
-export function excessOf({ bytes, size }: Packed, limits: Limits): number {
+export function excessOf({ bytes, size }: Packed, limits: SnapshotLimits): number {
   return Math.max(0, size - limits.read, bytes.byteLength - limits.packed);
 }
 
@@ -28,12 +28,12 @@ export function excessOf({ bytes, size }: Packed, limits: Limits): number {
  * An excess byte of gzip stands for an unknown number of bytes of JSON. So the first round drops at least one byte of
  * JSON for each excess byte, the next two, then four, and so on.
  */
-export function packWithin(tables: readonly ObjectTable[], limits: Limits, render: () => Pieces): Packed {
+export function packWithin(tables: readonly ObjectTable[], limits: SnapshotLimits, render: () => Pieces): Packed {
   for (let factor = 1; ; factor *= 2) {
     const packed = pack(render());
     const excess = excessOf(packed, limits);
-    if (excess === 0 || bytesOf(tables) === 0) return packed;
-    shrinkTo(tables, bytesOf(tables) - excess * factor);
+    if (excess === 0 || tableBytes(tables) === 0) return packed;
+    shrinkTo(tables, tableBytes(tables) - excess * factor);
   }
 }
 

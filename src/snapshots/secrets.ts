@@ -5,15 +5,15 @@
 import { createHash } from 'node:crypto';
 import { seal } from '#runtime/bundle';
 import type { Content } from './contents.ts';
-import { type Draft, sortedText, toBuffer } from './document.ts';
+import { type SnapshotDraft, sortedText, toBuffer } from './document.ts';
 import { isOfSecrets } from './table.ts';
 
-export interface SealedDraft extends Draft {
+export interface SealedDraft extends SnapshotDraft {
   /** Members of the document. Empty without Secrets, or without a key to seal them. */
   readonly sealed: { readonly secrets?: string };
 }
 
-export type SealDraft = (draft: Draft, sealingKey: string | undefined) => Promise<SealedDraft>;
+export type SealDraft = (draft: SnapshotDraft, sealingKey: string | undefined) => Promise<SealedDraft>;
 
 /**
  * Returns a function that adds the sealed Secrets to a draft. A sealed text that was copied from the store is kept.

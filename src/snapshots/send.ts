@@ -31,7 +31,7 @@ export class ListFailure extends InputError {
   readonly isPartial: boolean;
 
   constructor(contents: readonly Content[]) {
-    super(messagesOf(contents).join('; '));
+    super(failureMessages(contents).join('; '));
     this.isPartial = contents.some(({ error }) => !error);
   }
 }
@@ -65,7 +65,7 @@ export function createSendSnapshot(): SendSnapshot {
     // A sender that is cut off from the API server yields to another writer. It could only repeat the facts of its
     // healthy replacement, and would mark them as old.
     if (isRival && target.now - foundAt < RIVAL_MS && isCutOff(listed, foundAt)) {
-      const causes = messagesOf(listed).join('; ') || 'the API server confirms no list';
+      const causes = failureMessages(listed).join('; ') || 'the API server confirms no list';
       throw new InputError(`${causes}; the newer snapshot of another writer stays`);
     }
 
@@ -75,7 +75,11 @@ export function createSendSnapshot(): SendSnapshot {
 
     const isStored = head !== undefined;
     const matters = contents.some(({ part, error }) => error && (isNeededBy(newest, part) || !isLasting(error)));
-    return { isStored, scope: layoutOf({ ...draft, contents }).scope, failures: matters ? messagesOf(contents) : [] };
+    return {
+      isStored,
+      scope: layoutOf({ ...draft, contents }).scope,
+      failures: matters ? failureMessages(contents) : [],
+    };
   };
 }
 
@@ -85,6 +89,6 @@ function isCutOff(listed: readonly Content[], since: number): boolean {
   return listed.length > 0 && !listed.some(isAnswered);
 }
 
-function messagesOf(contents: readonly Content[]): readonly string[] {
+function failureMessages(contents: readonly Content[]): readonly string[] {
   return [...new Set(contents.flatMap(({ error }) => error?.message ?? []))];
 }

@@ -30,7 +30,7 @@ export function isOfSecrets({ subject }: ListPart): boolean {
 }
 
 /** The objects of one namespace. A Namespace object is in its own; other objects without a namespace are in `''`. */
-interface Group {
+interface NamespaceGroup {
   bytes: number;
   /** By `objectKey`. */
   readonly texts: Map<string, ByteText>;
@@ -50,7 +50,7 @@ export class ObjectTable {
   tooDeep = new Set<string>();
   /** The keys that have changed since a writer last cleared this. */
   readonly changed = new Set<string>();
-  #groups = new Map<string, Group>();
+  #groups = new Map<string, NamespaceGroup>();
 
   constructor(part: ListPart) {
     this.part = part;

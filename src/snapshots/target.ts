@@ -3,8 +3,8 @@ import type { BundleStore } from '#runtime/bundle';
 import type { SenderNote } from '#runtime/facts';
 import { MAX_SKEW_MS } from '#runtime/serve';
 import type { Content } from './contents.ts';
-import type { Draft } from './document.ts';
-import type { Limits } from './limits.ts';
+import type { SnapshotDraft } from './document.ts';
+import type { SnapshotLimits } from './limits.ts';
 import { sourceStates } from './source-states.ts';
 import type { StoredHead } from './stored.ts';
 
@@ -22,7 +22,7 @@ export interface SnapshotTarget {
   readonly head: StoredHead;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  readonly limits: Omit<Limits, 'read'>;
+  readonly limits: Omit<SnapshotLimits, 'read'>;
   /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
   readers(): Promise<Readers>;
   /** The tables outlive this snapshot, and the writer has the right to store a base. */
@@ -34,7 +34,7 @@ export interface SnapshotTarget {
   readonly delayMs?: number | undefined;
 }
 
-export interface Written {
+export interface WriteResult {
   /** The head of the new snapshot; `undefined` if another writer was first. */
   readonly head: StoredHead | undefined;
   /** The contents that went into the document. In an older format, some may have lost their tables. */
@@ -47,12 +47,12 @@ export interface Written {
  * The store routes and running instances refuse an earlier time, also if the last writer's clock was ahead. A stored
  * time that is `MAX_SKEW_MS` or more in the future is ignored, because no tolerated clock can have it.
  */
-export function timeText(confirmedAt: number, { head, now }: SnapshotTarget): string {
+export function snapshotTime(confirmedAt: number, { head, now }: SnapshotTarget): string {
   return new Date(Math.max(confirmedAt, head.time < now + MAX_SKEW_MS ? head.time + 1 : 0)).toISOString();
 }
 
 /** Builds the sender's note of format 8, from the tables as they are now. */
-export function noteOf({ contents }: Draft, { delayMs, now }: SnapshotTarget): SenderNote {
+export function noteOf({ contents }: SnapshotDraft, { delayMs, now }: SnapshotTarget): SenderNote {
   const sources = sourceStates(contents, now);
   return { ...(delayMs !== undefined && { delayMs }), ...(sources.length > 0 && { sources: [...sources] }) };
 }

@@ -11,17 +11,17 @@
 import { FIRST_FORMAT } from '#runtime/bundle';
 import { type Base, isBaseOf, isStored, isWorthSending, readSlots, type SlotEtags, storeBase } from './base.ts';
 import { changesText, type Layout, layoutOf, versionOf, wholeText } from './document.ts';
-import { type Limits, usageOf } from './limits.ts';
+import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime } from './source-states.ts';
 import { putHead } from './stored.ts';
-import { noteOf, type SnapshotTarget, timeText, type Written } from './target.ts';
+import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './target.ts';
 import { writeWhole } from './write-whole.ts';
 
 export interface ChangesWriter {
   /** Rejects with `StoreError`. */
-  write(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written>;
+  write(draft: SealedDraft, target: SnapshotTarget, limits: SnapshotLimits): Promise<WriteResult>;
   /** Makes the next write start from a new base. Call it before clearing `changed` of the tables elsewhere. */
   forgetBase(): void;
 }
@@ -38,7 +38,7 @@ export function changesWriter(): ChangesWriter {
     layout: Layout,
     time: string,
     target: SnapshotTarget,
-    limits: Limits,
+    limits: SnapshotLimits,
   ): Promise<Base | undefined> => {
     const { store, name, now } = target;
 
@@ -59,7 +59,7 @@ export function changesWriter(): ChangesWriter {
   const writeChanges: ChangesWriter['write'] = async (draft, target, limits) => {
     const { contents } = draft;
     const layout = layoutOf(draft);
-    const time = timeText(commonTime(contents, target.now), target);
+    const time = snapshotTime(commonTime(contents, target.now), target);
 
     const changesSince = ({ reference, packedSize }: Base): Packed => {
       const usage = usageOf(tablesIn(layout), packedSize, limits);

@@ -5,20 +5,24 @@ import type { JsonObject } from '#engine/values';
 import { FIRST_FORMAT } from '#runtime/bundle';
 import { type SenderNote, senderNoteEntry, TOO_LARGE_MESSAGE, TOO_LARGE_SNAPSHOT } from '#runtime/facts';
 import { type Layout, layoutOf, type Pieces, versionOf, wholeText } from './document.ts';
-import { type Limits, usageOf } from './limits.ts';
+import { type SnapshotLimits, usageOf } from './limits.ts';
 import { excessOf, type Packed, pack, packWithin, tablesIn } from './pack.ts';
 import type { SealedDraft } from './secrets.ts';
 import { commonTime, inOlderForm, MAX_CAUSE } from './source-states.ts';
 import { putFacts, putHead } from './stored.ts';
-import { noteOf, type SnapshotTarget, timeText, type Written } from './target.ts';
+import { noteOf, type SnapshotTarget, snapshotTime, type WriteResult } from './target.ts';
 
 /**
  * Stores the draft as one document, for readers that know format 8. It leaves out namespaces until the document fits,
  * and uses version 8 only if a source is old or incomplete. Rejects with `StoreError`.
  */
-export async function writeWhole(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written> {
+export async function writeWhole(
+  draft: SealedDraft,
+  target: SnapshotTarget,
+  limits: SnapshotLimits,
+): Promise<WriteResult> {
   const layout = layoutOf(draft);
-  const time = timeText(commonTime(draft.contents, target.now), target);
+  const time = snapshotTime(commonTime(draft.contents, target.now), target);
 
   const packWith = (more: SenderNote): Packed =>
     packWithin(tablesIn(layout), limits, () => {
@@ -38,13 +42,17 @@ export async function writeWhole(draft: SealedDraft, target: SnapshotTarget, lim
  * Stores the draft as one document that readers before format 8 understand too. If it does not fit, this stores a
  * marker that says so in its place, and rejects with `InputError`. Also rejects with `StoreError`.
  */
-export async function writeOlder(draft: SealedDraft, target: SnapshotTarget, limits: Limits): Promise<Written> {
+export async function writeOlder(
+  draft: SealedDraft,
+  target: SnapshotTarget,
+  limits: SnapshotLimits,
+): Promise<WriteResult> {
   const { store, name, head, now, delayMs, isFirstFormat } = target;
 
   // No `await` may come between this and the packing: a mirror could leave out a namespace meanwhile.
   const { contents, isTooLarge, failure } = inOlderForm(draft.contents, now);
   const layout = layoutOf({ ...draft, contents });
-  const time = timeText(
+  const time = snapshotTime(
     Math.min(now, ...contents.map((content) => (content.table ? content.confirmedAt : now))),
     target,
   );
@@ -72,7 +80,12 @@ function textWithNote(layout: Layout, head: JsonObject, note: SenderNote): Piece
  * Returns `packed`, or packs it again with a `usage` note if it is near a limit. The size in gzip is known only after
  * packing, so it takes a second pass.
  */
-function withUsage(packed: Packed, layout: Layout, limits: Limits, packWith: (more: SenderNote) => Packed): Packed {
+function withUsage(
+  packed: Packed,
+  layout: Layout,
+  limits: SnapshotLimits,
+  packWith: (more: SenderNote) => Packed,
+): Packed {
   const usage = usageOf(tablesIn(layout), packed.bytes.byteLength, limits);
   return usage ? packWith({ usage }) : packed;
 }

@@ -8,11 +8,11 @@
  * | is large | a base and its changes, if it comes from mirrors | one document |
  */
 import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
-import { bytesOf, shrinkTo } from './budget.ts';
-import type { Draft } from './document.ts';
+import { shrinkTo, tableBytes } from './budget.ts';
+import type { SnapshotDraft } from './document.ts';
 import { draftSealer } from './secrets.ts';
 import { inOlderForm, sourceStates } from './source-states.ts';
-import type { SnapshotTarget, Written } from './target.ts';
+import type { SnapshotTarget, WriteResult } from './target.ts';
 import { changesWriter } from './write-changes.ts';
 import { writeOlder, writeWhole } from './write-whole.ts';
 
@@ -20,7 +20,7 @@ import { writeOlder, writeWhole } from './write-whole.ts';
 const LARGE_BYTES = 512 * 1024;
 
 /** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
-export type WriteSnapshot = (draft: Draft, target: SnapshotTarget) => Promise<Written>;
+export type WriteSnapshot = (draft: SnapshotDraft, target: SnapshotTarget) => Promise<WriteResult>;
 
 export function snapshotWriter(): WriteSnapshot {
   const changes = changesWriter();
@@ -28,7 +28,7 @@ export function snapshotWriter(): WriteSnapshot {
 
   return async (draft, target) => {
     const tables = draft.contents.flatMap(({ table }) => table ?? []);
-    const isLarge = bytesOf(tables) >= LARGE_BYTES;
+    const isLarge = tableBytes(tables) >= LARGE_BYTES;
     const isUsual = !isLarge && sourceStates(draft.contents, target.now).length === 0;
 
     const readers = isUsual || target.isFirstFormat ? undefined : await target.readers();

@@ -15,9 +15,9 @@ import {
   isSkipped,
   type ObjectResult,
   reportCopy,
+  resultStatus,
   type Skipped,
   type Status,
-  statusOf,
 } from './results.ts';
 import type { Targets } from './targets.ts';
 
@@ -28,7 +28,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
   const failingSkips: Skipped[] = [];
   const assumed = assumptionNote(io);
   for await (const results of judgeAll(targets, policies, io)) {
-    for (const result of results) statuses.add(statusOf(result));
+    for (const result of results) statuses.add(resultStatus(result));
     failingSkips.push(...structuredClone(results.filter(isSkipped).filter(failsCheck)));
     results.forEach(assumed.add);
     reporter.add(results);

@@ -9,7 +9,7 @@ import { nameWithPlace, skippedCount, skippedText } from './reports/text-report.
 import { exitCodeFor, formatFinding, isSkipped, type Judged, type Skipped, type Status } from './results.ts';
 import type { Targets } from './targets.ts';
 
-export interface Comparison {
+export interface SetComparison {
   readonly changes: readonly { readonly was: Judged; readonly now: Judged }[];
   /** The number of objects that both sets judged. */
   readonly count: number;
@@ -19,10 +19,15 @@ export interface Comparison {
 }
 
 /** Judges each object with both sets of policies, and returns those whose answers differ. Rejects with `InputError`. */
-export async function compare(targets: Targets, before: PolicySet, after: PolicySet, io: Io): Promise<Comparison> {
+export async function comparePolicySets(
+  targets: Targets,
+  before: PolicySet,
+  after: PolicySet,
+  io: Io,
+): Promise<SetComparison> {
   const judge = judgeBoth(await setupFor(targets, before), await setupFor(targets, after), io.err);
 
-  const changes: Comparison['changes'][number][] = [];
+  const changes: SetComparison['changes'][number][] = [];
   const skips: Skipped[] = [];
   let count = 0;
   const assumed = assumptionNote(io);
@@ -35,7 +40,7 @@ export async function compare(targets: Targets, before: PolicySet, after: Policy
     else {
       count++;
       assumed.add(was.assumedNamespace ? was : now);
-      if (answerOf(was).join('\n') !== answerOf(now).join('\n')) changes.push({ was, now });
+      if (answerLines(was).join('\n') !== answerLines(now).join('\n')) changes.push({ was, now });
     }
   }
   assumed.end();
@@ -46,7 +51,7 @@ export async function compare(targets: Targets, before: PolicySet, after: Policy
 }
 
 /** The result, then the findings, then what mutations change. */
-function answerOf({ result, findings, patch = [] }: Judged): readonly string[] {
+function answerLines({ result, findings, patch = [] }: Judged): readonly string[] {
   return [
     result,
     ...findings.map((finding) => `${finding.action}: ${formatFinding(finding)}`),
@@ -54,17 +59,17 @@ function answerOf({ result, findings, patch = [] }: Judged): readonly string[] {
   ];
 }
 
-function summary({ changes: { length }, count, skips }: Comparison): string {
+function summary({ changes: { length }, count, skips }: SetComparison): string {
   return `${length} of ${plural(count, 'object')} ${length === 1 ? 'changes' : 'change'}${skippedCount(skips)}`;
 }
 
 /** By the value of `--output`. */
 export const COMPARISON_REPORTS: Readonly<
-  Record<'text' | 'markdown' | 'json', (comparison: Comparison, io: Pick<Io, 'colours'>) => string>
+  Record<'text' | 'markdown' | 'json', (comparison: SetComparison, io: Pick<Io, 'colours'>) => string>
 > = {
   text(comparison, io) {
     const side = (sign: string, colour: 'red' | 'green', judged: Judged): string =>
-      answerOf(judged)
+      answerLines(judged)
         .flatMap((text) => wrap(oneLine(text), 96))
         .map((line) => `${paint(io, colour, `${sign} ${line}`)}\n`)
         .join('');
@@ -74,14 +79,14 @@ export const COMPARISON_REPORTS: Readonly<
     return `${changes.join('')}${skippedText(comparison.skips, io)}${summary(comparison)}\n`;
   },
   markdown(comparison) {
-    const changes = comparison.changes.map(({ was, now }) => [[now.name], answerOf(was), answerOf(now)]);
+    const changes = comparison.changes.map(({ was, now }) => [[now.name], answerLines(was), answerLines(now)]);
     const skips = comparison.skips.map((skip) => [[nameWithPlace(skip)], [skip.reason]]);
     return `**${summary(comparison)}**\n${markdownTable(['object', 'before', 'after'], changes)}${markdownTable(['skipped', 'reason'], skips)}`;
   },
   json: ({ changes, count, skips }) =>
     json({
       objects: count,
-      changes: changes.map(({ was, now }) => ({ object: now.name, before: answerOf(was), after: answerOf(now) })),
+      changes: changes.map(({ was, now }) => ({ object: now.name, before: answerLines(was), after: answerLines(now) })),
       skipped: skips.map(skippedRow),
     }),
 };

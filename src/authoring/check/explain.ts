@@ -9,15 +9,15 @@ import { assumptionNote } from './judge/assumed-namespace.ts';
 import { judgeFor, type PolicySet, setupFor } from './judge/judge.ts';
 import { compareReplay, comparisonLines, type Replay } from './replay.ts';
 import { json, patchFields, skippedRow } from './reports/reports.ts';
-import { titleOf } from './reports/text-report.ts';
+import { formatTitle } from './reports/text-report.ts';
 import {
   exitCodeFor,
   isSkipped,
   type ObjectFinding,
   type ObjectResult,
   reportCopy,
+  resultStatus,
   type Status,
-  statusOf,
 } from './results.ts';
 import { believingRealPods } from './stored/real-pods.ts';
 import type { Targets } from './targets.ts';
@@ -78,7 +78,7 @@ export async function explainObjects(
         `${statuses.size === 0 ? '' : '\n\n'}${explanationLines(result, stories.splice(0), isWhole, io).join('\n')}\n`,
       );
 
-    statuses.add(statusOf(result));
+    statuses.add(resultStatus(result));
     assumed.add(result);
   }
   assumed.end();
@@ -104,7 +104,7 @@ function explanationLines(
         .filter(isOutsideOfStories)
         .map(({ policy, message }) => (policy ? `${policy}: ${message}` : message));
   return [
-    titleOf(result, io),
+    formatTitle(result, io),
     ...notes.map((note) => `  ${oneLine(note)}`),
     ...stories.flatMap(({ dependent, isRestart, applications, admission }) => [
       ...(isRestart ? ['', paint(io, 'bold', '── A restart ──')] : []),

@@ -1,5 +1,5 @@
 export { checkObjects } from './check.ts';
-export { COMPARISON_REPORTS, compare } from './compare.ts';
+export { COMPARISON_REPORTS, comparePolicySets } from './compare.ts';
 export { exceptionsOf } from './drafts/documents.ts';
 export {
   type DraftOptions,

@@ -31,9 +31,9 @@ import {
   type ObjectFinding,
   type ObjectResult,
   type ObjectToJudge,
+  resultStatus,
   type Skipped,
   type Status,
-  statusOf,
 } from './results.ts';
 import { restartOf } from './stored/stored-requests.ts';
 import type { Targets } from './targets.ts';
@@ -139,7 +139,7 @@ export async function findRefusals(
     const restart = asNew.result === 'denied' && !isSkipped(given) ? restartOf(given) : undefined;
     const [subject, usual] = restart ? [restart, await byFunction(restart)] : [given, asNew];
     if (isSkipped(usual)) {
-      statuses.add(statusOf(usual));
+      statuses.add(resultStatus(usual));
       if (usual.severity !== 'harmless')
         io.err(`${oneLine(`${usual.name ?? 'an object'} was skipped: ${usual.reason}`)}\n`);
       continue;
@@ -151,7 +151,7 @@ export async function findRefusals(
     const results = await Promise.all(judges.map((judge) => judge(subject)));
     const [lasting, present] = results.map(denialIn);
     const refusal = lasting ?? present;
-    const isUndecided = results.some((result) => statusOf(result) === 'undecided');
+    const isUndecided = results.some((result) => resultStatus(result) === 'undecided');
     statuses.add(refusal ? 'denied' : isUndecided ? 'undecided' : 'allowed');
     if (!refusal) continue;
 

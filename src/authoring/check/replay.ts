@@ -23,7 +23,7 @@ interface Replayed {
   readonly admission: Admission | undefined;
 }
 
-export interface Comparison {
+export interface ReplayComparison {
   readonly logged: Pick<LoggedReview, 'result' | 'time' | 'cluster' | 'revision' | 'phase' | 'reasons'>;
   /** Empty if the replay agrees. */
   readonly differences: readonly string[];
@@ -32,7 +32,7 @@ export interface Comparison {
 }
 
 /** Compares a replay with its line of the log. `requests` are those of the subject and its dependents, in order. */
-export function compareReplay(replay: Replay, requests: readonly Replayed[]): Comparison {
+export function compareReplay(replay: Replay, requests: readonly Replayed[]): ReplayComparison {
   const { result, time, cluster, revision, phase, reasons } = replay.line;
   const request = requests.find(({ dependent }) => dependent === (isOfWorkload(replay) ? 'Pod' : undefined));
   return {
@@ -43,7 +43,7 @@ export function compareReplay(replay: Replay, requests: readonly Replayed[]): Co
 }
 
 /** Formats a comparison for a terminal. It is printed between the logged verdict and the explanation of the replay. */
-export function comparisonLines({ logged, differences, lacked }: Comparison): readonly string[] {
+export function comparisonLines({ logged, differences, lacked }: ReplayComparison): readonly string[] {
   if (differences.length === 0)
     return [`Judged now, with the same result${logged.phase === 'mutate' ? ' of the mutations' : ''}:`];
 

@@ -204,7 +204,7 @@ export function formatObjectName(object: JsonObject): string {
 
 export type Status = Judged['result'] | Skipped['severity'];
 
-export function statusOf(result: ObjectResult): Status {
+export function resultStatus(result: ObjectResult): Status {
   return isSkipped(result) ? result.severity : result.result;
 }
 

@@ -33,7 +33,7 @@ const literals = memo<readonly Node[]>(500);
 const templates = memo<Node>(500);
 
 /** Replaces each affix in the tests' `objects` with a placeholder variable. */
-export function templateOf(tests: readonly Test[]): Template {
+export function affixTemplate(tests: readonly Test[]): Template {
   const trees = new Map(tests.map(({ objects }) => [objects.text, objects]));
   const affixes = new Map([...trees.values()].flatMap(affixesIn).map((affix) => [affix.text, affix]));
   const slots = [...affixes.values()].map(({ text, value }, index) => {

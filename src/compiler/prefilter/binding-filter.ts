@@ -10,7 +10,7 @@ import { CLAUSE_PASSES, runPasses } from './passes/index.ts';
 import { simplify } from './passes/simplify.ts';
 import { type PolicyTrees, policyTrees } from './policy-trees.ts';
 import { type Selected, selectedCases } from './selection.ts';
-import type { Subject } from './subject.ts';
+import type { BindingSubject } from './subject.ts';
 import { isOfType } from './translate/lists.ts';
 import { comparison } from './translate/operators.ts';
 import type { Translations } from './translate/reuse.ts';
@@ -68,7 +68,7 @@ const evaluators = memo<Evaluator>(32);
  * Compiles the filter of a binding, or takes it from the cache. `cluster` is the minor version of the API server.
  * Without it, the filter uses only the CEL that the oldest known version has.
  */
-export function bindingFilter(subject: Subject, cluster: string | undefined): BindingFilter {
+export function bindingFilter(subject: BindingSubject, cluster: string | undefined): BindingFilter {
   const ofBinding = filters(subject.binding.name, () => memo(FILTERS_PER_BINDING));
   return ofBinding(`${subject.digest} ${cluster}`, () => compiled(subject, evaluatorIn(cluster, subject.kubernetes)));
 }
@@ -83,7 +83,7 @@ export function evaluatorIn(cluster: string | undefined, fallback: string = DEFA
 }
 
 /** Translates the policy for each case and param. A filter that grows too large is replaced by `unfiltered`. */
-function compiled(subject: Subject, evaluator: Evaluator): BindingFilter {
+function compiled(subject: BindingSubject, evaluator: Evaluator): BindingFilter {
   try {
     const all = subject.params.map((param) => ({ ...policyTrees(subject, param, evaluator), earlier: new Map() }));
     if (all.length === 0) return unfiltered(subject, subject.obstacle);
@@ -108,7 +108,7 @@ export function readsObject({ cases }: BindingFilter): boolean {
 }
 
 /** Builds a filter that ignores the policy's expressions, and sends every request that the binding selects. */
-export function unfiltered(subject: Subject, obstacle: Node | undefined): BindingFilter {
+export function unfiltered(subject: BindingSubject, obstacle: Node | undefined): BindingFilter {
   const { validations = [] } = 'validations' in subject.policy ? subject.policy : {};
   const clauses: readonly Clause[] = [
     { objects: TRUE, effect: 'actions' },
@@ -124,7 +124,7 @@ export function unfiltered(subject: Subject, obstacle: Node | undefined): Bindin
  * `NEEDS_PATCH` is false and no match condition fails.
  */
 function clausesOf(
-  { policy }: Subject,
+  { policy }: BindingSubject,
   trees: PolicyTrees & { readonly earlier: Translations },
   { roots }: Case,
   evaluator: Evaluator,

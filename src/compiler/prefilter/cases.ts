@@ -155,7 +155,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   return {
     ...place,
     family: template ? 'Pod' : kind.kind.replace(/^Cluster/, ''),
-    roots: rootsOf(operation, object, request, !template),
+    roots: operationRoots(operation, object, request, !template),
     version,
     template,
   };
@@ -169,14 +169,14 @@ const templates = memo<Shape>(2);
 
 /** Marks the path to the Pod template as always present, and `spec.containers` inside of it too. */
 function withTemplate(shape: Shape, [name, ...rest]: readonly string[], type: string): Shape {
-  if (name === undefined) return templates(type, () => assuming(shape, ['spec', 'containers']));
+  if (name === undefined) return templates(type, () => assumingPresent(shape, ['spec', 'containers']));
   return withFields(shape, { [name]: required(withTemplate(shape.field(name).shape, rest, type)) });
 }
 
 /** Marks a path as always present, and its end as a list that is never null. */
-function assuming(shape: Shape, [name, ...rest]: readonly string[]): Shape {
+function assumingPresent(shape: Shape, [name, ...rest]: readonly string[]): Shape {
   if (name === undefined) return listOf(() => shape.item());
-  return withFields(shape, { [name]: required(assuming(shape.field(name).shape, rest)) });
+  return withFields(shape, { [name]: required(assumingPresent(shape.field(name).shape, rest)) });
 }
 
 /**
@@ -197,7 +197,7 @@ function untypedCase(place: Omit<Case, 'family' | 'roots'>, base: Shape): Case {
   });
   const { operation, group, resource } = place;
   const request = group === undefined || resource === undefined ? {} : { resource: resourceField(group, resource) };
-  return { ...place, family: resource ? '' : '*', roots: rootsOf(operation, object, request, true) };
+  return { ...place, family: resource ? '' : '*', roots: operationRoots(operation, object, request, true) };
 }
 
 function resourceField(group: string, resource: string): Field {
@@ -242,7 +242,7 @@ export const REQUEST: Shape = withFields(NOTHING, {
  * Returns the shapes of `object`, `oldObject` and `request` for an operation. `request` has the fields that the case
  * knows better than `REQUEST`. `mayLackOld` says that `oldObject` can be null in a DELETE.
  */
-function rootsOf(
+function operationRoots(
   operation: string,
   object: Shape,
   request: Readonly<Record<string, Field>>,

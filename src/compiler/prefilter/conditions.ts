@@ -1,7 +1,7 @@
 /** Joins the tests of one webhook into its match conditions. */
 import { PER_CALL_LIMIT } from '#engine/policy';
 import { type Group, groupsOf, memo } from '#engine/values';
-import { templateOf, withEmptyAffixes } from './affixes.ts';
+import { affixTemplate, withEmptyAffixes } from './affixes.ts';
 import type { Case } from './cases.ts';
 import { costOfNaming } from './cost/literals.ts';
 import type { LookUp } from './exceptions/lookup.ts';
@@ -31,7 +31,7 @@ export interface ConditionOptions extends Omit<SizeContext, 'roots' | 'limit'> {
   lookUp(tests: readonly Test[]): LookUp;
 }
 
-export interface Condition {
+export interface WrittenCondition {
   readonly text: string;
   /** Shorter expressions that all compile only if the text does. Clusters with other exceptions share them. */
   readonly pieces: readonly string[];
@@ -44,11 +44,11 @@ export interface Condition {
  * A long filter is split into several conditions. The API server's time to compile a condition grows with the square of
  * its length, because cel-go's checker copies its table of types at each call.
  */
-export function conditionsOf(shard: Shard, options: ConditionOptions): readonly Condition[] {
+export function conditionsOf(shard: Shard, options: ConditionOptions): readonly WrittenCondition[] {
   const { also } = options;
   const { cases, foreign = [] } = shard;
   const isInGroups = cases ? among(GROUP, [...new Set(cases.flatMap(({ group }) => group ?? []))]) : TRUE;
-  const tests = shard.tests.flatMap((test) => assuming(isInGroups, test));
+  const tests = shard.tests.flatMap((test) => assumingFact(isInGroups, test));
   if (tests.length === 0 && also.value === false) return [];
 
   const isSingle = cases !== undefined || tests.length === 0;
@@ -67,7 +67,7 @@ export function conditionsOf(shard: Shard, options: ConditionOptions): readonly 
  *   request.resource.resource != 'pods' || <tests for Pods>
  *   request.resource.resource == 'pods' || <tests for all other resources>
  */
-function byResources(tests: readonly Test[], options: ConditionOptions): readonly Condition[] {
+function byResources(tests: readonly Test[], options: ConditionOptions): readonly WrittenCondition[] {
   const wildcards = tests.filter((candidate) => resourceOf(candidate) === '');
   const sets = resourceSets(tests).map((resources) => {
     const named = tests.filter((candidate) => resources.includes(resourceOf(candidate)));
@@ -81,7 +81,7 @@ function byResources(tests: readonly Test[], options: ConditionOptions): readonl
     // The last condition decides every request that the others leave, so only the others can drop the wildcard tests of
     // other API groups. Wildcards take a share of the cost limit, and Pod templates, which come first, need all of it.
     const isLast = index === sets.length - 1;
-    const needed = isLast ? own : own.flatMap((candidate) => assuming(isInGroups, candidate));
+    const needed = isLast ? own : own.flatMap((candidate) => assumingFact(isInGroups, candidate));
     const isOther = isLast ? joinChoices(or(...sets.slice(0, -1).map((set) => set.isOwn))) : not(isOwn);
     return conditionFor(needed, undefined, { ...options, also: or(isOther, options.also) });
   });
@@ -95,11 +95,11 @@ function conditionFor(
   tests: readonly Test[],
   cases: Shard['cases'],
   { also, lookUp, ...sizes }: ConditionOptions,
-): Condition {
+): WrittenCondition {
   const { marks, sample, cost } = lookUp(tests);
   const limit = PER_CALL_LIMIT - FRAME_COST - Math.ceil(cost / LOOK_UP_STEP) * LOOK_UP_STEP;
 
-  const template = templateOf(tests);
+  const template = affixTemplate(tests);
   const { evaluator, isTerse = false } = sizes;
   const key = JSON.stringify([
     evaluator.version,
@@ -146,7 +146,7 @@ const WILDCARD_SHARE = 0.3;
  * Simplifies a wildcard test for requests where `fact` holds, and drops it if it cannot hold for them. Other tests stay
  * as they are.
  */
-function assuming(fact: Node, test: Test): readonly Test[] {
+function assumingFact(fact: Node, test: Test): readonly Test[] {
   if (resourceOf(test) !== '') return [test];
   const when = simplify(test.when, fact);
   return when.value === false ? [] : [{ ...test, when }];

@@ -6,16 +6,24 @@ import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import { evaluatorIn, unfiltered } from './binding-filter.ts';
 import { type Case, hasWildcard } from './cases.ts';
-import { type Condition, type ConditionOptions, conditionsOf } from './conditions.ts';
+import { type ConditionOptions, conditionsOf, type WrittenCondition } from './conditions.ts';
 import { type Excepted, exceptionsAt, PRECISIONS, type Precision } from './exceptions/precision.ts';
 import { isOwnWrite, ownWriteCases } from './own-writes.ts';
 import { type Shard, SPLITS, type Split, shardsOf, type WholeWebhook } from './shards.ts';
-import { closedEffects, closedTests, isMutating, lengthOfTests, type Member, openTests, type Test } from './tests.ts';
+import {
+  closedEffects,
+  closedTests,
+  type EntryMember,
+  isMutating,
+  lengthOfTests,
+  openTests,
+  type Test,
+} from './tests.ts';
 import { FALSE, TooComplex, TRUE, unknown } from './tree/node.ts';
 
 /** One webhook. It gets the requests for which all conditions hold. */
 export interface ShardFilter extends Pick<Shard, 'name' | 'rules'> {
-  readonly conditions: readonly Condition[];
+  readonly conditions: readonly WrittenCondition[];
 }
 
 export interface EntryFilter<M> {
@@ -69,7 +77,7 @@ const FULL_DETAIL: Detail = { precision: PRECISIONS[0] as Precision, isTerse: fa
  * Builds the filter of an entry with the finest split into shards that fits. Returns `undefined` if none fits: it never
  * gives up a binding or any detail to make room for shards.
  */
-export function splitFilter<M extends Member>(
+export function splitFilter<M extends EntryMember>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
   room: Room,
@@ -85,7 +93,7 @@ export function splitFilter<M extends Member>(
  * workload. After that it leaves bindings unfiltered: those that fail open first, then those that fail closed, and in
  * each group the largest filters first (`mostThatFit`).
  */
-export function entryFilter<M extends Member>(
+export function entryFilter<M extends EntryMember>(
   all: readonly M[],
   exceptions: readonly CompiledException[],
   room: Room,
@@ -110,7 +118,7 @@ export function entryFilter<M extends Member>(
 }
 
 /** Returns all members, with as few of them as possible left unfiltered so that the rest fit. */
-function mostThatFit<M extends Member>(
+function mostThatFit<M extends EntryMember>(
   all: readonly M[],
   fits: (members: readonly M[]) => EntryFilter<M> | undefined,
   bytes: number,
@@ -151,7 +159,7 @@ function mostThatFit<M extends Member>(
  * A rule with a wildcard keeps its selectors, because they also exclude system traffic. Without them, a rule for
  * `resources: ['*']` would send each lease that a kubelet renews.
  */
-export function withoutFilter<M extends Member>(member: M, reason: string): M {
+export function withoutFilter<M extends EntryMember>(member: M, reason: string): M {
   // An earlier obstacle stays the reason. A binding that needs facts would not be filtered with more room either.
   const { cases, obstacle } = unfiltered(member.subject, member.filter.obstacle ?? unknown(reason));
   return {
@@ -167,7 +175,7 @@ export function withoutFilter<M extends Member>(member: M, reason: string): M {
  * Builds the filter at one level of detail, with the first of `splits` whose conditions fit and compile. By default it
  * makes no shards. Returns `undefined` if no split works, or if the filter is too complex.
  */
-function attemptFilter<M extends Member>(
+function attemptFilter<M extends EntryMember>(
   members: readonly M[],
   exceptions: readonly CompiledException[],
   detail: Detail,
@@ -199,7 +207,7 @@ function attemptFilter<M extends Member>(
       const open = filtersOf(openShards, openOptions);
 
       const all = conditionsIn([...closed, ...open]);
-      const bytes = bytesOf([...closed, ...open], room);
+      const bytes = shardBytes([...closed, ...open], room);
       const fits = bytes <= room.bytes && all.every(({ text }) => text.length <= MOST_CHARACTERS);
       if (fits && all.every(({ pieces }) => pieces.every(compiles)))
         return { closed, open, bytes, detail, members, widened: excepted.widened() };
@@ -237,7 +245,7 @@ function expectedBytes(shards: readonly Shard[]): number {
 }
 
 function wholeWebhook(
-  members: readonly Member[],
+  members: readonly EntryMember[],
   tests: readonly Test[],
   ownWrites: readonly Case[],
   { rules }: Room,
@@ -255,11 +263,11 @@ function filtersOf(shards: readonly Shard[], options: ConditionOptions): readonl
   });
 }
 
-function conditionsIn(shards: readonly ShardFilter[]): readonly Condition[] {
+function conditionsIn(shards: readonly ShardFilter[]): readonly WrittenCondition[] {
   return shards.flatMap(({ conditions }) => conditions);
 }
 
-function bytesOf(shards: readonly ShardFilter[], room: Room): number {
+function shardBytes(shards: readonly ShardFilter[], room: Room): number {
   const rules = JSON.stringify(shards.map((shard) => shard.rules ?? room.rules));
   const ofConditions = conditionsIn(shards).reduce((sum, { text }) => sum + jsonBytes(text), 0);
   return shards.length * room.bytesPerShard + rules.length + ofConditions;

@@ -50,7 +50,7 @@ export function familyCondition(tests: readonly Test[], { isAnyCase, variables, 
     and(group[0].when, or(...group.map(({ objects }) => objects))),
   );
 
-  const context = { roots: new Map([...rootsOf(cases), ...variables]), ...sizes };
+  const context = { roots: new Map([...familyRoots(cases), ...variables]), ...sizes };
   return withTemplates(cases, isCase, runPasses(FAMILY_PASSES, or(...alternatives), context));
 }
 
@@ -66,7 +66,7 @@ function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternati
     }));
     return groupsOf(byException, ({ when }) => when.text).map((group) => ({
       when: group[0].when,
-      objects: onlyIf(same[0].objects, or(...group.map(({ unexcepted }) => unexcepted))),
+      objects: andInsideLoop(same[0].objects, or(...group.map(({ unexcepted }) => unexcepted))),
     }));
   });
 }
@@ -77,7 +77,7 @@ function sharedTests(tests: readonly Test[], isCase: IsCase): readonly Alternati
  *
  * Nested loops are the expensive ones, so there `last` comes first: an exception then also saves their cost.
  */
-function onlyIf(objects: Node, last: Node): Node {
+function andInsideLoop(objects: Node, last: Node): Node {
   if (objects.height > 1) return and(last, objects);
   const terms = operands(AND, objects);
   const end = terms.at(-1) as Node;
@@ -111,7 +111,7 @@ function byCase(tests: readonly Test[], isCase: IsCase): Node {
 }
 
 /** Returns the shapes of the CEL variables that a family's condition reads. Each shape holds in all of the cases. */
-function rootsOf(cases: readonly Case[]): Roots {
+function familyRoots(cases: readonly Case[]): Roots {
   const shape = (root: string, pathOf: (of: Case) => readonly string[] = () => []): Shape =>
     oneOf(
       cases.map((of) =>

@@ -28,7 +28,7 @@ export {
 } from './entry-filter.ts';
 export { IS_API_SERVER } from './own-writes.ts';
 export { singleRules } from './shards.ts';
-export { bindingSubject, type Subject, TOO_MANY_SELECTORS } from './subject.ts';
-export { closedEffects, type Member } from './tests.ts';
+export { type BindingSubject, bindingSubject, TOO_MANY_SELECTORS } from './subject.ts';
+export { closedEffects, type EntryMember } from './tests.ts';
 export { fieldPathOf } from './tree/field-path.ts';
 export { versionObstacle } from './versions.ts';

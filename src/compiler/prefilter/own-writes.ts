@@ -7,7 +7,7 @@ import { memoFor, once } from '#engine/values';
 import { API_SERVER } from '#engine/webhook';
 import type { Case } from './cases.ts';
 import { evaluatorFor } from './constants.ts';
-import { closedEffects, type Member, termsOfRequest } from './tests.ts';
+import { closedEffects, type EntryMember, termsOfRequest } from './tests.ts';
 import { and } from './tree/logic.ts';
 import { among, call, constant, has, ident, method, type Node, replaced, select, TRUE } from './tree/node.ts';
 
@@ -29,7 +29,7 @@ const evaluator = once(() => evaluatorFor(DEFAULT_VERSION));
  * A policy that exempts this user, as the shipped ones for roles do, adds no case. In an outage, each call could delay
  * the API server's start by its timeout.
  */
-export function ownWriteCases(members: readonly Member[]): readonly Case[] {
+export function ownWriteCases(members: readonly EntryMember[]): readonly Case[] {
   const filters = members.flatMap((member) => (closedEffects(member).length > 0 ? member.filter.cases : []));
   return filters.filter(({ matches }) => !isExempt(matches)).map(({ of }) => of);
 }

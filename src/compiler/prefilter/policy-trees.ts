@@ -5,7 +5,7 @@ import { CelError, type Value } from '#engine/cel/runtime.ts';
 import { type CompiledExpression, isExtension } from '#engine/policy';
 import { memoFor } from '#engine/values';
 import type { Evaluator } from './constants.ts';
-import type { Subject } from './subject.ts';
+import type { BindingSubject } from './subject.ts';
 import {
   arg,
   constant,
@@ -39,8 +39,8 @@ const unfolded = memoFor<ReturnType<typeof readTree>>();
  * param's `spec`, `object.spec.replicas <= params.spec.max` becomes `object.spec.replicas <= 5`.
  */
 export function policyTrees(
-  { policy, kubernetes, scopes }: Subject,
-  param: Subject['params'][number],
+  { policy, kubernetes, scopes }: BindingSubject,
+  param: BindingSubject['params'][number],
   evaluator: Evaluator,
 ): PolicyTrees {
   const declared: VariableDeclaration[] = [];

@@ -8,7 +8,7 @@ import { memo } from '#engine/values';
 import type { Rule } from '#engine/webhook';
 import { type Case, casesOf } from './cases.ts';
 import { simplify } from './passes/simplify.ts';
-import type { Subject } from './subject.ts';
+import type { BindingSubject } from './subject.ts';
 import { and, not, or } from './tree/logic.ts';
 import { arg, call, constant, has, ident, mapArgs, type Node, NULL, select, TRUE } from './tree/node.ts';
 import { readTree } from './tree/read.ts';
@@ -31,7 +31,7 @@ const isOneOf = (value: Node, names: readonly string[]): Node =>
   names.includes('*') ? TRUE : or(...names.map((name) => call('_==_', value, constant(name))));
 const UNCONVERTED = call('_==_', request('kind'), request('requestKind'));
 
-export function selectedCases(subject: Subject): readonly Selected[] {
+export function selectedCases(subject: BindingSubject): readonly Selected[] {
   return subject.selectors.flatMap(({ rule, condition }) => {
     const selected = casesOf(rule).map((of): Selected => {
       const isSelected = selectorTree(condition, of);
@@ -51,7 +51,7 @@ export function selectedCases(subject: Subject): readonly Selected[] {
  * Builds the condition that the object is in a version of the rule: either the client sent it so, or the API server has
  * converted it as it would for the policy.
  */
-function isAsMatched(subject: Subject, rule: Rule): Node {
+function isAsMatched(subject: BindingSubject, rule: Rule): Node {
   const isAsSent = and(isOneOf(request('resource', 'version'), rule.apiVersions), UNCONVERTED);
   if (!convertsAlike(subject.policy, rule)) return isAsSent;
   // A Scale has its own version, whatever that of its resource is.

@@ -1,4 +1,4 @@
-/** Collects all that the filter of a binding depends on into a `Subject`, whose digest identifies the filter. */
+/** Collects all that the filter of a binding depends on into a `BindingSubject`, whose digest identifies the filter. */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -15,7 +15,7 @@ export interface Selector {
   readonly condition: string;
 }
 
-export interface Subject {
+export interface BindingSubject {
   /** Equal for bindings that object to the same requests. Names, actions and messages are not in it. */
   readonly digest: string;
   readonly policy: BoundPolicy;
@@ -40,7 +40,7 @@ export interface Subject {
 export const TOO_MANY_SELECTORS = 'too many different `namespaceSelector`s are in use';
 
 /** Each cluster with its own exceptions or params has its own view, but most bindings are the same in all views. */
-const subjects = memoFor<Subject>();
+const subjects = memoFor<BindingSubject>();
 
 /**
  * Builds the subject of a binding. The result is cached under the list `selectors`, so that list must belong to this
@@ -51,7 +51,7 @@ export function bindingSubject(
   policy: BoundPolicy,
   binding: CompiledBinding,
   selectors: readonly Selector[],
-): Subject {
+): BindingSubject {
   const { kubernetes } = compiled;
   const params = paramsInBundle(compiled, policy, binding);
   const scopes = scopesOf(compiled, policy);
@@ -60,7 +60,7 @@ export function bindingSubject(
   return subjects(selectors, key, () => newSubject({ policy, binding, selectors, kubernetes, params, scopes }));
 }
 
-function newSubject(inputs: Omit<Subject, 'digest' | 'obstacle' | 'mayFail'>): Subject {
+function newSubject(inputs: Omit<BindingSubject, 'digest' | 'obstacle' | 'mayFail'>): BindingSubject {
   const { policy, binding, params } = inputs;
   const obstacle =
     params.length === 0
@@ -76,19 +76,19 @@ function newSubject(inputs: Omit<Subject, 'digest' | 'obstacle' | 'mayFail'>): S
 
 const readsScopes = memoFor<boolean>();
 
-function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): Subject['scopes'] {
+function scopesOf(compiled: CompiledPolicies, policy: BoundPolicy): BindingSubject['scopes'] {
   if (!readsScopes(policy, '', () => expressionsOf(policy).some(({ source }) => source.includes('inScope')))) return {};
 
   const attestors = ['', ...(compiled.attestors ?? []).map(({ name }) => name)];
   return Object.fromEntries(attestors.map((name) => [name, scopePattern(compiled, name || undefined)]));
 }
 
-/** Finds a binding's params in the bundle. `Subject.params` says what `undefined` and an empty list mean. */
+/** Finds a binding's params in the bundle. `BindingSubject.params` says what `undefined` and an empty list mean. */
 function paramsInBundle(
   compiled: CompiledPolicies,
   policy: BoundPolicy,
   { paramRef }: CompiledBinding,
-): Subject['params'] {
+): BindingSubject['params'] {
   const { paramKind } = policy;
   if (!paramKind) return [undefined];
   if (!paramKind.resource) return [];
@@ -106,14 +106,14 @@ function paramsInBundle(
     : found.map((param) => exposedParam(param, paramKind, 'mutations' in policy ? 'mutate' : 'validate'));
 }
 
-function paramJson(param: Subject['params'][number]): Json {
+function paramJson(param: BindingSubject['params'][number]): Json {
   return param === undefined ? '' : param;
 }
 
 /** Most bindings are the same in all revisions. */
 const digests = memo<string>(1_000);
 
-function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: Omit<Subject, 'digest'>): string {
+function digestOf({ policy, scopes, selectors, kubernetes, params, obstacle }: Omit<BindingSubject, 'digest'>): string {
   const { matchConstraints, matchConditions, variables } = policy;
   const { validations = [], auditAnnotations = [] } = 'validations' in policy ? policy : {};
   const text = stringifyJson([

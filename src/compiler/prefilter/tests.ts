@@ -9,13 +9,13 @@ import { groupsOf, memo } from '#engine/values';
 import type { BindingFilter, CaseFilter, Clause } from './binding-filter.ts';
 import type { Case } from './cases.ts';
 import { HAS_EXCEPTION, type Marks } from './exceptions/marks.ts';
-import type { Subject } from './subject.ts';
+import type { BindingSubject } from './subject.ts';
 import { AND, and, not, operands, or } from './tree/logic.ts';
 import { call, constant, fieldOr, ident, type Node, readsAny, select, TRUE } from './tree/node.ts';
 
 /** A binding of an entry, with its filter and with what fails closed for it. */
-export interface Member {
-  readonly subject: Subject;
+export interface EntryMember {
+  readonly subject: BindingSubject;
   readonly filter: BindingFilter;
   /**
    * The effects for which an outage refuses a request: `closes` if the filter has an obstacle, and `closesIfFiltered`
@@ -26,7 +26,7 @@ export interface Member {
 }
 
 /** Returns the effects whose clauses go to the closed webhook. */
-export function closedEffects({ filter, closes, closesIfFiltered }: Member): Member['closes'] {
+export function closedEffects({ filter, closes, closesIfFiltered }: EntryMember): EntryMember['closes'] {
   return filter.obstacle ? closes : closesIfFiltered;
 }
 
@@ -55,7 +55,7 @@ export function lengthOfTests(tests: readonly Test[]): number {
 /** Returns a short cache key. Lists of tests that differ in a case or a condition never get the same one. */
 export function keyOfTests(tests: readonly Test[]): string {
   return tests
-    .map((test) => [test.of.key, test.when.text, test.objects.text, test.unexcepted.text].map(numberOf))
+    .map((test) => [test.of.key, test.when.text, test.objects.text, test.unexcepted.text].map(numberForText))
     .join();
 }
 
@@ -66,7 +66,7 @@ export function keyOfTests(tests: readonly Test[]): string {
 const numbers = memo<number>(20_000);
 let lastNumber = 0;
 
-function numberOf(text: string): number {
+function numberForText(text: string): number {
   return numbers(text, () => ++lastNumber);
 }
 
@@ -74,7 +74,7 @@ function numberOf(text: string): number {
  * Lists the tests of the closed webhook. They do not leave out the API server's own writes: the webhook has a separate
  * condition for that (own-writes.ts).
  */
-export function closedTests(members: readonly Member[], marks: Marks): readonly Test[] {
+export function closedTests(members: readonly EntryMember[], marks: Marks): readonly Test[] {
   return members.flatMap((member) => {
     const effects = closedEffects(member);
     const { policy } = member.subject;
@@ -92,7 +92,7 @@ export function closedTests(members: readonly Member[], marks: Marks): readonly 
 }
 
 /** Lists the tests of the open webhook: the clauses that do not fail closed, and the requests with an exception. */
-export function openTests(members: readonly Member[], marks: Marks): readonly Test[] {
+export function openTests(members: readonly EntryMember[], marks: Marks): readonly Test[] {
   const own = members.flatMap((member) => {
     const effects = closedEffects(member);
     return member.filter.cases.flatMap((requestCase) => [
@@ -111,7 +111,7 @@ export function openTests(members: readonly Member[], marks: Marks): readonly Te
   return withoutClosed([...own, ...excepted.flatMap((test) => byNamedCases(test, closed))], closed);
 }
 
-export function isMutating({ subject }: Member): boolean {
+export function isMutating({ subject }: EntryMember): boolean {
   return 'mutations' in subject.policy;
 }
 
@@ -133,7 +133,7 @@ function foreignTest({ of, isSelected, isForeign }: CaseFilter): readonly Test[]
  * Builds the tests that send requests with an exception. The closed webhook leaves those out, but the function still
  * decides them. They are sent without a look at the object, which saves a second copy of each filter.
  */
-function exceptedTests({ subject: { policy }, filter }: Member, marks: Marks): readonly Test[] {
+function exceptedTests({ subject: { policy }, filter }: EntryMember, marks: Marks): readonly Test[] {
   if (!marks.isExcepted(policy.name)) return [];
   return filter.cases.map(({ of, isSelected, matches }) => ({
     of,

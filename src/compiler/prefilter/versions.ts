@@ -10,7 +10,7 @@ import { parse, partsOf } from '#engine/cel';
 import { BUILTIN_RESOURCES, type NamedRule, splitResource } from '#engine/kubernetes';
 import { type CompiledPolicies, expressionsOf } from '#engine/policy';
 import { type BoundPolicy, commonRule, matchesOf, type Rule } from '#engine/webhook';
-import type { Subject } from './subject.ts';
+import type { BindingSubject } from './subject.ts';
 import { fieldPathOf } from './tree/field-path.ts';
 import { type Node, unknown } from './tree/node.ts';
 
@@ -60,7 +60,7 @@ export function convertsAlike(policy: BoundPolicy, rule: Rule): boolean {
  * cannot. `sent` has all rules of the binding's webhook.
  */
 export function versionObstacle(
-  { policy, binding, selectors }: Subject,
+  { policy, binding, selectors }: BindingSubject,
   sent: readonly Rule[],
   customResources: CompiledPolicies['customResources'],
 ): Node | undefined {

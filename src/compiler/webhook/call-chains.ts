@@ -37,7 +37,7 @@ export function heaviestChains<Call extends PossibleCall>(calls: readonly Call[]
     const possible = withoutAlternatives(calls.filter((_, index) => matches[index]));
     // An object without a namespace matches every selector.
     const met = request.scope === 'Cluster' ? possible : heaviestInOneNamespace(possible);
-    return { request, calls: calls.filter((call) => met.includes(call)), weight: weightOf(met) };
+    return { request, calls: calls.filter((call) => met.includes(call)), weight: chainWeight(met) };
   });
   return chains.sort((a, b) => b.weight - a.weight);
 }
@@ -102,10 +102,10 @@ function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[
   const search = (chosen: readonly Call[], candidates: readonly (readonly Call[])[]): void => {
     const required = chosen.flatMap(({ namespaces }) => namespaces);
     const possible = candidates.filter(([call]) => isSatisfiable([...required, ...(call?.namespaces ?? [])]));
-    if (weightOf(chosen) > weightOf(best)) best = chosen;
+    if (chainWeight(chosen) > chainWeight(best)) best = chosen;
 
     const [next, ...rest] = possible;
-    const canImprove = weightOf(chosen) + weightOf(possible.flat()) > weightOf(best);
+    const canImprove = chainWeight(chosen) + chainWeight(possible.flat()) > chainWeight(best);
     if (!next || !canImprove || ++steps > MAX_STEPS) return;
 
     search([...chosen, ...next], rest);
@@ -119,6 +119,6 @@ function heaviestInOneNamespace<Call extends PossibleCall>(calls: readonly Call[
   return best;
 }
 
-function weightOf(calls: readonly PossibleCall[]): number {
+function chainWeight(calls: readonly PossibleCall[]): number {
   return calls.reduce((sum, { weight }) => sum + weight, 0);
 }

@@ -58,7 +58,7 @@ function subresourceText(subresource: string): readonly string[] {
  */
 export function nameText(names: readonly string[]): string {
   if (names.length === 0) return 'true';
-  return allOf(['has(request.name)', oneOf('request.name', names)]);
+  return allOf(['has(request.name)', equalsOneOf('request.name', names)]);
 }
 
 /**
@@ -100,10 +100,10 @@ export function condition(name: string, texts: readonly string[]): readonly Matc
 
 /** Writes `name == 'a'` or `name in ['a', 'b']`. Returns an empty list if `*` is among the values. */
 export function among(name: string, values: readonly string[]): readonly string[] {
-  return values.includes('*') ? [] : [oneOf(name, values)];
+  return values.includes('*') ? [] : [equalsOneOf(name, values)];
 }
 
-function oneOf(name: string, values: readonly string[]): string {
+function equalsOneOf(name: string, values: readonly string[]): string {
   const [first = '', ...others] = values;
   return others.length === 0
     ? `${name} == ${singleQuoted(first)}`

@@ -91,19 +91,19 @@ export function mayBeCalled(webhook: Selection, request: AdmissionRequest): bool
   return outcome !== 'skipped';
 }
 
-type Explained = Pick<EntryExplanation, 'outcome' | 'reason'>;
+type EntryOutcome = Pick<EntryExplanation, 'outcome' | 'reason'>;
 
-function skipped(field: string, message: string): Explained {
+function skippedBy(field: string, message: string): EntryOutcome {
   return { outcome: 'skipped', reason: { field, message } };
 }
 
 /** Explains a request that no webhook gets, whatever its rules are. Returns `undefined` for any other request. */
-function neverSent({ kind, requestKind = kind, resource }: AdmissionRequest): Explained | undefined {
+function neverSent({ kind, requestKind = kind, resource }: AdmissionRequest): EntryOutcome | undefined {
   if (requestKind.group === POLICY_GROUP && /(Webhook|Policy)/.test(requestKind.kind)) {
-    return skipped('rules', `webhooks are never called for objects of kind \`${requestKind.kind}\``);
+    return skippedBy('rules', `webhooks are never called for objects of kind \`${requestKind.kind}\``);
   }
   if (!excludedFromPolicies(resource.group, resource.resource)) return undefined;
-  return skipped('rules', `webhooks are not called for \`${resource.resource}\` since Kubernetes 1.37`);
+  return skippedBy('rules', `webhooks are not called for \`${resource.resource}\` since Kubernetes 1.37`);
 }
 
 interface MatchContext {
@@ -112,12 +112,12 @@ interface MatchContext {
   readonly equivalents: readonly (readonly ServedResource[])[];
 }
 
-function explain(webhook: Selection, context: MatchContext): Explained {
+function explain(webhook: Selection, context: MatchContext): EntryOutcome {
   const { rules = [] } = webhook;
-  if (rules.length === 0) return skipped('rules', 'a webhook without rules is never called');
+  if (rules.length === 0) return skippedBy('rules', 'a webhook without rules is never called');
   for (const { field, resources, message } of stepsOf(webhook, rules, context.request)) {
-    const result = matches(resources, undefined, context);
-    if (result === 'no') return skipped(field, message);
+    const result = askEngine(resources, undefined, context);
+    if (result === 'no') return skippedBy(field, message);
     if (result !== 'yes') return { outcome: 'unknown', reason: { field, message: result.message } };
   }
   return explainConditions(webhook, context);
@@ -163,15 +163,15 @@ function stepsOf(webhook: Selection, rules: readonly NamedRule[], request: Admis
  * Evaluates a webhook's match conditions. k8s: a condition that is false counts more than the errors of others
  * (plugin/webhook/matchconditions/matcher.go).
  */
-function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: MatchContext): Explained {
+function explainConditions({ failurePolicy, matchConditions = [] }: Selection, context: MatchContext): EntryOutcome {
   const results = matchConditions.map(({ name, expression = '' }, index) => ({
     field: `matchConditions[${index}]`,
     name,
-    result: matches(EVERYTHING, expression, context),
+    result: askEngine(EVERYTHING, expression, context),
   }));
   for (const { field, name, result } of results) {
     if (result !== 'no') continue;
-    return skipped(field, name?.startsWith(PREFILTER) ? FILTERED[failurePolicy ?? 'Fail'] : `\`${name}\` is false`);
+    return skippedBy(field, name?.startsWith(PREFILTER) ? FILTERED[failurePolicy ?? 'Fail'] : `\`${name}\` is false`);
   }
   for (const { field, name, result } of results) {
     if (typeof result === 'string') continue;
@@ -192,7 +192,7 @@ const EVERYTHING: MatchResources = { namespaceSelector: {}, objectSelector: {}, 
 type MatchResult = 'yes' | 'no' | { readonly kind: 'error' | 'unknown'; readonly message: string };
 
 /** Asks the engine whether a request matches these resources and this condition, by running `denyAll` on it. */
-function matches(resources: MatchResources, condition: string | undefined, context: MatchContext): MatchResult {
+function askEngine(resources: MatchResources, condition: string | undefined, context: MatchContext): MatchResult {
   const { request, equivalents } = context;
   const set = loadPolicies(denyAll(resources, condition), { equivalents });
   if ('error' in set) return { kind: 'error', message: set.error };

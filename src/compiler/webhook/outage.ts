@@ -1,5 +1,5 @@
 /** What a cluster admits and refuses while the function does not answer. */
-import { NEEDS_PATCH, NO_ROOM, type Subject, TOO_MANY_SELECTORS } from '#compiler/prefilter';
+import { type BindingSubject, NEEDS_PATCH, NO_ROOM, TOO_MANY_SELECTORS } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import { type CompiledPolicies, exceptionsInPhase, namesPolicy, type Phase } from '#engine/policy';
 import { orNew } from '#engine/values';
@@ -8,7 +8,7 @@ import { exceptionDigests } from './prefilter.ts';
 import type { Exactness, RoutingEntry } from './routing-entry.ts';
 import { failModeOf, isEnforcing, subjectsOf } from './subjects.ts';
 
-interface Routing {
+interface OutageRouting {
   readonly entries: readonly RoutingEntry[];
   readonly excluded: readonly string[];
 }
@@ -59,7 +59,7 @@ export interface Outdated {
  * now, with its exceptions. `native` names the policies that the API server runs too.
  */
 export function outageOf(
-  { entries, excluded }: Routing,
+  { entries, excluded }: OutageRouting,
   compiled: CompiledPolicies,
   native: readonly string[],
 ): Outage {
@@ -102,7 +102,7 @@ export function outageOf(
 /** Like `outageOf`, for one phase. A mutating and a validating binding can have the same name. */
 export function outageInPhase(
   phase: Phase,
-  { entries, excluded }: Routing,
+  { entries, excluded }: OutageRouting,
   compiled: CompiledPolicies,
   native: readonly string[],
 ): Outage {
@@ -117,9 +117,13 @@ export interface DenyCount {
 }
 
 /** Counts the `Deny` bindings, and those of them that hold in an outage. The arguments are those of `outageOf`. */
-export function denyBindingsIn(routing: Routing, compiled: CompiledPolicies, native: readonly string[]): DenyCount {
+export function denyBindingsIn(
+  routing: OutageRouting,
+  compiled: CompiledPolicies,
+  native: readonly string[],
+): DenyCount {
   const { activeExceptions = [] } = compiled;
-  const holds = (entry: RoutingEntry, subject: Subject): boolean => {
+  const holds = (entry: RoutingEntry, subject: BindingSubject): boolean => {
     const opensForAll =
       entry.prefilter?.exact?.widened === 'policies' &&
       activeExceptions.some((exception) => namesPolicy(exception, subject.policy));
@@ -139,12 +143,12 @@ export function denyBindingsIn(routing: Routing, compiled: CompiledPolicies, nat
 const WIDEST_FIRST = ['policies', 'namespaces', 'containers'] as const;
 
 /** Whether the routing, as it is, sends the binding's requests to a webhook that fails closed. */
-function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: Subject): boolean {
+function isClosed({ prefilter, webhook }: RoutingEntry, { digest }: BindingSubject): boolean {
   return prefilter ? prefilter.closing.includes(digest) : webhook.failurePolicy === 'Fail';
 }
 
 /** Whether the next sync sends the binding's requests to the webhook that fails closed. */
-function shouldClose(entry: RoutingEntry, subject: Subject): boolean {
+function shouldClose(entry: RoutingEntry, subject: BindingSubject): boolean {
   const { closes, closesIfFiltered } = failModeOf(subject, entry);
   return (subject.digest in (entry.prefilter?.unfiltered ?? {}) ? closes : closesIfFiltered).includes('actions');
 }
@@ -153,7 +157,7 @@ function shouldClose(entry: RoutingEntry, subject: Subject): boolean {
  * Whether the binding's filter sends only what it would deny or patch. Without `posternNeedsPatch`, a mutating policy
  * gets all that it matches, even what it would leave as it is.
  */
-function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: Subject): boolean {
+function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: BindingSubject): boolean {
   if (!prefilter || digest in prefilter.unfiltered) return false;
   return phase === 'validate' || policy.variables.some(({ name }) => name === NEEDS_PATCH);
 }
@@ -162,7 +166,7 @@ function isExact({ prefilter, phase }: RoutingEntry, { digest, policy }: Subject
  * Compares what an entry's closed webhook was made for with what decides now. `enforcing` has the entry's bindings that
  * deny or patch now.
  */
-function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled: CompiledPolicies): Outdated {
+function outdatedIn(entry: RoutingEntry, enforcing: readonly BindingSubject[], compiled: CompiledPolicies): Outdated {
   const exact = entry.prefilter?.exact;
   if (!exact) return { stillRefused: [], notYetRefused: [], newExceptions: [], endedExceptions: [] };
 
@@ -198,7 +202,7 @@ function outdatedIn(entry: RoutingEntry, enforcing: readonly Subject[], compiled
  * Warns if exceptions were widened: they did not fit, or a policy reads the containers in a way that the prefilter
  * cannot narrow.
  */
-export function widenedWarnings({ entries }: Routing): readonly Diagnostic[] {
+export function widenedWarnings({ entries }: OutageRouting): readonly Diagnostic[] {
   const level = WIDEST_FIRST.find((widening) =>
     entries.some(({ prefilter }) => prefilter?.exact?.widened === widening),
   );
@@ -221,7 +225,10 @@ export const WIDENED: Readonly<Record<NonNullable<Exactness['widened']>, string>
 };
 
 /** Warns of the bindings whose compliant requests call the function despite the prefilter, once for each reason. */
-export function unfilteredWarnings({ entries, excluded }: Routing, compiled: CompiledPolicies): readonly Diagnostic[] {
+export function unfilteredWarnings(
+  { entries, excluded }: OutageRouting,
+  compiled: CompiledPolicies,
+): readonly Diagnostic[] {
   const namesByReason = new Map<string, Set<string>>();
   for (const entry of entries) {
     for (const { digest, binding } of subjectsOf(entry, compiled, excluded)) {

@@ -1,5 +1,5 @@
 /** Gives the entries of a routing their prefilters. */
-import { closedEffects, type EntryFilter, type Member, readsObject } from '#compiler/prefilter';
+import { closedEffects, type EntryFilter, type EntryMember, readsObject } from '#compiler/prefilter';
 import {
   type CompiledException,
   type CompiledPolicies,
@@ -34,7 +34,7 @@ export interface PrefilterInput extends AddressLimits {
  */
 export function withPrefilters(entries: readonly RoutingEntry[], input: PrefilterInput): readonly RoutingEntry[] {
   const exceptions = exceptionsInPhase(input.main.activeExceptions ?? [], entries[0]?.phase ?? 'validate');
-  const wanted = entries.map((entry) => ({ entry, members: membersOf(entry, input), exceptions }));
+  const wanted = entries.map((entry) => ({ entry, members: entryMembers(entry, input), exceptions }));
   const filters = fittedFilters(wanted, input);
 
   const wantedLate = [...filters]
@@ -48,7 +48,7 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
 
     const prefilter = recordOf(filter, exceptions);
     const isExact = prefilter.closing.every((digest) => !(digest in prefilter.unfiltered));
-    const pair = pairOf(entry, filter, input.main);
+    const pair = webhookPair(entry, filter, input.main);
     const parts = filteredParts(entry, filter, isExact).map((part) => ({ ...part, ...(pair && { pair }) }));
 
     const late = lateFilters.get(entry);
@@ -63,9 +63,12 @@ export function withPrefilters(entries: readonly RoutingEntry[], input: Prefilte
  * Lists the bindings of an entry in all views, with their filters. A binding of another view is added only if its
  * digest is new, and it never fails closed.
  */
-function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: PrefilterInput): readonly Member[] {
+function entryMembers(
+  entry: RoutingEntry,
+  { main, others, excluded, kubernetes }: PrefilterInput,
+): readonly EntryMember[] {
   const members = subjectsOf(entry, main, excluded).map(
-    (subject): Member => ({
+    (subject): EntryMember => ({
       subject,
       filter: filterIn(entry, subject, main, kubernetes),
       ...failModeOf(subject, entry),
@@ -81,15 +84,15 @@ function membersOf(entry: RoutingEntry, { main, others, excluded, kubernetes }: 
     }
   }
 
-  const keyOf = ({ subject }: Member): string => subject.binding.name + subject.digest;
+  const keyOf = ({ subject }: EntryMember): string => subject.binding.name + subject.digest;
   return members.sort((a, b) => order(keyOf(a), keyOf(b)));
 }
 
-const isClosing = (member: Member): boolean => closedEffects(member).includes('actions');
+const isClosing = (member: EntryMember): boolean => closedEffects(member).includes('actions');
 
 /** Records what a filter was made for. covers.ts and outage.ts compare that with the policies of a later time. */
-function recordOf({ members, widened }: EntryFilter<Member>, exceptions: readonly CompiledException[]): Prefilter {
-  const digestsOf = (some: readonly Member[]): string[] =>
+function recordOf({ members, widened }: EntryFilter<EntryMember>, exceptions: readonly CompiledException[]): Prefilter {
+  const digestsOf = (some: readonly EntryMember[]): string[] =>
     [...new Set(some.map(({ subject }) => subject.digest))].sort();
   const reasons = members.flatMap(({ subject, filter }) =>
     filter.obstacle ? [[subject.digest, filter.obstacle.name]] : [],
@@ -132,7 +135,7 @@ export function exceptionDigests(
  * There is none with widened exceptions. The function then denies requests that the closed webhook never sees, so each
  * call must count everything.
  */
-function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPolicies): Pair | undefined {
+function webhookPair(entry: RoutingEntry, made: EntryFilter<EntryMember>, main: CompiledPolicies): Pair | undefined {
   if (entry.phase !== 'validate' || made.closed.length === 0 || made.open.length === 0 || made.widened)
     return undefined;
 
@@ -160,9 +163,9 @@ function pairOf(entry: RoutingEntry, made: EntryFilter<Member>, main: CompiledPo
  */
 function lateMembers(
   { webhook }: RoutingEntry,
-  members: readonly Member[],
+  members: readonly EntryMember[],
   { dependencies }: PrefilterInput,
-): readonly Member[] {
+): readonly EntryMember[] {
   const followers = dependencies
     .filter(({ first }) => first.reinvocationPolicy === 'IfNeeded')
     .map(({ second }) => second.binding.name);

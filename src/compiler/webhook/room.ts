@@ -2,9 +2,9 @@
 import {
   closedEffects,
   type EntryFilter,
+  type EntryMember,
   entryFilter,
   jsonBytes,
-  type Member,
   NO_ROOM,
   type Room,
   splitFilter,
@@ -39,7 +39,7 @@ export interface AddressLimits {
 
 interface WantedFilter {
   readonly entry: RoutingEntry;
-  readonly members: readonly Member[];
+  readonly members: readonly EntryMember[];
   readonly exceptions: readonly CompiledException[];
 }
 
@@ -49,7 +49,7 @@ interface SharedRoom extends RoomOptions {
   readonly entries: readonly RoutingEntry[];
 }
 
-type Filters = Map<RoutingEntry, EntryFilter<Member>>;
+type Filters = Map<RoutingEntry, EntryFilter<EntryMember>>;
 
 /**
  * Returns the length of certificates in base64. It is rounded up, so that clusters with different certificates can
@@ -95,7 +95,7 @@ export function fittedFilters(wanted: readonly WantedFilter[], options: RoomOpti
   return filters;
 }
 
-function isClosing(member: Member): boolean {
+function isClosing(member: EntryMember): boolean {
   return closedEffects(member).includes('actions');
 }
 

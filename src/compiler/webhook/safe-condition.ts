@@ -65,10 +65,10 @@ interface Typed {
 }
 
 /** Optional fields that are known to be present. */
-type Present = readonly string[];
+type PresentFields = readonly string[];
 
 /** Lists the optional fields that every request with these operations has. */
-function presentFor(operations: readonly string[]): Present {
+function presentFor(operations: readonly string[]): PresentFields {
   const areOnly = (...allowed: readonly string[]): boolean =>
     operations.every((operation) => allowed.includes(operation));
   return [
@@ -81,7 +81,7 @@ function presentFor(operations: readonly string[]): Present {
  * Infers an expression's type, and the optional fields that it needs. Returns `undefined` if it may fail for any reason
  * other than an absent field.
  */
-function inferType(expr: Expr, present: Present): Typed | undefined {
+function inferType(expr: Expr, present: PresentFields): Typed | undefined {
   const path = formatSelection(expr);
   if (path !== undefined) return fieldAt(path, present);
   if (expr.kind === 'const') return { type: constantType(expr.value), needs: [] };
@@ -101,7 +101,7 @@ function constantType(value: unknown): Type {
   return typeof value === 'string' ? 'string' : typeof value === 'boolean' ? 'bool' : 'other';
 }
 
-function fieldAt(path: string, present: Present): Typed | undefined {
+function fieldAt(path: string, present: PresentFields): Typed | undefined {
   const type = fieldIn(REQUIRED, path) ?? fieldIn(OPTIONAL, path);
   // objects can be null, which is a value like any other
   const read = path.includes('.') ? [...parentsOf(path), path] : [];
@@ -109,7 +109,7 @@ function fieldAt(path: string, present: Present): Typed | undefined {
 }
 
 /** Keeps the paths that can be absent: they are optional, and not known to be present. */
-function absentOf(paths: readonly string[], present: Present): readonly string[] {
+function absentOf(paths: readonly string[], present: PresentFields): readonly string[] {
   return paths.filter((path) => fieldIn(OPTIONAL, path) && !present.includes(path));
 }
 
@@ -127,7 +127,7 @@ function methodType(name: string, target: Typed | undefined, args: readonly Expr
 }
 
 /** Types an operator. The right side of `&&` or `||` can rely on the fields that the left side has tested. */
-function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: Present): Typed | undefined {
+function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: PresentFields): Typed | undefined {
   const [first, second] = args;
   const left = first && inferType(first, present);
   if (!left) return undefined;
@@ -147,7 +147,7 @@ function operatorType({ name, args }: Extract<Expr, { kind: 'call' }>, present: 
 }
 
 /** Types `a.?b` and `a[?'b']`, and also `a['b']` where `a` is an optional. */
-function optionalType(name: string, of: Expr, left: Typed, key: string, present: Present): Typed | undefined {
+function optionalType(name: string, of: Expr, left: Typed, key: string, present: PresentFields): Typed | undefined {
   if (!['_?._', '_[?_]', '_[_]'].includes(name)) return undefined;
   if (left.type === 'labels' || left.type === 'optional labels') return { ...left, type: 'optional string' };
   const path = `${formatSelection(of)}.${key}`;
@@ -157,7 +157,7 @@ function optionalType(name: string, of: Expr, left: Typed, key: string, present:
 }
 
 /** Lists the fields that are surely present if the expression has this value: `a.b` if `has(a.b)` is true. */
-function presentIf(expr: Expr, value: boolean): Present {
+function presentIf(expr: Expr, value: boolean): PresentFields {
   if (expr.kind === 'select' && expr.test) return value ? [`${formatSelection(expr.operand)}.${expr.field}`] : [];
   if (expr.kind !== 'call') return [];
   const [first, second] = expr.args;

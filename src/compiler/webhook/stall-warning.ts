@@ -1,5 +1,5 @@
 /** Warns of a prefilter that makes requests wait long while the API server compiles it. */
-import { bindingFilter, casesOf, compileTime, type Subject, singleRules } from '#compiler/prefilter';
+import { type BindingSubject, bindingFilter, casesOf, compileTime, singleRules } from '#compiler/prefilter';
 import type { Diagnostic } from '#engine/diagnostics';
 import type { CompiledPolicies } from '#engine/policy';
 import type { Rule } from '#engine/webhook';
@@ -69,7 +69,7 @@ function longestStall(entries: readonly RoutingEntry[]): Stall | undefined {
 
 /** Names the bindings with the longest filters for the resources of these rules. */
 function costliestBindings(
-  subjects: readonly Subject[],
+  subjects: readonly BindingSubject[],
   rules: readonly Rule[],
   kubernetes: string | undefined,
 ): readonly string[] {

@@ -1,11 +1,11 @@
 /** Converts the bindings of an entry into what the prefilter's compiler takes. */
 
 import {
+  type BindingSubject,
   bindingFilter,
   bindingSubject,
+  type EntryMember,
   hasWildcard,
-  type Member,
-  type Subject,
   versionObstacle,
 } from '#compiler/prefilter';
 import type { CompiledBinding, CompiledPolicies, CompiledValidatingBinding } from '#engine/policy';
@@ -16,15 +16,15 @@ import { type RoutingEntry, scopedRules } from './routing-entry.ts';
 import { mayMatchClusterScoped } from './scopes.ts';
 import { bindingTerms } from './terms.ts';
 
-const subjects = memoFor<readonly Subject[]>(CACHED_ENTRIES);
-const knownSelectors = memoFor<Subject['selectors']>();
+const subjects = memoFor<readonly BindingSubject[]>(CACHED_ENTRIES);
+const knownSelectors = memoFor<BindingSubject['selectors']>();
 
 /** Returns a subject for each binding that an entry evaluates, without the checks that the entry has already made. */
 export function subjectsOf(
   { phase, name, share }: Pick<RoutingEntry, 'phase' | 'name' | 'share'>,
   compiled: CompiledPolicies,
   excluded: readonly string[],
-): readonly Subject[] {
+): readonly BindingSubject[] {
   const all = subjects(compiled, JSON.stringify([phase, name, excluded]), () =>
     subjectsIn(policiesOfEntry(compiled, phase, name), excluded),
   );
@@ -33,7 +33,7 @@ export function subjectsOf(
   return all.filter(({ selectors }) => selectors.some(({ rule }) => mayMatchClusterScoped(rule)));
 }
 
-function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly Subject[] {
+function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): readonly BindingSubject[] {
   const { validating, mutating } = compiled;
   return [...validating, ...mutating].flatMap((policy) =>
     policy.bindings.flatMap((binding, index) => {
@@ -47,7 +47,11 @@ function subjectsIn(compiled: CompiledPolicies, excluded: readonly string[]): re
  * Writes each term of a binding as a rule and one CEL condition. The policy's match conditions are left out, since the
  * prefilter translates them itself.
  */
-function selectorsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: readonly string[]): Subject['selectors'] {
+function selectorsOf(
+  policy: BoundPolicy,
+  binding: CompiledBinding,
+  excluded: readonly string[],
+): BindingSubject['selectors'] {
   const terms = bindingTerms({ ...policy, matchConditions: [] }, binding, excluded);
 
   return terms.map(({ rule, namespaces, objects, conditions }) => {
@@ -64,10 +68,10 @@ function selectorsOf(policy: BoundPolicy, binding: CompiledBinding, excluded: re
  */
 export function filterIn(
   { webhook }: RoutingEntry,
-  subject: Subject,
+  subject: BindingSubject,
   { customResources }: CompiledPolicies,
   kubernetes: string | undefined,
-): Member['filter'] {
+): EntryMember['filter'] {
   const filter = bindingFilter(subject, kubernetes);
   const obstacle = filter.obstacle ?? versionObstacle(subject, scopedRules(webhook), customResources);
   return { ...filter, obstacle };
@@ -78,10 +82,10 @@ export function filterIn(
  * if the binding is filtered. Warnings never do. Other denials and patches follow the entry's failure policy.
  */
 export function failModeOf(
-  { policy, binding }: Subject,
+  { policy, binding }: BindingSubject,
   { webhook }: RoutingEntry,
-): Pick<Member, 'closes' | 'closesIfFiltered'> {
-  const blocking: Member['closes'] = isEnforcing(binding) ? ['actions', 'denial'] : ['denial'];
+): Pick<EntryMember, 'closes' | 'closesIfFiltered'> {
+  const blocking: EntryMember['closes'] = isEnforcing(binding) ? ['actions', 'denial'] : ['denial'];
   const closes = webhook.failurePolicy === 'Fail' ? blocking : [];
   return { closes, closesIfFiltered: 'validations' in policy && policy.failurePolicy !== 'Ignore' ? blocking : closes };
 }

@@ -8,7 +8,7 @@ import { mayMatchNamespaces } from './scopes.ts';
 /** k8s: the API server ends a write after this time (apiserver: endpoints/handlers, `requestTimeoutUpperBound`). */
 export const REQUEST_SECONDS = 34;
 
-interface Routing {
+interface TimedRouting {
   readonly entries: readonly RoutingEntry[];
   readonly mutateFirst?: true;
 }
@@ -20,7 +20,7 @@ interface Wait extends PossibleCall {
 }
 
 /** At most one warning, for the resource whose requests can wait longest. */
-export function timeoutWarnings(routing: Routing): readonly Diagnostic[] {
+export function timeoutWarnings(routing: TimedRouting): readonly Diagnostic[] {
   const timeout = routing.entries[0]?.webhook.timeoutSeconds ?? 0;
   const waits = waitsIn(routing.entries);
   const longest = (some: readonly Wait[]): CallChain<Wait> | undefined => {
@@ -32,10 +32,10 @@ export function timeoutWarnings(routing: Routing): readonly Diagnostic[] {
 
   // A webhook that fails closed ends the request at once, so only the others add up while the function hangs.
   const hanging = longest(waits.filter(({ failsOpen }) => failsOpen));
-  if (hanging) return [warning(hangingText(hanging, timeout), hanging, routing)];
+  if (hanging) return [timeoutWarning(hangingText(hanging, timeout), hanging, routing)];
 
   const slow = longest(waits.filter(({ isMutating }) => isMutating).map((wait) => ({ ...wait, weight: 1 })));
-  return slow ? [warning(slowText(slow, timeout), slow, routing)] : [];
+  return slow ? [timeoutWarning(slowText(slow, timeout), slow, routing)] : [];
 }
 
 /**
@@ -71,7 +71,7 @@ function slowText({ request, weight }: CallChain<Wait>, timeout: number): string
   return `a request for ${request.resources} can make ${weight} calls of up to ${timeout} seconds each, and the API server gives up after ${REQUEST_SECONDS} seconds. So a slow function can fail it although each call is in time, and one that hangs refuses it`;
 }
 
-function fewerCallsText({ mutateFirst, entries }: Routing): string {
+function fewerCallsText({ mutateFirst, entries }: TimedRouting): string {
   if (!mutateFirst) return 'let `mutateFirst: true` join the mutating calls';
 
   const selectsNamespaceObjects = entries.some(
@@ -83,7 +83,7 @@ function fewerCallsText({ mutateFirst, entries }: Routing): string {
     : 'give the mutations fewer different selectors';
 }
 
-function warning(message: string, { weight }: CallChain<Wait>, routing: Routing): Diagnostic {
+function timeoutWarning(message: string, { weight }: CallChain<Wait>, routing: TimedRouting): Diagnostic {
   const fitting = Math.floor((REQUEST_SECONDS - 1) / weight);
   const remedies = [
     ...(fitting >= 1 ? [`set \`timeoutSeconds: ${fitting}\` in postern.yaml`] : []),

@@ -4,7 +4,7 @@
  */
 export { auditViews, type EnforcedView, policiesIn } from './audit/audit-views.ts';
 export { AUDIT_INTERVAL_MS, type Audit, readAudit, storeAudit } from './audit/document.ts';
-export { type AuditFinding, asFinding, firstEndOfExceptions, type Gap } from './audit/findings.ts';
+export { type AuditFinding, type AuditGap, asFinding, firstEndOfExceptions } from './audit/findings.ts';
 export { isComplete, nextHistory } from './audit/history.ts';
 export { type AuditReader, auditReader } from './audit/reader.ts';
 export {

@@ -1,7 +1,7 @@
 export { policiesIn } from './audit/audit-views.ts';
 export type { Effect } from './audit/changes.ts';
 export type { Audit } from './audit/document.ts';
-export type { AuditFinding, Gap } from './audit/findings.ts';
+export type { AuditFinding, AuditGap } from './audit/findings.ts';
 export { isComplete } from './audit/history.ts';
 export { type ClusterImpact, fleetImpact } from './audit/impact.ts';
 export { readInventory } from './audit/inventory.ts';
@@ -37,7 +37,7 @@ export { type Joined, joinCluster } from './join/join.ts';
 export { allWebhooks, posternWebhooks } from './objects/installed.ts';
 export { manifestText } from './objects/manifest-text.ts';
 export { nativePolicies } from './objects/native-copies.ts';
-export { namespacesOf } from './objects/objects.ts';
+export { namespaceObjectsFor } from './objects/objects.ts';
 export { type Suspension, suspendCluster, suspendClusters } from './objects/suspend.ts';
 export { signStore } from './older-formats/sign-store.ts';
 export type { Intent } from './publish/intent.ts';

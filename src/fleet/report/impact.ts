@@ -1,7 +1,7 @@
 /** The changes of many clusters as rows: one workload in many clusters is one row. */
 import { plural } from '#authoring/output/plural.ts';
 import { groupsOf, order } from '#engine/values';
-import type { ClusterImpact, Effect, Gap } from '#fleet/operations';
+import type { AuditGap, ClusterImpact, Effect } from '#fleet/operations';
 
 export interface ImpactRow {
   readonly effect: Effect;
@@ -60,8 +60,8 @@ export function impactSentences(rows: readonly ImpactRow[]): readonly string[] {
 }
 
 /** `<what>: <reason>` for the gaps of one cluster. A missing role refuses many resources at once, so those share a text. */
-export function gapTexts(gaps: readonly Gap[]): readonly string[] {
-  const isRefused = ({ code, what }: Gap): boolean => code === 'forbidden' && what !== 'facts';
+export function gapTexts(gaps: readonly AuditGap[]): readonly string[] {
+  const isRefused = ({ code, what }: AuditGap): boolean => code === 'forbidden' && what !== 'facts';
   const refused = gaps.filter(isRefused).map(({ what }) => what);
   return [
     ...(refused.length > 0 ? [`${refused.join(', ')}: listing is forbidden`] : []),

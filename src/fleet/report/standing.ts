@@ -1,6 +1,6 @@
 /** Sums up the audits of clusters: the standing violations, which are those of objects that exist. */
 import { groupsOf, order, orNew } from '#engine/values';
-import type { Audit, AuditFinding, AuditState, ClusterAudit, Gap } from '#fleet/operations';
+import type { Audit, AuditFinding, AuditGap, AuditState, ClusterAudit } from '#fleet/operations';
 import { type ImpactRow, impactRows } from './impact.ts';
 
 /** What the annotations of a policy say. Each field is empty without its annotation. */
@@ -33,7 +33,7 @@ export interface StandingCluster extends Partial<Pick<Audit, 'time' | 'revision'
   readonly cluster: string;
   readonly state: AuditState;
   readonly problem?: string;
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly AuditGap[];
   /** Absent without an audit: nothing is known then, which is not the same as no violation. */
   readonly results?: Readonly<Results>;
 }

@@ -5,7 +5,7 @@ import { createArchive } from '#fleet/operations/bundles/archive.ts';
 import { changeLines, diff, wantedWebhooks } from '#fleet/operations/diff/diff.ts';
 import { renderTarget } from '#fleet/operations/diff/sides.ts';
 import { installedAmong } from '#fleet/operations/objects/installed.ts';
-import { indexObjects, marked, namespacesOf } from '#fleet/operations/objects/objects.ts';
+import { indexObjects, marked, namespaceObjectsFor } from '#fleet/operations/objects/objects.ts';
 import { tokenDigest } from '#fleet/operations/tokens.ts';
 import { modeOf } from '#fleet/project';
 import { compile, NATIVE, NOT_BAD, policy, withParam } from '../../support/fixtures/manifests.ts';
@@ -166,7 +166,7 @@ describe('diff', () => {
       document: old.document,
       installed,
       routing: await archive.routing(old.served.routing),
-      objects: indexObjects([...namespacesOf(objects), ...objects]),
+      objects: indexObjects([...namespaceObjectsFor(objects), ...objects]),
     };
     const target = rendered({ ...change, before: old.document });
     const changes = diff(target, present);

@@ -1,6 +1,6 @@
 /** `postern diff`: which objects two sets of policies judge differently. */
 
-import { COMPARISON_REPORTS, compare, openTargets, type PolicySet } from '#authoring/check';
+import { COMPARISON_REPORTS, comparePolicySets, openTargets, type PolicySet } from '#authoring/check';
 import type { ExitCode } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
 import { CLUSTER_FLAG } from '../cluster-flag.ts';
@@ -48,7 +48,7 @@ export const diff: Verb = defineVerb({
     };
     const [old, current] = [await read(before), await read(after)];
     const targets = await openTargets(options, [old.compiled, current.compiled], io);
-    const comparison = await compare(targets, old, current, io);
+    const comparison = await comparePolicySets(targets, old, current, io);
     const output = args.text('output');
     io.out(COMPARISON_REPORTS[output === 'markdown' || output === 'json' ? output : 'text'](comparison, io));
     return comparison.exitCode;

@@ -1,6 +1,6 @@
 /** `postern upgrade-check`: which policies decide otherwise after a cluster gets a newer version of Kubernetes. */
 
-import { COMPARISON_REPORTS, compare, openTargets } from '#authoring/check';
+import { COMPARISON_REPORTS, comparePolicySets, openTargets } from '#authoring/check';
 import { readManifests } from '#authoring/files';
 import { type ExitCode, type Io, plural, printDiagnostics } from '#authoring/output';
 import { compilePolicies, upgradeLimits, upgradeWarnings } from '#compiler/compile';
@@ -85,7 +85,7 @@ async function changedObjects(
 ): Promise<ExitCode> {
   if (manifests.length === 0 && args.text('context') === undefined) return 0;
   const targets = await openTargets(targetOptions(args, manifests, io), [compiled], io);
-  const comparison = await compare(
+  const comparison = await comparePolicySets(
     targets,
     { compiled: decidingLike(compiled, from) },
     { compiled: decidingLike(compiled, to) },

@@ -1,7 +1,7 @@
 /** Writes the files that the user applies after `connect` or `rotate`. They hold secrets, so only the user may read them. */
 import { writeWhole } from '#authoring/files';
 import { type ExitCode, type Io, printDiagnostics, shellCommand } from '#authoring/output';
-import { manifestText, namespacesOf, type Preparation } from '#fleet/operations';
+import { manifestText, namespaceObjectsFor, type Preparation } from '#fleet/operations';
 import { isAddable } from '#fleet/project';
 import { FACTS_MAX_AGE_SECONDS } from '#snapshots';
 
@@ -33,7 +33,7 @@ export async function writeFiles(
     io.err(`the function reads the facts that the policies need from ${cluster.facts.server}\n`);
   if (facts.source === 'snapshot') {
     io.err(`facts are used for ${FACTS_MAX_AGE_SECONDS / 60} minutes, so let \`postern facts watch ${name}\` run\n`);
-    const sender = [...namespacesOf(facts.objects.slice(0, 1)), ...facts.secrets, ...facts.objects];
+    const sender = [...namespaceObjectsFor(facts.objects.slice(0, 1)), ...facts.secrets, ...facts.objects];
     if (sender.length > 0)
       await write(`${name}-facts.yaml`, manifestText(sender.map((object) => ({ object, comments: [] }))));
   }

@@ -35,7 +35,7 @@ export interface DraftedException {
 }
 
 /** What some objects need of some policies. */
-interface Need extends Omit<Draft, 'policy'> {
+interface ExceptionNeed extends Omit<Draft, 'policy'> {
   readonly policies: readonly string[];
   readonly clusters: readonly string[];
 }
@@ -44,7 +44,7 @@ interface Need extends Omit<Draft, 'policy'> {
 export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms): readonly DraftedException[] {
   const needs = drafts.flatMap(({ policy, objects, ...draft }) => {
     const clusters = [parseCluster(draft.view).cluster ?? []].flat();
-    return objects.map((object): Need => ({ ...draft, policies: [policy], objects: [object], clusters }));
+    return objects.map((object): ExceptionNeed => ({ ...draft, policies: [policy], objects: [object], clusters }));
   });
 
   // Which order of merges gives fewer exceptions depends on the workloads, so try both for each namespace.
@@ -55,17 +55,20 @@ export function exceptionsOf(drafts: readonly Draft[], { expires, taken }: Terms
   });
 
   const names = new Set(taken);
-  return merged.map((need) => documentOf(need, freeName(stemOf(need), names), expires));
+  return merged.map((need) => exceptionDocument(need, freeName(stemOf(need), names), expires));
 }
 
 /** Groups the needs that are equal apart from `fields` and their `view`. */
-function equalExceptFor(fields: readonly (keyof Need)[], needs: readonly Need[]): readonly Group<Need>[] {
+function equalExceptFor(
+  fields: readonly (keyof ExceptionNeed)[],
+  needs: readonly ExceptionNeed[],
+): readonly Group<ExceptionNeed>[] {
   const ignored: readonly string[] = [...fields, 'view'];
   return groupsOf(needs, (need) => JSON.stringify(Object.entries(need).filter(([field]) => !ignored.includes(field))));
 }
 
 /** Merges the needs that differ only in this field, by concatenating its values. */
-function mergedIn(field: 'clusters' | 'objects', needs: readonly Need[]): readonly Need[] {
+function mergedIn(field: 'clusters' | 'objects', needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
   return equalExceptFor([field], needs).map((group) => ({
     ...group[0],
     [field]: group.flatMap((need): readonly unknown[] => need[field]),
@@ -73,9 +76,9 @@ function mergedIn(field: 'clusters' | 'objects', needs: readonly Need[]): readon
 }
 
 /** Merges the needs that differ only in their policies and checks, as long as that exempts nothing more. */
-function mergedPolicies(needs: readonly Need[]): readonly Need[] {
+function mergedPolicies(needs: readonly ExceptionNeed[]): readonly ExceptionNeed[] {
   return equalExceptFor(['policies', 'checks', 'allChecks', 'opensAllContainers'], needs).flatMap((group) => {
-    const merged: Need[] = [];
+    const merged: ExceptionNeed[] = [];
     for (const need of group) {
       const partner = merged.find((other) => staysNarrow(need, other) && staysNarrow(other, need));
       if (partner) merged[merged.indexOf(partner)] = joinNeeds(partner, need);
@@ -89,12 +92,12 @@ function mergedPolicies(needs: readonly Need[]): readonly Need[] {
  * Whether merging with `other` would exempt no further check of the first need's policies. It could, because the
  * `checks` of an exception apply to each of its policies.
  */
-function staysNarrow({ checks, allChecks }: Need, other: Need): boolean {
+function staysNarrow({ checks, allChecks }: ExceptionNeed, other: ExceptionNeed): boolean {
   if (!checks || !other.checks) return checks === other.checks;
   return allChecks !== undefined && other.checks.every((check) => checks.includes(check) || !allChecks.includes(check));
 }
 
-function joinNeeds(first: Need, second: Need): Need {
+function joinNeeds(first: ExceptionNeed, second: ExceptionNeed): ExceptionNeed {
   const union = (field: 'policies' | 'checks' | 'allChecks'): readonly string[] => [
     ...new Set([first, second].flatMap((need) => need[field] ?? [])),
   ];
@@ -107,7 +110,11 @@ function joinNeeds(first: Need, second: Need): Need {
   };
 }
 
-function documentOf(need: Need, name: string, expires: string): DraftedException & Record<string, unknown> {
+function exceptionDocument(
+  need: ExceptionNeed,
+  name: string,
+  expires: string,
+): DraftedException & Record<string, unknown> {
   const { policies, checks, containers, images, clusters, namespace, objects, owner, view } = need;
   const selector = clusters.length === 0 && view.cluster ? { annotations: { 'postern/clusters': view.cluster } } : {};
   const spec = {
@@ -130,7 +137,7 @@ function documentOf(need: Need, name: string, expires: string): DraftedException
  * Returns the `allow` and `matchConditions` that limit an exception. `allow` excuses only its own values. So if a check
  * also fails for other causes, a match condition takes its place, and keeps today's values from growing.
  */
-function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: Need): object {
+function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: ExceptionNeed): object {
   const values = allow && hasOtherCauses && conditionAllowing(allow, { ...(containers && { containers }) }, false);
   const matchConditions = [
     ...(nameCondition ? [{ name: 'exact-name', expression: nameCondition }] : []),
@@ -140,7 +147,7 @@ function narrowingFields({ allow, containers, hasOtherCauses, nameCondition }: N
 }
 
 /** Builds the `reason` of an exception. Most drafts get the same text, so that a file needs it only once. */
-function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Need): string {
+function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: ExceptionNeed): string {
   return [
     reason,
     hasOtherCauses
@@ -154,7 +161,7 @@ function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Need
 /** A name has at most 253 characters, and `freeName` can add a number. */
 const LONGEST_STEM = 240;
 
-function stemOf({ policies, clusters, namespace }: Need): string {
+function stemOf({ policies, clusters, namespace }: ExceptionNeed): string {
   return [policies[0], clusters.length === 1 && clusters[0], namespace]
     .filter(Boolean)
     .join('.')

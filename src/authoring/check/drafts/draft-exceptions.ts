@@ -9,7 +9,15 @@ import type { Violation } from '#runtime/bundle';
 import { assumptionNote } from '../judge/assumed-namespace.ts';
 import type { PolicySet } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
-import { exitCodeFor, foundNothing, isSkipped, type Judged, type Status, statusOf, type Violator } from '../results.ts';
+import {
+  exitCodeFor,
+  foundNothing,
+  isSkipped,
+  type Judged,
+  resultStatus,
+  type Status,
+  type Violator,
+} from '../results.ts';
 import { workloadText } from '../stored/workloads.ts';
 import type { Targets } from '../targets.ts';
 import { type Draft, exceptionsOf } from './documents.ts';
@@ -166,7 +174,7 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
 
   for await (const results of judgeAll(targets, { ...policies, isDraft: true }, io)) {
     for (const result of results) {
-      const status = statusOf(result);
+      const status = resultStatus(result);
       statuses.add(status === 'denied' ? 'allowed' : status);
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;

@@ -6,7 +6,7 @@ import type { Violator } from '../results.ts';
 import { allowedFor, sortedDistinct, widenedSubPaths } from './values.ts';
 
 /** What an exception is limited to. An absent list does not restrict it. */
-interface Limits {
+interface ExceptionLimits {
   readonly containers?: readonly string[] | undefined;
   readonly images?: readonly string[] | undefined;
   readonly allow?: Allowed;
@@ -16,7 +16,7 @@ interface Limits {
   readonly subPaths?: readonly string[];
 }
 
-export interface DraftScope extends Limits {
+export interface DraftScope extends ExceptionLimits {
   readonly policy: string;
   /** Empty for cluster-scoped objects. */
   readonly namespace: string;
@@ -80,7 +80,7 @@ function needsOf(failures: Group<Violator>): readonly DraftScope[] {
  * Returns the limits for one check of one object. Containers share limits only if they have the same values. Otherwise
  * each container would be allowed the values of the others.
  */
-function limitsOfCheck(failures: Group<Violator>): readonly Limits[] {
+function limitsOfCheck(failures: Group<Violator>): readonly ExceptionLimits[] {
   const [containers, images] = (['containers', 'images'] as const).map((field) =>
     failures.every((failure) => failure[field])
       ? sortedDistinct(failures.flatMap((failure) => failure[field] ?? []))

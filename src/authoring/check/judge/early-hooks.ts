@@ -14,7 +14,7 @@ const EARLY_HOOKS = [
 ] as const;
 
 /** Returns an object's place in the order of creation, lowest first. It is infinite for all but early hooks. */
-function weightOf(object: JsonObject): number {
+function hookWeight(object: JsonObject): number {
   const annotation = (key: string): string => stringAt(object, 'metadata', 'annotations', key);
 
   for (const [phases, early, weight] of EARLY_HOOKS) {
@@ -34,12 +34,12 @@ export function clusterBeforeHook(
   { object, oldObject, previous }: ObjectToJudge,
   snapshot: Snapshot,
 ): Snapshot | undefined {
-  const weight = weightOf(object);
+  const weight = hookWeight(object);
   if (oldObject || previous || weight === Number.POSITIVE_INFINITY) return undefined;
 
   const namespace = stringAt(object, 'metadata', 'namespace') || 'default';
   const isThere = (other: JsonObject): boolean =>
-    stringAt(other, 'metadata', 'namespace') !== namespace || weightOf(other) < weight;
+    stringAt(other, 'metadata', 'namespace') !== namespace || hookWeight(other) < weight;
   if ([...snapshot.params.values()].every((objects) => objects.every(isThere))) return undefined;
 
   return {

@@ -22,7 +22,7 @@ import type { PartialAdmission } from './not-checked.ts';
 import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } from './undecided-findings.ts';
 
 /** What the policies say to one request. */
-export interface Answer {
+export interface RequestAnswer {
   readonly findings: readonly ObjectFinding[];
   readonly violators?: readonly Violator[];
   /** As in `Judged`. */
@@ -67,7 +67,11 @@ export interface RequestOrigin {
  * If the API server would refuse the object before any policy sees it, the answer has a `refusal` and one finding with
  * the action `Error`.
  */
-export async function evaluateRequest(test: JsonObject, origin: RequestOrigin, context: JudgeContext): Promise<Answer> {
+export async function evaluateRequest(
+  test: JsonObject,
+  origin: RequestOrigin,
+  context: JudgeContext,
+): Promise<RequestAnswer> {
   const dependent = origin.creator && stringAt(test, 'object', 'kind');
   const about = dependent === undefined ? { isAboutPods: false } : { isAboutPods: dependent === 'Pod', dependent };
 
@@ -89,7 +93,7 @@ async function evaluateSubmission(
   { creator, isStored, isWriterUnknown }: RequestOrigin,
   about: Pick<ObjectFinding, 'isAboutPods' | 'dependent'>,
   context: JudgeContext,
-): Promise<Answer> {
+): Promise<RequestAnswer> {
   const { engine, facts, watch, withoutDetails, compiled, isDraft, brokenPromises } = context;
   const { request } = submission;
 

@@ -16,7 +16,7 @@ import { matchesRestart, restartOf } from '../stored/stored-requests.ts';
 import { knownWriter } from '../stored/writers.ts';
 import { appliedUpdate } from './applied-update.ts';
 import { type JudgeContext, quiet } from './context.ts';
-import { type Answer, evaluateRequest, type RequestOrigin } from './evaluate-request.ts';
+import { evaluateRequest, type RequestAnswer, type RequestOrigin } from './evaluate-request.ts';
 import { withoutGuess } from './not-checked.ts';
 
 /**
@@ -51,7 +51,7 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
   // A merged object has defaults only in part, so it is compared as the API server would store it.
   const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
   const owner = before && after && !createsAnew(before, after) ? undefined : own.stored;
-  const answers: [Answer, ...Answer[]] = [own, ...(await ofDependents(owner, isStored, context))];
+  const answers: [RequestAnswer, ...RequestAnswer[]] = [own, ...(await ofDependents(owner, isStored, context))];
 
   const restart = restartOf(given);
   if (restart && matchesRestart(context.rules, resource ?? '') && own.refusal === undefined) {
@@ -66,8 +66,8 @@ interface ObjectEvaluation {
   /** The object that was sent: the manifest, or the update that applying it causes. */
   readonly object: JsonObject;
   /** The first is for the object itself. Each owner comes before its dependents. */
-  readonly answers: readonly [Answer, ...Answer[]];
-  readonly creation: Answer | undefined;
+  readonly answers: readonly [RequestAnswer, ...RequestAnswer[]];
+  readonly creation: RequestAnswer | undefined;
 }
 
 /** Makes one result of the answers to all requests, and notes which assumptions about the namespace it rests on. */
@@ -121,7 +121,7 @@ function combineAnswers(
 async function ofEarlierCreation(
   { object, previous }: ObjectToJudge,
   context: JudgeContext,
-): Promise<Answer | undefined> {
+): Promise<RequestAnswer | undefined> {
   const { compiled, user } = context;
   if (!previous?.manifest || previous.stored || compiled.mutating.length === 0) return undefined;
 
@@ -141,8 +141,8 @@ async function ofEarlierCreation(
  * skipped in the earlier `creation` affects all answers.
  */
 function findingsIn(
-  answers: readonly Answer[],
-  creation: Answer | undefined,
+  answers: readonly RequestAnswer[],
+  creation: RequestAnswer | undefined,
   { missingFacts, compiled }: JudgeContext,
 ): readonly ObjectFinding[] {
   if (!missingFacts) return strongest(answers.flatMap((answer) => answer.findings));
@@ -173,9 +173,9 @@ function findingsIn(
 async function ofRestart(
   test: JsonObject,
   origin: RequestOrigin,
-  created: Answer,
+  created: RequestAnswer,
   context: JudgeContext,
-): Promise<Answer> {
+): Promise<RequestAnswer> {
   // Hold the engine's answers back from `watch` until it is known whether the restart adds anything.
   const seen: (Admission | Undecided)[] = [];
   const answer = await evaluateRequest(test, origin, { ...context, watch: (verdict) => seen.push(verdict) });
@@ -201,10 +201,10 @@ async function ofDependents(
   owner: JsonObject | null | undefined,
   isStored: boolean,
   context: JudgeContext,
-): Promise<readonly Answer[]> {
+): Promise<readonly RequestAnswer[]> {
   if (!owner) return [];
 
-  const answers: Answer[] = [];
+  const answers: RequestAnswer[] = [];
   for (const { object, user } of dependentsOf(owner)) {
     const { group, resource } = resourceOfObject(object, context.kinds).resource;
     const answer = couldMatch(resource === 'replicasets' ? context.replicaSetRules : context.rules, group, resource)

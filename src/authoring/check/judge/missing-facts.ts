@@ -25,7 +25,7 @@ export const MISSING_FACTS = ['skip', 'fail'] as const;
 export type MissingFacts = (typeof MISSING_FACTS)[number];
 
 /** A fact that the files lack, and how the user can get it from the cluster. */
-interface Gap {
+interface FactGap {
   /** Its description in a message, such as `the ConfigMap platform/owners`. */
   readonly what: string;
   /** The arguments of `kubectl get` that print it. */
@@ -33,16 +33,16 @@ interface Gap {
   readonly isList?: boolean;
 }
 
-const ACCESS_GAP: Gap = {
+const ACCESS_GAP: FactGap = {
   what: 'the roles of the cluster',
   query: ['clusterroles,clusterrolebindings,roles,rolebindings', '-A'],
 };
 
-function namespaceGap(name: string): Gap {
+function namespaceGap(name: string): FactGap {
   return { what: `the labels of the namespace ${name}`, query: ['namespace', name] };
 }
 
-function objectGap(need: ParamNeed | ObjectNeed): Gap {
+function objectGap(need: ParamNeed | ObjectNeed): FactGap {
   const { apiVersion, kind, resource, namespace, name } = need;
   const [, group] = /^(.+)\//.exec(apiVersion) ?? [];
   const parsed = 'selector' in need && need.selector ? parseSelector(need.selector) : undefined;
@@ -62,12 +62,12 @@ function objectGap(need: ParamNeed | ObjectNeed): Gap {
   };
 }
 
-function commandOf({ query }: Gap): string {
+function commandOf({ query }: FactGap): string {
   return `\`${shellCommand(['kubectl', 'get', ...query, '-o', 'yaml'])}\``;
 }
 
 /** Builds an unknown fact whose message tells the user how to supply it. */
-function missingFact(gap: Gap): Fact<never> {
+function missingFact(gap: FactGap): Fact<never> {
   // An empty List does not say which kind was listed, so passing it to `--cluster-objects` would not help.
   const ifEmpty = gap.isList ? '. If that lists nothing, only the cluster can check this policy' : '';
   return {

@@ -4,7 +4,7 @@ import { groupsOf } from '#engine/values';
 import { failuresText, type InCluster } from '../fleet-check.ts';
 import type { PolicySet } from '../judge/judge.ts';
 import { judgeAll } from '../judge/judge-all.ts';
-import { isSkipped, type ObjectResult, reportCopy, type Status, skipped, statusOf } from '../results.ts';
+import { isSkipped, type ObjectResult, reportCopy, resultStatus, type Status, skipped } from '../results.ts';
 import type { Targets } from '../targets.ts';
 import { isFormat, json, jsonRow, printSeriousSkips, REPORTS } from './reports.ts';
 import { findingsText, skippedText } from './text-report.ts';
@@ -27,7 +27,7 @@ export async function checkCluster(targets: Targets, policies: PolicySet, format
   let count = 0;
   for await (const batch of judgeAll(targets, policies, io)) {
     for (const result of batch) {
-      statuses.add(statusOf(result));
+      statuses.add(resultStatus(result));
       if (!isSkipped(result)) count++;
       if (format !== 'text' || result.result !== 'allowed') results.push(reportCopy(result, policies));
     }
@@ -79,6 +79,6 @@ function fleetText(all: readonly InCluster<Checked>[], io: Io): string {
 function countsOf(outcome: InCluster<Checked>): readonly string[] {
   if ('failure' in outcome) return [outcome.cluster, '-', ...COUNTED.map(() => '-')];
   const { results, count } = outcome.found;
-  const counts = COUNTED.map((status) => results.filter((result) => statusOf(result) === status).length);
+  const counts = COUNTED.map((status) => results.filter((result) => resultStatus(result) === status).length);
   return [outcome.cluster, ...[count, ...counts].map(String)];
 }

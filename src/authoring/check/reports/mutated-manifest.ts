@@ -22,7 +22,7 @@ import {
   withMember,
 } from '#engine/values';
 
-export interface Mutation {
+export interface ManifestMutation {
   /** What the user wrote. */
   readonly manifest: JsonObject;
   /** The manifest with defaults, as the policies got it. */
@@ -41,7 +41,7 @@ export interface Defaulting {
 type NewFields = Map<Record<string, Json>, readonly string[]>;
 
 /** Returns the manifest with the changes that the policies made between `before` and `after`. */
-export function mutatedManifest({ manifest, before, after }: Mutation, defaulting: Defaulting): JsonObject {
+export function mutatedManifest({ manifest, before, after }: ManifestMutation, defaulting: Defaulting): JsonObject {
   const newFields: NewFields = new Map();
   const merged = mergeObjects(manifest, before, after, newFields);
 

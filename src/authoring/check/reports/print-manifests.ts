@@ -12,9 +12,9 @@ import {
   type ObjectResult,
   type ObjectToJudge,
   type Previous,
+  resultStatus,
   type Skipped,
   type Status,
-  statusOf,
 } from '../results.ts';
 import type { Targets } from '../targets.ts';
 import { type Defaulting, mutatedManifest } from './mutated-manifest.ts';
@@ -54,7 +54,7 @@ export async function printManifests(targets: Targets, policies: PolicySet, io: 
     const result = await judgeAsApplied(subject);
     reporter.add([result]);
     assumed.add(result);
-    statuses.add(statusOf(result));
+    statuses.add(resultStatus(result));
 
     const admission = admissions.splice(0).pop();
     if (isSkipped(subject) || isSkipped(result) || subject.role === 'upgrade') continue;

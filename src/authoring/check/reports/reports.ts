@@ -27,7 +27,7 @@ export const REPORTS: Readonly<
   sarif,
   github: (results) =>
     results
-      .flatMap(messagesOf)
+      .flatMap(resultMessages)
       .map(({ rule, level, ...rest }) =>
         annotation({ ...rest, level: level === 'note' ? 'notice' : level, title: rule || 'postern' }),
       )
@@ -97,7 +97,7 @@ interface Message {
 
 const SKIP_LEVELS = { harmless: 'note', warning: 'warning', unchecked: 'error', invalid: 'error' } as const;
 
-function messagesOf(result: ObjectResult): readonly Message[] {
+function resultMessages(result: ObjectResult): readonly Message[] {
   const { name } = result;
   if (isSkipped(result)) {
     const level = SKIP_LEVELS[result.severity];
@@ -131,7 +131,7 @@ const QUALITY_SEVERITIES = { error: 'major', warning: 'minor', note: 'info' } as
  * fingerprint leaves out the line number.
  */
 function codeQuality(all: readonly ObjectResult[]): string {
-  const messages = all.filter((result) => !isHarmless(result)).flatMap(messagesOf);
+  const messages = all.filter((result) => !isHarmless(result)).flatMap(resultMessages);
   return json(
     messages.map(({ name, rule, level, text, place }) => {
       const path = place?.file.replaceAll(sep, '/').replace(/^\.\//, '') ?? name;
@@ -150,10 +150,10 @@ function codeQuality(all: readonly ObjectResult[]): string {
 function sarif(all: readonly ObjectResult[]): string {
   const results = all
     .filter((result) => !isHarmless(result))
-    .flatMap(messagesOf)
+    .flatMap(resultMessages)
     .map((message) => ({ ruleId: message.rule || 'undecided', ...sarifMessage(message) }));
   const rules = [...new Set(results.map(({ ruleId }) => ruleId))].map((id) => ({ id }));
-  const notes = all.filter(isHarmless).flatMap(messagesOf);
+  const notes = all.filter(isHarmless).flatMap(resultMessages);
   const toolExecutionNotifications = notes.map((note) => ({ descriptor: { id: note.rule }, ...sarifMessage(note) }));
   const invocations = [{ executionSuccessful: true, toolExecutionNotifications }];
   return json({

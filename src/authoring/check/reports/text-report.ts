@@ -91,7 +91,7 @@ export function findingsText(result: Judged, io: Io): string {
   );
   if (lines.length > 0 && result.assumedNamespace)
     lines.push(paint(io, 'dim', `(assumed namespace: ${result.assumedNamespace})`));
-  return lines.length === 0 ? '' : `${titleOf(result, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
+  return lines.length === 0 ? '' : `${formatTitle(result, io)}\n${INDENT}${lines.join(`\n${INDENT}`)}\n`;
 }
 
 /** Marks a finding that does not deny, such as a warning under a denied object. */
@@ -121,7 +121,7 @@ function countFindings({ findings }: Judged, policies: Map<string, Counts>): voi
 }
 
 /** Formats the first line of a result: `denied     Deployment shop/web  web.yaml:1`. */
-export function titleOf(result: ObjectResult, io: Pick<Io, 'colours'>): string {
+export function formatTitle(result: ObjectResult, io: Pick<Io, 'colours'>): string {
   return `${paint(io, COLOURS[result.result], result.result.padEnd(9))}  ${nameWithPlace(result)}`;
 }
 
@@ -150,7 +150,7 @@ export function skippedText(skips: readonly Skipped[], io: Pick<Io, 'colours'>):
   });
 
   const marked = (skip: Skipped, mark: string): string =>
-    `${titleOf(skip, io)}\n${INDENT}${mark} ${oneLine(skip.reason)}\n`;
+    `${formatTitle(skip, io)}\n${INDENT}${mark} ${oneLine(skip.reason)}\n`;
   const warnings = skips.filter(({ severity }) => severity === 'warning');
   return [
     ...groups,

@@ -19,7 +19,7 @@ export function withChangedFields(base: JsonObject, stored: JsonObject, changes:
 
   const entries = names.flatMap((name) => {
     const member = (value: Json | undefined): Json | undefined => (isObject(value) ? own(value, name) : undefined);
-    const value = changedValue(own(base, name), own(stored, name), within(changes, member));
+    const value = changedValue(own(base, name), own(stored, name), changesWithin(changes, member));
     return value === undefined ? [] : [[name, value] as const];
   });
   return Object.fromEntries(entries);
@@ -47,7 +47,7 @@ function changedItems(
   return [...new Set([...stored, ...base].map(nameOfItem))].flatMap((name) => {
     const item = (list: Json | undefined): Json | undefined =>
       isList(list) ? list.find((candidate: Json) => nameOfItem(candidate) === name) : undefined;
-    const ofItem = within(changes, item);
+    const ofItem = changesWithin(changes, item);
 
     const belongs = item(base) !== undefined || ofItem.some(({ before }) => before === undefined);
     const value = belongs ? changedValue(item(base), item(stored), ofItem) : undefined;
@@ -56,7 +56,7 @@ function changedItems(
 }
 
 /** The changes of a part of the values. */
-function within(
+function changesWithin(
   changes: readonly ValueChange[],
   part: (value: Json | undefined) => Json | undefined,
 ): readonly ValueChange[] {

@@ -20,7 +20,7 @@ export interface Located extends Delivery {
  * counts as this repository's, unless another delivery's URL is known to be this repository's and this one has another.
  * The root always exists, so for the root the URL must be known.
  */
-export async function locate(deliveries: readonly Delivery[]): Promise<readonly Located[]> {
+export async function locateDeliveries(deliveries: readonly Delivery[]): Promise<readonly Located[]> {
   const urls = [...new Set(deliveries.map(({ url }) => repositoryOf(url)))].filter(Boolean);
   const bootstrapped = deliveries.flatMap(({ isBootstrap, url }) => (isBootstrap ? [repositoryOf(url)] : []));
 

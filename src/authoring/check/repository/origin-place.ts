@@ -33,11 +33,11 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
     const chunks = await render({ ...kustomization, folder: wrapper }, {}, io);
 
     const places = new Map<string, FileLine>();
-    for (const [path, rendered] of groupBy(objectsIn({ file, chunks, origin: 'rendered' }), localOrigin)) {
+    for (const [path, rendered] of groupBy(objectHeadsIn({ file, chunks, origin: 'rendered' }), localOrigin)) {
       if (path === '') continue;
 
       const source = join(dirname(file), relative(folder, resolve(wrapper, path)));
-      const written = [...objectsIn({ file: source, chunks: await openText(source, io), origin: 'named' })];
+      const written = [...objectHeadsIn({ file: source, chunks: await openText(source, io), origin: 'named' })];
       const lines = new Map(written.map(({ object, place }) => [manifestIdentity(object), place?.line]));
       for (const { object } of rendered) {
         const line = lines.get(manifestIdentity(object)) ?? lineOfRenamed(object, written);
@@ -51,7 +51,7 @@ async function readPlaces(kustomization: Package, file: string, io: Io): Promise
 }
 
 /** Yields the objects of a text, each reduced to its kind and metadata. */
-function* objectsIn(input: TextInput): Generator<ObjectToJudge> {
+function* objectHeadsIn(input: TextInput): Generator<ObjectToJudge> {
   for (const document of documentsIn(input)) {
     if (isSkipped(document)) continue;
     const { kind = null, metadata = null } = document.object;

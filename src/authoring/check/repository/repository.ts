@@ -9,7 +9,7 @@ import {
   delivered,
   deliveriesByFile,
   type Located,
-  locate,
+  locateDeliveries,
   unappliedChanges,
   unrenderedCharts,
 } from './destinations.ts';
@@ -88,7 +88,7 @@ async function inputsOf(options: RepositoryOptions, io: Io): Promise<readonly In
   // Charts and overlays can hold the objects of Flux and Argo CD, so these are known only after a first rendering.
   const first = new Map<FoundFile, Input | undefined>();
   for (const file of survey.files) first.set(file, await read(file));
-  const deliveries = await locate(deliveriesIn(gitOpsObjects(first.values())));
+  const deliveries = await locateDeliveries(deliveriesIn(gitOpsObjects(first.values())));
 
   const paths = survey.paths.filter((path) => path !== resolve('-'));
   const byFile = deliveriesByFile(deliveries, paths, survey.present, options.render ?? false);

@@ -29,7 +29,7 @@ interface TemplatePart {
 type LineFinder = (document: string, kind: string) => number;
 
 /** Returns the path of a rendered document's template, relative to the chart's folder. */
-export function templateOf(document: string): string | undefined {
+export function templatePathOf(document: string): string | undefined {
   return SOURCE.exec(document)?.[1];
 }
 
@@ -40,7 +40,7 @@ export function templateOf(document: string): string | undefined {
 export function templatePlaces(chart: string): PlaceFinder {
   const cached = memo<LineFinder | undefined>(CACHED_TEMPLATES);
   return (document, object) => {
-    const path = templateOf(document);
+    const path = templatePathOf(document);
     if (path === undefined || path.split('/').includes('..')) return undefined;
 
     const file = join(dirname(chart), path);

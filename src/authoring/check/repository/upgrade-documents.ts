@@ -3,7 +3,7 @@ import { filesAt, openText } from '#authoring/files';
 import type { Io } from '#authoring/output';
 import { splitDocuments } from '#compiler/manifest';
 import { occursIn } from './documents.ts';
-import { templateOf } from './template-place.ts';
+import { templatePathOf } from './template-place.ts';
 
 const ASKS_FOR_UPGRADE = /Is(?:Upgrade|Install)/;
 
@@ -31,12 +31,12 @@ export async function upgradeDocuments(
   upgrade: Iterable<string>,
   installAgain: () => Promise<Iterable<string>>,
 ): Promise<readonly string[]> {
-  const installed = new Set(textsOf(install));
-  const changed = textsOf(upgrade).filter((document) => !installed.has(document));
+  const installed = new Set(documentTexts(install));
+  const changed = documentTexts(upgrade).filter((document) => !installed.has(document));
   if (changed.length === 0) return [];
 
   const installedLines = new Set([...installed].flatMap((document) => document.split('\n')));
-  const randomLines = textsOf(await installAgain())
+  const randomLines = documentTexts(await installAgain())
     .flatMap(keyedLines)
     .filter(({ line }) => !installedLines.has(line));
   const randomFields = new Set(randomLines.map(({ field }) => field));
@@ -49,7 +49,7 @@ export async function upgradeDocuments(
   return changed.filter((document) => !stable.has(stableText(document)));
 }
 
-function textsOf(output: Iterable<string>): readonly string[] {
+function documentTexts(output: Iterable<string>): readonly string[] {
   return [...splitDocuments(output)].map(({ text }) => `${text.trimEnd()}\n`);
 }
 
@@ -58,7 +58,7 @@ function textsOf(output: Iterable<string>): readonly string[] {
  * without its last word, such as `templates/secret.yaml   password: `.
  */
 function keyedLines(document: string): readonly { readonly line: string; readonly field: string }[] {
-  const template = templateOf(document);
+  const template = templatePathOf(document);
   return document
     .split('\n')
     .map((line) => ({ line, field: `${template} ${line.slice(0, line.lastIndexOf(' ') + 1)}` }));

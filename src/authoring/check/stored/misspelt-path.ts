@@ -17,7 +17,7 @@ export function meantPath(path: string): string | undefined {
     // Stop correcting at a wildcard or a map: any key can follow a map, even one with dots.
     if (name.includes('*') || types.some(({ kind }) => kind === 'map' || kind === 'raw')) break;
 
-    const fields = types.flatMap(fieldsOf);
+    const fields = types.flatMap(structFields);
     const known = fields.map(([field]) => field);
     const meant = known.includes(name) ? name : nearest(name, known, 1);
     if (meant === undefined) return undefined;
@@ -34,14 +34,14 @@ const builtinStructs = once((): readonly NativeType[] => {
   const { kinds } = linkNative(builtinNative(EXACT_VERSIONS.at(-1)));
   const found = new Set<NativeType>([...kinds.values()].flatMap((byKind) => [...byKind.values()]));
   // The loop also visits what it adds.
-  for (const struct of found) for (const [, type] of fieldsOf(struct)) if (type.kind === 'struct') found.add(type);
+  for (const struct of found) for (const [, type] of structFields(struct)) if (type.kind === 'struct') found.add(type);
   return [...found];
 });
 
 /**
  * Lists the fields of a struct with their types. A path has no segment for a list, so a list has the type of its items.
  */
-function fieldsOf(holder: NativeType): readonly (readonly [name: string, type: NativeType])[] {
+function structFields(holder: NativeType): readonly (readonly [name: string, type: NativeType])[] {
   if (holder.kind !== 'struct') return [];
   return [...holder.fields].map(([name, { type }]) => [name, type.kind === 'list' ? type.item : type]);
 }

@@ -33,7 +33,7 @@ export function representatives(): (object: JsonObject) => JsonObject | undefine
     if (object['apiVersion'] !== 'v1' || object['kind'] !== 'Pod' || controller['kind'] === 'Node') return object;
 
     const pod = editAt(object, ['spec'], ({ nodeName: _, ...spec }) => spec);
-    const template = templateOf(pod, controller);
+    const template = replicaDigest(pod, controller);
     if (templates.has(template)) return undefined;
     templates.add(template);
     return pod;
@@ -84,7 +84,7 @@ function isHistory(object: JsonObject): boolean {
  * Computes a digest that is equal for identical replicas of a controller. It covers the Pod's content and not only its
  * owner, because a sidecar or an edit can make one replica differ.
  */
-function templateOf(pod: JsonObject, controller: JsonObject): string {
+function replicaDigest(pod: JsonObject, controller: JsonObject): string {
   const shared = (field: string): readonly unknown[] =>
     Object.entries(objectAt(pod, 'metadata', field) ?? {}).filter(([key]) => !PER_POD_KEY.test(key));
   // k8s: a DaemonSet binds each Pod to its node by this affinity.

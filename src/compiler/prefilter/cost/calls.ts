@@ -4,7 +4,7 @@
  */
 import { TooComplex } from '../tree/node.ts';
 import { anyOf, EMPTY, type Extent, inRow, pieces, text } from './extent.ts';
-import { constantOf, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
+import { constantPart, isConstant, most, type Operand, type Polynomial, plus, times, typical } from './polynomial.ts';
 
 /** Bounds the cost and the result of a call, from the extents of its arguments. */
 type CostRule = (...args: readonly Extent[]) => readonly [cost: Operand, result: Extent];
@@ -34,7 +34,7 @@ const AROUND_DISTINCT = NEW_LIST + 62;
 function scan({ size }: Extent, factor = PER_CHARACTER): Polynomial {
   if (!isConstant(size)) return plus(times(size, factor), 1);
 
-  const length = Math.max(constantOf(size), 1);
+  const length = Math.max(constantPart(size), 1);
   return plus(Math.ceil(length * factor));
 }
 
@@ -45,7 +45,7 @@ function search(of: Extent, pattern: Extent): Polynomial {
 }
 
 /** A pass over the bytes of a string, or over those of each item of a list. */
-function walk(of: Extent): Polynomial {
+function walkCost(of: Extent): Polynomial {
   const byBytes = (value: Extent): Polynomial => scan(value, MOST_BYTES_PER_CHARACTER * PER_CHARACTER);
   return plus(byBytes(of), of.sum(byBytes));
 }
@@ -80,7 +80,7 @@ const replace: CostRule = (of, old, by, limit) => {
   // A constant of three characters is found at most once in three. Anything else may be empty, and match at each
   // position.
   const isKnown = typeof old.constant === 'string' && old.constant !== '';
-  const mostMatches = isKnown ? times(of.size, 1 / constantOf(old.size)) : plus(of.size, 1);
+  const mostMatches = isKnown ? times(of.size, 1 / constantPart(old.size)) : plus(of.size, 1);
 
   const replacements = typeof limit?.constant === 'number' && limit.constant >= 0 ? limit.constant : mostMatches;
   const resultSize = plus(of.size, times(replacements, by.size));
@@ -126,7 +126,7 @@ const ROWS: Readonly<Record<string, CostRule>> = {
   replace,
   join,
   format: (of, values) => [scan(of), text(plus(of.size, values.sum(formattedSize)))],
-  'indexOf lastIndexOf': (of) => [walk(of), EMPTY],
+  'indexOf lastIndexOf': (of) => [walkCost(of), EMPTY],
   // Only a size test calls it, with numbers.
   sum: (of) => [plus(of.size, 1), EMPTY],
   'sets.contains sets.intersects': overPairs(1),

@@ -15,7 +15,7 @@ import { rootPlace } from './place.ts';
 import { most, type Operand, type Polynomial, plus, typical } from './polynomial.ts';
 
 /** Upper bounds on the cost of a node, and on the size of its value. */
-interface Bound {
+interface CostBounds {
   readonly cost: Operand;
   readonly value: Extent;
   /**
@@ -56,7 +56,7 @@ const TURN_COSTS = { exists: 4, map: 2 + LIST_COST };
 export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomial {
   let steps = 0;
 
-  const visit = (tree: Node, context: CostContext): Bound => {
+  const visit = (tree: Node, context: CostContext): CostBounds => {
     if (++steps > MOST_STEPS) throw new TooComplex();
     const { kind, name, args } = tree;
 
@@ -98,15 +98,15 @@ export function costBound(whole: Node, roots: Roots, guards?: Guards): Polynomia
     return total([...costs, ...settled]);
   };
 
-  const visitChoice = ({ args }: Node, context: CostContext): Bound => {
-    const [test, yes, no] = args.map((part) => visit(part, context)) as [Bound, Bound, Bound];
+  const visitChoice = ({ args }: Node, context: CostContext): CostBounds => {
+    const [test, yes, no] = args.map((part) => visit(part, context)) as [CostBounds, CostBounds, CostBounds];
     const guarded = guards?.({ test: () => args[0] as Node, cost: test.cost, rest: yes.cost }, context);
     const cost = guarded ? plus(guarded, no.cost) : most([yes.cost, no.cost]);
     return { cost: plus(test.cost, cost), value: anyOf([yes.value, no.value]), isDyn: yes.isDyn && no.isDyn };
   };
 
   /** Bounds a loop. A filter has only `exists` and `map`, each with one variable. */
-  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: CostContext): Bound => {
+  const visitLoop = ({ name, args: [target, ...bodies], variables = [] }: Node, context: CostContext): CostBounds => {
     const [variable = ''] = variables;
     const range = visit(target as Node, { ...context, isDecisive: false });
     const dynamic = new Set(context.dynamic);
@@ -151,7 +151,7 @@ function isChain(tree: Node): boolean {
 }
 
 /** Bounds the cost of a node without that of its arguments, and the size of its value. */
-function ownBound(tree: Node, parts: readonly Bound[]): Bound {
+function ownBound(tree: Node, parts: readonly CostBounds[]): CostBounds {
   const { kind, name } = tree;
   const values = parts.map(({ value }) => value);
   const [of = EMPTY, key] = values;

@@ -9,7 +9,7 @@ import { memo, memoFor, once } from '#engine/values';
 import { STRING } from '../shapes.ts';
 import { freshVariable } from '../tree/node.ts';
 import { fieldPlace, itemOf, onlyAs, type RequestPart, rootPlace, valueUnder } from './place.ts';
-import { most, type Polynomial, plus, polynomialOf, sizeOf, summed, times, ZERO } from './polynomial.ts';
+import { most, type Polynomial, plus, polynomialOf, sizeOfPlace, summed, times, ZERO } from './polynomial.ts';
 
 export interface Extent {
   readonly size: Polynomial;
@@ -95,7 +95,7 @@ export function pieces({ size }: Extent): Extent {
   const sum: Extent['sum'] = (bound) => {
     // Bound one part of unknown size. A term without that size counts once for each part. In any other term, the size
     // of the whole string takes its place.
-    const piece = sizeOf(rootPlace(freshVariable().name, STRING));
+    const piece = sizeOfPlace(rootPlace(freshVariable().name, STRING));
     const terms = [...bound(text(piece)).values()].map(({ weight, factors }) => {
       const others = factors.filter(({ key }) => !piece.has(key));
       const totals = others.length === factors.length ? [count] : factors.slice(others.length).map(() => size);
@@ -134,7 +134,7 @@ function newExtent(place: RequestPart): Extent {
   const anyItem = (): Extent => (isList ? anyFor(overItems(onlyAs(place, 'list')), (item) => item) : EMPTY);
   const under = (key: RequestPart): Extent => (isMap ? extentAt(valueUnder(place, key)) : EMPTY);
   return {
-    size: shape.isSmall ? plus(SMALL) : sizeOf(place),
+    size: shape.isSmall ? plus(SMALL) : sizeOfPlace(place),
     place,
     sum: (bound) => (isMap || isList ? sumOver(place, bound) : ZERO),
     at: (key) => {

@@ -39,14 +39,14 @@ export interface CostScope {
 }
 
 /** A possible guard. Evaluating `test` costs `cost`, and `rest` is only paid where `test` is not false. */
-interface Candidate {
+interface GuardCandidate {
   readonly test: () => Node;
   readonly cost: Operand;
   readonly rest: Operand;
 }
 
 /** Returns `rest` with the guard as a factor, or `undefined` if the guard is not worth it. */
-export type Guards = (candidate: Candidate, scope: CostScope) => Polynomial | undefined;
+export type Guards = (candidate: GuardCandidate, scope: CostScope) => Polynomial | undefined;
 
 // No rule of Kubernetes gives the values in this file. They trade text for tightness, and any value is sound. After a
 // change, run test/compiler/prefilter/sizes.long.test.ts, which demands that the large compliant objects of

@@ -4,7 +4,7 @@ import { simplify } from '../passes/simplify.ts';
 import { and } from '../tree/logic.ts';
 import { arg, call, constant, isCall, loop, method, type Node, TRUE } from '../tree/node.ts';
 import { rangeAt, sizeAt } from './place.ts';
-import { degreeOf, type Factor, type Guard, type Polynomial, type Sum, type Term } from './polynomial.ts';
+import { degreeOf, type Factor, type Guard, type Polynomial, type PolynomialTerm, type Sum } from './polynomial.ts';
 
 /** The type in which a measure counts. */
 export interface Numbers {
@@ -51,14 +51,14 @@ function roundedUp(value: number): number {
  *
  * Terms with a guard become `guard ? … : 0`.
  */
-export function measureOf(all: readonly Term[], numbers: Numbers): Node {
+export function measureOf(all: readonly PolynomialTerm[], numbers: Numbers): Node {
   const { zero } = numbers;
 
   /**
    * Writes terms, with the most common guard factored out first. `known` holds wherever the result is evaluated. `unit`
    * writes the weights.
    */
-  const written = (terms: readonly Term[], known: Node, unit: Numbers['cost']): Node => {
+  const written = (terms: readonly PolynomialTerm[], known: Node, unit: Numbers['cost']): Node => {
     const guard = commonest(terms, (factor): factor is Guard => factor.kind === 'guard');
     if (!guard) return total(byLoop(terms).map((group) => unguarded(group, known, unit)));
     const guarded = terms.filter((term) => has(term, guard)).map((term) => withoutFactor(term, guard));
@@ -68,7 +68,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
   };
 
   /** Writes one group of `byLoop`. Plain sizes move into the loop, and further sums are computed once beside it. */
-  const unguarded = (terms: Group<Term>, known: Node, unit: Numbers['cost']): Node => {
+  const unguarded = (terms: Group<PolynomialTerm>, known: Node, unit: Numbers['cost']): Node => {
     const [first, ...others] = sumsOf(terms[0]);
     if (!first) return ofSizes(terms, unit);
     const inner = terms.map((term) => ({
@@ -82,7 +82,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
   };
 
   /** Writes terms that have only sizes, with common sizes factored out: `2ab + 3a + 4` becomes `a × (2b + 3) + 4`. */
-  const ofSizes = (terms: readonly Term[], unit: Numbers['cost']): Node => {
+  const ofSizes = (terms: readonly PolynomialTerm[], unit: Numbers['cost']): Node => {
     const size = commonest(terms, (factor) => factor.kind === 'size');
     if (!size) return terms.length === 0 ? zero : unit(terms.reduce((sum, { weight }) => sum + weight, 0));
     const value = numbers.count(sizeAt(size.place));
@@ -111,7 +111,7 @@ export function measureOf(all: readonly Term[], numbers: Numbers): Node {
 }
 
 /** Groups the terms that one loop can add up: their first sums have one range, and their other sums are equal. */
-function byLoop(terms: readonly Term[]): readonly Group<Term>[] {
+function byLoop(terms: readonly PolynomialTerm[]): readonly Group<PolynomialTerm>[] {
   return groupsOf(terms, (term) => {
     const [first, ...others] = sumsOf(term);
     return first ? [first.item, ...others].map(({ key }) => key).join(' ') : '';
@@ -119,19 +119,22 @@ function byLoop(terms: readonly Term[]): readonly Group<Term>[] {
 }
 
 /** Returns a term's sums, the longest first. That one has the guards, which only one loop should evaluate. */
-function sumsOf({ factors }: Term): readonly Sum[] {
+function sumsOf({ factors }: PolynomialTerm): readonly Sum[] {
   return factors.filter((factor) => factor.kind === 'sum').sort((a, b) => b.key.length - a.key.length);
 }
 
 /** The factor that occurs in the most terms, among those that pass `test`. */
-function commonest<F extends Factor>(terms: readonly Term[], test: (factor: Factor) => factor is F): F | undefined {
+function commonest<F extends Factor>(
+  terms: readonly PolynomialTerm[],
+  test: (factor: Factor) => factor is F,
+): F | undefined {
   const all = terms.flatMap(({ factors }) => factors.filter(test));
   return groupsOf(all, ({ key }) => key).toSorted((a, b) => b.length - a.length)[0]?.[0];
 }
 
-const has = ({ factors }: Term, { key }: Factor): boolean => factors.some((factor) => factor.key === key);
+const has = ({ factors }: PolynomialTerm, { key }: Factor): boolean => factors.some((factor) => factor.key === key);
 
-function withoutFactor({ weight, factors }: Term, { key }: Factor): Term {
+function withoutFactor({ weight, factors }: PolynomialTerm, { key }: Factor): PolynomialTerm {
   const index = factors.findIndex((factor) => factor.key === key);
   return { weight, factors: factors.toSpliced(index, 1) };
 }

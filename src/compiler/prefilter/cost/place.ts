@@ -113,18 +113,18 @@ export function placeAfter(place: RequestPart, step: string): RequestPart {
 }
 
 /** The condition that the place has a value of one of these types. */
-export function holds({ node, isPresent, shape }: RequestPart, ...types: readonly string[]): Node {
+export function hasOneOfTypes({ node, isPresent, shape }: RequestPart, ...types: readonly string[]): Node {
   return and(isPresent, hasType(node, shape, ...types));
 }
 
 /** Builds CEL for the list or map at a place. It gives `[]` if there is none. */
 export function rangeAt(place: RequestPart): Node {
-  return orElse(holds(place, 'list', 'map'), place.node, constant([]));
+  return orElse(hasOneOfTypes(place, 'list', 'map'), place.node, constant([]));
 }
 
 /** Builds CEL for the size of the value at a place. It gives 0 if the value is absent or has no size. */
 export function sizeAt(place: RequestPart): Node {
-  return call('size', orElse(holds(place, 'list', 'map', 'string'), place.node, constant('')));
+  return call('size', orElse(hasOneOfTypes(place, 'list', 'map', 'string'), place.node, constant('')));
 }
 
 function orElse(test: Node, value: Node, fallback: Node): Node {

@@ -38,13 +38,13 @@ export interface Sum extends Identity {
   readonly factors: readonly Factor[];
 }
 
-export interface Term {
+export interface PolynomialTerm {
   readonly weight: number;
   readonly factors: readonly Factor[];
 }
 
 /** Terms by the keys of their factors. The empty key is the constant. */
-export type Polynomial = ReadonlyMap<string, Term>;
+export type Polynomial = ReadonlyMap<string, PolynomialTerm>;
 export type Operand = Polynomial | number;
 
 /** The most terms of a polynomial, which bounds the compiler's time. The shipped policies need fewer than 200. */
@@ -60,13 +60,13 @@ function factorsKey(factors: readonly Factor[]): string {
 }
 
 /** Adds up terms, merging those with the same factors. Throws `TooComplex`. */
-export function polynomialOf(terms: readonly Term[]): Polynomial {
+export function polynomialOf(terms: readonly PolynomialTerm[]): Polynomial {
   return merged([terms.map((term) => [factorsKey(term.factors), term] as const)], (a, b) => a + b);
 }
 
 const only = (factor: Factor): Polynomial => new Map([[factor.key, { weight: 1, factors: [factor] }]]);
 
-export function sizeOf(place: RequestPart, isCount = !place.shape.types.includes('string')): Polynomial {
+export function sizeOfPlace(place: RequestPart, isCount = !place.shape.types.includes('string')): Polynomial {
   return only({ kind: 'size', key: `${isCount ? 'n' : 's'}(${place.key})`, reads: place.node.reads, place, isCount });
 }
 
@@ -76,11 +76,11 @@ export function whereTrue(test: Node): Polynomial {
 
 /** Combines polynomials and numbers term by term. `merge` gives the weight where two terms have the same factors. */
 function merged(
-  operands: readonly (number | Iterable<readonly [string, Term]>)[],
+  operands: readonly (number | Iterable<readonly [string, PolynomialTerm]>)[],
   merge: (a: number, b: number) => number,
 ): Polynomial {
-  const result = new Map<string, Term>();
-  const add = (key: string, term: Term): void => {
+  const result = new Map<string, PolynomialTerm>();
+  const add = (key: string, term: PolynomialTerm): void => {
     const known = result.get(key);
     if (term.weight > 0) result.set(key, known ? { ...known, weight: merge(known.weight, term.weight) } : term);
   };
@@ -101,7 +101,7 @@ export function times(left: Operand, right: Operand): Polynomial {
   const [lefts, rights] = [[...plus(left).values()], [...plus(right).values()]];
   if (lefts.length * rights.length > MOST_TERMS) throw new TooComplex();
   // A guard is 0 or 1, so once is enough.
-  const isRepeated = (factor: Factor, { factors }: Term): boolean =>
+  const isRepeated = (factor: Factor, { factors }: PolynomialTerm): boolean =>
     factor.kind === 'guard' && factors.some(({ key }) => key === factor.key);
   return polynomialOf(
     lefts.flatMap((a) =>
@@ -125,7 +125,7 @@ export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial
       (name) => name !== variable,
     );
     const key = `sum(${item.key}: ${factorsKey(factors)})`;
-    const sum = factors.length > 0 ? only({ kind: 'sum', key, reads, place, item, factors }) : sizeOf(place, true);
+    const sum = factors.length > 0 ? only({ kind: 'sum', key, reads, place, item, factors }) : sizeOfPlace(place, true);
     const others = all.filter((factor) => !factors.includes(factor));
     return [...sum.values()].map((term) => ({ weight, factors: [...others, ...term.factors] }));
   });
@@ -133,10 +133,10 @@ export function summed(place: RequestPart, item: RequestPart, ofItem: Polynomial
 }
 
 /** Whether a term depends on a size. A guard is at most 1, so it does not count. */
-export const grows = ({ factors }: Term): boolean => factors.some(({ kind }) => kind !== 'guard');
+export const grows = ({ factors }: PolynomialTerm): boolean => factors.some(({ kind }) => kind !== 'guard');
 
 /** Adds up the terms that do not grow, as if every guard held. */
-export function constantOf(of: Polynomial): number {
+export function constantPart(of: Polynomial): number {
   return [...of.values()].reduce((sum, term) => (grows(term) ? sum : sum + term.weight), 0);
 }
 
@@ -160,7 +160,7 @@ export type Sizes = (place: RequestPart, isCount: boolean) => number;
 /**
  * Evaluates terms for these sizes, assuming that every guard holds and that all values at a path have the same size.
  */
-export function valueAt(terms: Iterable<Term>, sizes: Sizes): number {
+export function valueAt(terms: Iterable<PolynomialTerm>, sizes: Sizes): number {
   const product = (factors: readonly Factor[]): number => factors.reduce((all, factor) => all * factorAt(factor), 1);
   const factorAt = (factor: Factor): number => {
     if (factor.kind === 'guard') return 1;

@@ -12,7 +12,7 @@ import { NOTHING, type Roots } from '../shapes.ts';
 import { and, exists, or } from '../tree/logic.ts';
 import { call, constant, type Node } from '../tree/node.ts';
 import { costBound } from './estimate.ts';
-import { holds, ITEM, itemOf, placeAfter, type RequestPart, rootPlace, VALUE } from './place.ts';
+import { hasOneOfTypes, ITEM, itemOf, placeAfter, type RequestPart, rootPlace, VALUE } from './place.ts';
 import { type Factor, type Polynomial, type Sizes, valueAt } from './polynomial.ts';
 
 interface Threshold {
@@ -102,8 +102,8 @@ function exceeds(place: RequestPart, thresholds: readonly Threshold[]): Node {
   );
   const walk = inItems.value === false ? [] : [exists(place.node, itemOf(place).node, inItems)];
 
-  const hasSize = holds(place, 'list', 'map', 'string');
-  const isRange = place.shape.types.includes('string') ? holds(place, 'list', 'map') : hasSize;
+  const hasSize = hasOneOfTypes(place, 'list', 'map', 'string');
+  const isRange = place.shape.types.includes('string') ? hasOneOfTypes(place, 'list', 'map') : hasSize;
   const tests =
     isRange === hasSize ? [and(hasSize, or(...own, ...walk))] : [and(hasSize, or(...own)), and(isRange, or(...walk))];
   return or(...tests, ...inside((step) => !isItem(step)));

@@ -40,7 +40,7 @@ export interface LookUpCost {
 export function costOfLookUp(all: readonly CompiledException[], tested: readonly CompiledException[]): LookUpCost {
   const kinds = new Set(all.flatMap(({ objects = [] }) => objects.map(({ kind }) => kind)));
   const ofNamespaces = tested.reduce(
-    (sum, { namespaces = [] }) => sum + TEST_COST + searchCost(weightOf(namespaces), NAMESPACE_LENGTH, 1),
+    (sum, { namespaces = [] }) => sum + TEST_COST + searchCost(patternWeight(namespaces), NAMESPACE_LENGTH, 1),
     0,
   );
   const ofIds = inOneNamespace(tested, () => MOST_IDS * TEST_COST);
@@ -62,7 +62,7 @@ function searchCost(weight: number, characters: number, texts: number): number {
 }
 
 /** A quarter of the length of the regular expression for the patterns among these names. */
-function weightOf(names: readonly string[]): number {
+function patternWeight(names: readonly string[]): number {
   const patterns = names.filter(isPattern);
   return patterns.length === 0 ? 0 : Math.ceil(regexOfNames(patterns).length / 4);
 }
@@ -73,7 +73,10 @@ function weightOfNames(exception: CompiledException): number {
   const generated = [...GENERATED_NAMES.values()].map((patternOf) =>
     Math.ceil((patternOf(exception)?.length ?? 0) / 4),
   );
-  return generated.reduce((sum, weight) => sum + weight, weightOf(objects.map(({ kind, name }) => `${kind}/${name}`)));
+  return generated.reduce(
+    (sum, weight) => sum + weight,
+    patternWeight(objects.map(({ kind, name }) => `${kind}/${name}`)),
+  );
 }
 
 /**

@@ -74,7 +74,7 @@ export function marksFor(
     ),
   );
   const covering = new Map(
-    parts.map((part) => [keyOf(part), exceptions.filter((exception) => covers(exception, part))]),
+    parts.map((part) => [keyOf(part), exceptions.filter((exception) => coversPart(exception, part))]),
   );
   const exceptionsOf = (part: ExceptablePart): readonly CompiledException[] => covering.get(keyOf(part)) ?? [];
 
@@ -107,7 +107,7 @@ export function marksFor(
 
     of(exception, wanted) {
       const own = groups.flatMap((group, number) =>
-        group.some((part) => wanted.has(part.policy) && covers(exception, part)) ? [number] : [],
+        group.some((part) => wanted.has(part.policy) && coversPart(exception, part)) ? [number] : [],
       );
       return own
         .map((number) => markOf(number, exception))
@@ -192,7 +192,7 @@ function markedValuesKey(exception: CompiledException): string {
 
 const keyOf = ({ policy, check }: ExceptablePart): string => `${policy} ${check}`;
 
-function covers(exception: CompiledException, { policy, check }: ExceptablePart): boolean {
+function coversPart(exception: CompiledException, { policy, check }: ExceptablePart): boolean {
   if (check !== undefined) return exceptsCheck(exception, policy, check);
   // An exception from a mutation covers the whole policy also if it has match conditions.
   return (isWhole(exception) || exception.mutations !== undefined) && exception.policies.includes(policy);

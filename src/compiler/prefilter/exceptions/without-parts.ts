@@ -109,7 +109,7 @@ function hideExceptedParts(tree: Node, sign: Sign, state: Rewriting): Node {
   if (isContainerList && state.variants.some(namesContainers)) state.isExact = false;
 
   const inner = mapArgs(tree, (part) => hideExceptedParts(part, 0, state));
-  const origin = originOf(tree, state);
+  const origin = valueOrigin(tree, state);
   if (tree.kind === 'has') return and(inner, isKept(isHiddenField(tree, origin, state), origin, sign, state));
   if (!isListOfVolumes(tree)) return inner;
 
@@ -123,7 +123,7 @@ function narrowedLoop(tree: Node, sign: Sign, state: Rewriting): Node {
   const variables = (tree.variables ?? []).map(freshVariable);
   const item = variables.at(-1) as Node;
   const isOverContainers = new Set(containerListsIn(range)?.map(({ root }) => root)).size === 1;
-  const origin = { ...originOf(range, state), ...(isOverContainers && { container: item }) };
+  const origin = { ...valueOrigin(range, state), ...(isOverContainers && { container: item }) };
   state.origins.set(item.name, origin);
 
   const bodies = bodiesOf(tree, variables).map((body) => hideExceptedParts(body, sign, state));
@@ -143,7 +143,7 @@ const isListOfVolumes = ({ kind, name }: Node): boolean =>
 const filtered = (range: Node, item: Node, kept: Node): Node =>
   kept.value === true ? range : loop('filter', range, [item], kept);
 
-function originOf(tree: Node, { origins }: Rewriting): ValueOrigin {
+function valueOrigin(tree: Node, { origins }: Rewriting): ValueOrigin {
   const [ofLoop] = tree.reads.flatMap((name) => origins.get(name) ?? []);
   return ofLoop ?? { root: readsAny(tree, 'old', 'oldObject') ? 'old' : 'pod' };
 }

@@ -10,7 +10,7 @@ import type { Evaluator } from '../constants.ts';
 import { costBound } from '../cost/estimate.ts';
 import { type Guards, guardsFor } from '../cost/guards.ts';
 import { measureOf, numbersFor } from '../cost/measure.ts';
-import { constantOf, grows, isConstant, type Polynomial } from '../cost/polynomial.ts';
+import { constantPart, grows, isConstant, type Polynomial } from '../cost/polynomial.ts';
 import { cheapQuestion } from '../cost/thresholds.ts';
 import { EXCEPTED } from '../names.ts';
 import type { Roots } from '../shapes.ts';
@@ -52,8 +52,8 @@ export function guardSizes(tree: Node, context: SizeContext): Node {
 
   const whole = costBound(rest, roots);
   const whenLarge = isConstant(whole) ? TRUE : mayHold(rest, context);
-  const reserved = constantOf(costBound(or(...cheap), roots)) + constantOf(costBound(whenLarge, roots));
-  if (reserved + constantOf(whole) > limit * FIXED_SHARE) throw new TooComplex();
+  const reserved = constantPart(costBound(or(...cheap), roots)) + constantPart(costBound(whenLarge, roots));
+  if (reserved + constantPart(whole) > limit * FIXED_SHARE) throw new TooComplex();
   if (isConstant(whole)) return tree;
 
   const isLarge = sizeTest(rest, whole, { ...context, limit: limit - reserved });
@@ -106,13 +106,13 @@ function sizeTest(tree: Node, whole: Polynomial, { roots, limit, evaluator, isTe
   const numbers = numbersFor(whole);
   const stages: Node[] = [];
   let next = costBound(tree, roots, guards(false));
-  let reserved = constantOf(next);
+  let reserved = constantPart(next);
   while (!isConstant(next)) {
     if (stages.length === MOST_STAGES) throw new TooComplex();
     const stage = shorten(measureOf([...next.values()].filter(grows), numbers));
     stages.unshift(stage);
     next = costBound(stage, roots, guards(true));
-    reserved += constantOf(next) + STAGE_COST;
+    reserved += constantPart(next) + STAGE_COST;
   }
 
   // With several stages, a cheap question in front spares small objects the measuring.

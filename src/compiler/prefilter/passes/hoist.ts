@@ -86,13 +86,13 @@ function invariantsOf(bodies: readonly Node[], { roots, evaluator }: HoistContex
 
 const isKnown = (name: string, roots: Roots): boolean => roots.has(name) || TYPE_NAMES.includes(name);
 
-interface Candidate {
+interface HoistCandidate {
   readonly value: Node;
   /** A value of the same type. */
   readonly fallback: Node;
 }
 
-function candidateAt(tree: Node): Candidate | undefined {
+function candidateAt(tree: Node): HoistCandidate | undefined {
   if (isCall(tree, '@in') && arg(tree, 1).height > 0) return { value: arg(tree, 1), fallback: constant([]) };
   const isText = tree.kind === 'method' && TEXT_FUNCTIONS.includes(tree.name);
   return isText ? { value: tree, fallback: constant('') } : undefined;
@@ -101,7 +101,7 @@ function candidateAt(tree: Node): Candidate | undefined {
 const hasCandidate = (tree: Node): boolean => candidateAt(tree) !== undefined || tree.args.some(hasCandidate);
 
 /** Finds the outermost candidates that read only the names in `roots`. */
-function candidatesIn(tree: Node, roots: Roots): readonly Candidate[] {
+function candidatesIn(tree: Node, roots: Roots): readonly HoistCandidate[] {
   const own = candidateAt(tree);
   const isInvariant = own?.value.reads.every((name) => isKnown(name, roots));
   return own && isInvariant ? [own] : tree.args.flatMap((part) => candidatesIn(part, roots));

@@ -39,7 +39,7 @@ export function optionalIndex(of: Translated, key: Translated): Translated {
     if (value.kind === 'optional') return branch(value.isPresent, optionalIndex(sure(value.value), key), ABSENT);
     const name = constantOf(key.value);
     const known = name === undefined ? undefined : knownItem(value, name);
-    return known ?? itemOf(materialized(value), materialized(key.value));
+    return known ?? computedItem(materialized(value), materialized(key.value));
   });
 }
 
@@ -83,7 +83,7 @@ export function present(isPresent: Node, value: Symbolic): Translated {
  * Translates `of[?key]` for values that the API server computes. The optional is present where the index is in range,
  * or the map has the key.
  */
-function itemOf(of: Computed, key: Computed): Translated {
+function computedItem(of: Computed, key: Computed): Translated {
   const isList = hasType(of.node, of.shape, 'list');
   const item = (isPresent: Node, node: Node, shape: Shape): Translated =>
     shape.types.length === 0 ? ABSENT : present(isPresent, computed(node, shape));

@@ -44,9 +44,9 @@ export function macro(written: Node, range: Translated, bodies: readonly MacroBo
   const turns = turnsOf(written, range);
   switch (name) {
     case 'exists':
-      return anyOf(ok, turns, first);
+      return translateExists(ok, turns, first);
     case 'all':
-      return negation(anyOf(ok, turns, (variables) => negation(asCondition(first(variables)))));
+      return negation(translateExists(ok, turns, (variables) => negation(asCondition(first(variables)))));
     case 'exists_one':
     case 'existsOne':
       return comparison('_==_', size(collected(ok, turns, first, () => sure(literal(0)))), sure(literal(1)), TRUE);
@@ -82,7 +82,7 @@ function turnsOf({ variables = [], place }: Node, { value }: Translated): readon
 }
 
 /** Translates `exists`. It has no error if the range has none (`ok`), and either no item fails or some item is true. */
-function anyOf(ok: Node, turns: readonly LoopSegment[], body: MacroBody): Condition {
+function translateExists(ok: Node, turns: readonly LoopSegment[], body: MacroBody): Condition {
   const tested = turns.map((turn) => ({ ...turn, test: asCondition(body(turn.variables)) }));
   const found = some(tested, ({ test }) => test.isTrue);
   return {

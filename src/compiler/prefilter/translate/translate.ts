@@ -112,7 +112,7 @@ export function translator(
     const inner = (part: Node): Translated => translate(part, scope);
     try {
       if (tree.kind === 'ident') return scope.get(tree.name) ?? named(tree.name);
-      if (tree.kind !== 'loop') return operation(tree, inner, evaluator);
+      if (tree.kind !== 'loop') return translateOperation(tree, inner, evaluator);
 
       const range = inner(arg(tree));
       const ofLast = ofLastItem(tree);
@@ -179,7 +179,7 @@ const fieldNames = memo<Translated>(1_000);
 const fieldName = (name: string): Translated => fieldNames(name, () => sure(literal(name)));
 
 /** Translates any node but a name or a loop. `inner` translates an argument. */
-function operation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
+function translateOperation(tree: Node, inner: (part: Node) => Translated, evaluator: Evaluator): Translated {
   const { kind, name, args } = tree;
   const test = (part: Node, holds = true): Condition => signed(inner(part), holds);
   if (kind === 'const') return sure(constantFrom(tree));

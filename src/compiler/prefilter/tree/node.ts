@@ -10,7 +10,7 @@
 import type { Value } from '#engine/cel/runtime.ts';
 import { constantText, formatNode } from './text.ts';
 
-export interface Node extends Parts {
+export interface Node extends NodeParts {
   readonly text: string;
   /** How deep its loops nest: 0 without a loop, and 2 for a loop in a loop. */
   readonly height: number;
@@ -24,7 +24,7 @@ export interface Node extends Parts {
 }
 
 /** What a node is built from. `node` computes the other fields. */
-export interface Parts {
+export interface NodeParts {
   /**
    * `unknown` stands for what a webhook cannot evaluate, and `sendInDoubt` replaces it with `false`. `source` is CEL
    * that was written elsewhere, and that no pass looks into.
@@ -71,7 +71,7 @@ export class TooComplex extends Error {}
 const MOST_TEXT = 1_000_000;
 
 /** Builds a node, with its text and what is known of its arguments. Throws `TooComplex` if the text is too long. */
-export function node(parts: Parts): Node {
+export function node(parts: NodeParts): Node {
   const text = formatNode(parts);
   if (text.length > MOST_TEXT) throw new TooComplex();
 
@@ -154,7 +154,7 @@ export function among(value: Node, all: readonly (string | number)[]): Node {
 }
 
 /** Returns an argument without checking that it exists. Use it only where the kind of node always has it. */
-export function arg({ args }: Parts, index = 0): Node {
+export function arg({ args }: NodeParts, index = 0): Node {
   return args[index] as Node;
 }
 

@@ -9,8 +9,8 @@ import {
   list,
   loop,
   type Node,
+  type NodeParts,
   node,
-  type Parts,
   type PolicyLocation,
   unknown,
 } from './node.ts';
@@ -41,7 +41,7 @@ export function readTree(
     const place = { path, offset: parsed.offsets.get(id) };
     const inner = (part: Expr): Node => read(part, scope);
     const marked = (part: Expr, isOptional: boolean): Node => (isOptional ? call('?_', inner(part)) : inner(part));
-    const made = (kind: Parts['kind'], name: string, args: readonly Node[] = [], overload?: string): Node =>
+    const made = (kind: NodeParts['kind'], name: string, args: readonly Node[] = [], overload?: string): Node =>
       node({ kind, name, args, overload, place });
 
     const macro = parsed.macros.get(id);

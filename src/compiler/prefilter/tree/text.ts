@@ -21,10 +21,10 @@ import {
 import { isDouble, type Value } from '#engine/cel/runtime.ts';
 import { Double } from '#engine/values';
 
-interface Written {
+interface WritableNode {
   readonly kind: string;
   readonly name: string;
-  readonly args: readonly (Written & { readonly text: string })[];
+  readonly args: readonly (WritableNode & { readonly text: string })[];
   readonly variables?: readonly string[] | undefined;
 }
 
@@ -48,12 +48,12 @@ export function operatorName(symbol: string, operands: number): string {
 }
 
 /** Returns an operator's symbol, such as `==`, or `undefined` for any other node. */
-export function symbolOf({ kind, name }: Written): string | undefined {
+export function symbolOf({ kind, name }: WritableNode): string | undefined {
   return kind === 'call' ? OPERATORS.get(name) : undefined;
 }
 
 /** Returns the precedence of a node. A negative number binds like a unary minus. */
-function levelOf(written: Written): number {
+function precedenceOf(written: WritableNode): number {
   const { kind, name, args } = written;
   const symbol = symbolOf(written);
   if (symbol !== undefined) return operatorLevel(symbol, args.length);
@@ -61,16 +61,16 @@ function levelOf(written: Written): number {
 }
 
 /** The text of a node, from the texts of its arguments. */
-export function formatNode(written: Written): string {
+export function formatNode(written: WritableNode): string {
   return written.kind === 'const' || written.kind === 'ident' ? written.name : flatText(docOf(written));
 }
 
 /** Lays out one node as CEL. For `_&&_` with the arguments `a || b` and `c`, that is `(a || b) && c`. */
-function docOf({ kind, name, args, variables = [] }: Written): Doc {
+function docOf({ kind, name, args, variables = [] }: WritableNode): Doc {
   // An argument, in parentheses if its precedence is below `level`.
   const at = (index: number, level = 0): Doc => {
-    const part = args[index] as Written['args'][number];
-    return level > 0 && levelOf(part) < level ? parenthesisedDoc(part.text) : part.text;
+    const part = args[index] as WritableNode['args'][number];
+    return level > 0 && precedenceOf(part) < level ? parenthesisedDoc(part.text) : part.text;
   };
   const target = (): Doc => at(0, LEVELS.member);
   const from = (start: number): string[] => args.slice(start).map(({ text }) => text);

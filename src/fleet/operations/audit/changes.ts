@@ -111,17 +111,17 @@ export function noticedEffect(
     ({ policy }) => policy === '' || policies.has(policy) || mutating.has(policy),
   );
   const reasonsOf: Readonly<Record<Effect, readonly string[]>> = {
-    denies: wasDenied ? [] : textsOf(gained('denied')),
-    undecided: textsOf(undecided),
-    redenies: textsOf(gained('denied')),
-    admits: isDenied ? [] : textsOf(having(present, 'denied')),
+    denies: wasDenied ? [] : objectionTexts(gained('denied')),
+    undecided: objectionTexts(undecided),
+    redenies: objectionTexts(gained('denied')),
+    admits: isDenied ? [] : objectionTexts(having(present, 'denied')),
     patches: isDenied ? [] : patched,
-    warns: isDenied ? [] : textsOf(gained('warned')),
+    warns: isDenied ? [] : objectionTexts(gained('warned')),
   };
   const effect = EFFECTS.find((candidate) => reasonsOf[candidate].length > 0);
   return effect && { effect, reasons: reasonsOf[effect] };
 }
 
-function textsOf(objections: readonly Objection[]): readonly string[] {
+function objectionTexts(objections: readonly Objection[]): readonly string[] {
   return [...new Set(objections.map(({ policy, message }) => (policy === '' ? message : `${policy}: ${message}`)))];
 }

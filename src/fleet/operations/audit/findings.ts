@@ -19,7 +19,7 @@ export interface Objection {
 
 export interface AuditFinding extends Workload, Objection {}
 
-export interface Gap {
+export interface AuditGap {
   readonly code: (typeof GAP_CODES)[number];
   /** A resource, an API, `facts` or `the scan`. */
   readonly what: string;

@@ -4,7 +4,7 @@
  */
 import { groupBy } from '#engine/values';
 import type { Audit } from './document.ts';
-import type { AuditFinding, Gap } from './findings.ts';
+import type { AuditFinding, AuditGap } from './findings.ts';
 
 /** The length of the history. The buckets of `postern init` keep the violations of requests for as long. */
 const DAYS = 30;
@@ -19,7 +19,7 @@ export function isViolation({ result }: Pick<AuditFinding, 'result'>): boolean {
  * Whether an audit counts as complete despite its gaps. Secrets are left out by design: they are listed as a gap, but
  * if that counted, it would hide the scans that really failed. A shadow's gap does not count either.
  */
-export function isComplete(gaps: readonly Gap[]): boolean {
+export function isComplete(gaps: readonly AuditGap[]): boolean {
   return gaps.every(({ code, isOfShadow }) => code === 'secrets' || isOfShadow);
 }
 

@@ -16,7 +16,7 @@ import { poll } from '../retry.ts';
 import { policiesIn, type Transition } from './audit-views.ts';
 import { differenceOf, type Unjudged, type WorkloadChange } from './changes.ts';
 import { readAudit } from './document.ts';
-import type { Gap } from './findings.ts';
+import type { AuditGap } from './findings.ts';
 import { readInventory } from './inventory.ts';
 import { inventoryReader } from './inventory-reader.ts';
 import { type AuditReader, auditReader } from './reader.ts';
@@ -35,7 +35,7 @@ export interface ClusterImpact {
   /** The objects that were read. */
   readonly objects: number;
   readonly changes: readonly (WorkloadChange & { readonly owner: string })[];
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly AuditGap[];
   /**
    * The requests that no stored object stands for, so that no source can tell their impact. Absent if there are none.
    */

@@ -3,7 +3,7 @@ import { type ClusterClient, type ClusterLister, hasCode, type ServedResource } 
 import { InputError } from '#engine/diagnostics';
 import { type JsonObject, timeSince } from '#engine/values';
 import type { Fleet } from '../fleet.ts';
-import type { Gap } from './findings.ts';
+import type { AuditGap } from './findings.ts';
 
 export interface AuditReader extends ClusterLister, Pick<ClusterClient, 'list' | 'pages'> {
   /** The most bytes of JSON that its facts may have. */
@@ -60,7 +60,7 @@ export function refuseSecrets({ group, resource }: ServedResource): void {
 }
 
 /** The gap that an error of the reader leaves. */
-export function gapOf(what: string, error: Error): Gap {
+export function gapOf(what: string, error: Error): AuditGap {
   const code = error instanceof UnreadSecrets ? 'secrets' : hasCode(error, 'forbidden') ? 'forbidden' : 'failed';
   return { code, what, reason: error.message };
 }

@@ -14,9 +14,16 @@ import {
 import type { NamedRule } from '#engine/kubernetes';
 import type { CompiledPolicies } from '#engine/policy';
 import { differenceOf, noticedEffect, type Verdicts, type WorkloadChange } from './changes.ts';
-import { type AuditFinding, type Gap, isSameCheck, type Objection, objectionsOf, withObjections } from './findings.ts';
+import {
+  type AuditFinding,
+  type AuditGap,
+  isSameCheck,
+  type Objection,
+  objectionsOf,
+  withObjections,
+} from './findings.ts';
 import { type AuditReader, gapOf } from './reader.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { AuditSurroundings } from './surroundings.ts';
 import { unpatchedJudge } from './unpatched.ts';
 
 export interface ScanRequest {
@@ -45,7 +52,7 @@ export interface Scan {
   readonly findings: readonly AuditFinding[];
   /** Empty without `next`. */
   readonly changes: readonly WorkloadChange[];
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly AuditGap[];
 }
 
 interface ScanFindings extends Verdicts {
@@ -59,7 +66,7 @@ const NO_VERDICTS: ScanFindings = { present: [], next: [], patched: [], unpatche
  * Lists and judges a cluster's objects, and merges the results of each workload. A resource that cannot be listed, or a
  * stop at a limit, becomes a gap. Throws `InputError` if the cluster does not say which resources it has.
  */
-export async function scanCluster(reader: AuditReader, around: Surroundings, request: ScanRequest): Promise<Scan> {
+export async function scanCluster(reader: AuditReader, around: AuditSurroundings, request: ScanRequest): Promise<Scan> {
   const { present, next, rules, enforcedRules, mostFindings, keeps } = request;
   const judge = verdictsBy(present, next, around, reader);
   const workloads = new Map<string, ScanFindings>();
@@ -91,12 +98,12 @@ export async function scanCluster(reader: AuditReader, around: Surroundings, req
     judged++;
 
     const found = await judge(toJudge);
-    if (sizeOf(found) === 0) continue;
+    if (findingCount(found) === 0) continue;
     const key = JSON.stringify(workload);
     const known = workloads.get(key) ?? NO_VERDICTS;
     const all = joinFindings(known, found);
     workloads.set(key, all);
-    kept += sizeOf(all) - sizeOf(known);
+    kept += findingCount(all) - findingCount(known);
   }
 
   const difference = next && differenceOf(present, next);
@@ -116,7 +123,7 @@ function standingOf({ present, unpatched }: ScanFindings): readonly Objection[] 
   return [...present, ...unpatched.filter((objection) => !present.some((known) => isSameCheck(known, objection)))];
 }
 
-function sizeOf(found: ScanFindings): number {
+function findingCount(found: ScanFindings): number {
   const { next, patched } = found;
   return standingOf(found).length + next.length + patched.length;
 }
@@ -133,7 +140,7 @@ function joinFindings(known: ScanFindings, more: ScanFindings): ScanFindings {
 function verdictsBy(
   present: CompiledPolicies,
   next: CompiledPolicies | undefined,
-  { facts, objects }: Surroundings,
+  { facts, objects }: AuditSurroundings,
   { isInventory }: AuditReader,
 ): (subject: ObjectToJudge) => Promise<ScanFindings> {
   const setup = { objects, facts, isInventory, user: undefined, isDraft: false, withoutDetails: true };

@@ -9,16 +9,16 @@ import { type JsonObject, objectsAt, stringAt } from '#engine/values';
 import { type FactSource, type FactsScope, scopeOf } from '#runtime/facts';
 import { readFacts } from '#snapshots';
 import { providedScope } from '../facts/send.ts';
-import type { Gap } from './findings.ts';
+import type { AuditGap } from './findings.ts';
 import { type AuditReader, gapOf } from './reader.ts';
 
-export interface Surroundings {
+export interface AuditSurroundings {
   readonly facts: FactSource;
   readonly objects: readonly JsonObject[];
   readonly namespaces: ReadonlyMap<string, JsonObject>;
   /** By namespace. It lacks those without the label. */
   readonly owners: ReadonlyMap<string, string>;
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly AuditGap[];
 }
 
 /**
@@ -37,7 +37,7 @@ export async function readSurroundings(
   views: readonly CompiledPolicies[],
   provider: Provider,
   ownerLabel: string,
-): Promise<Surroundings> {
+): Promise<AuditSurroundings> {
   const { document, failures } = await readFacts(reader, auditScope(views), provider, reader.maxFactsBytes);
   const gaps = failures.map((error) => gapOf('facts', error));
   const objects = await pluginObjects(reader, undefined, (served, error) =>
@@ -53,12 +53,12 @@ export async function readSurroundings(
 }
 
 /** Marks the gaps that only a shadow has. `all` was read with the shadow, and `enforced` without it. */
-export function withShadowGaps(all: Surroundings, enforced: Surroundings): Surroundings {
-  const isOfBoth = (gap: Gap): boolean =>
+export function withShadowGaps(all: AuditSurroundings, enforced: AuditSurroundings): AuditSurroundings {
+  const isOfBoth = (gap: AuditGap): boolean =>
     enforced.gaps.some(({ what, reason }) => what === gap.what && reason === gap.reason);
   // Only missing rights are blamed on the shadow. The scan uses the facts of `all`, so a passing failure may have cost
   // the enforced policies a fact too.
-  const isOfShadow = (gap: Gap): boolean => gap.what === 'facts' && gap.code === 'forbidden' && !isOfBoth(gap);
+  const isOfShadow = (gap: AuditGap): boolean => gap.what === 'facts' && gap.code === 'forbidden' && !isOfBoth(gap);
   return { ...all, gaps: all.gaps.map((gap) => (isOfShadow(gap) ? { ...gap, isOfShadow: true } : gap)) };
 }
 
@@ -66,7 +66,7 @@ export function withShadowGaps(all: Surroundings, enforced: Surroundings): Surro
  * Throws `InputError` if the surroundings are those of another cluster, whose objects must not count as this one's.
  * `uid` is the expected uid of the namespace kube-system.
  */
-export function refuseOtherUid(name: string, uid: string | undefined, { namespaces }: Surroundings): void {
+export function refuseOtherUid(name: string, uid: string | undefined, { namespaces }: AuditSurroundings): void {
   const found = stringAt(namespaces.get('kube-system'), 'metadata', 'uid');
   if (uid && found && found !== uid)
     throw new InputError(`the context points to another cluster than the one that was connected as \`${name}\``);

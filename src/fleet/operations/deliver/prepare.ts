@@ -12,7 +12,7 @@ import { exceedsLastState } from '../facts/narrow-sources.ts';
 import { sendFactsOnce } from '../facts/send.ts';
 import type { Fleet } from '../fleet.ts';
 import { reviewPath } from '../objects/installed.ts';
-import { readObjects } from '../objects/objects.ts';
+import { readExistingObjects } from '../objects/objects.ts';
 import type { ProbeFailure, ProbeResult } from '../observe/probe.ts';
 import { awaitServing, probeFunction, SETTLE_MS } from '../observe/probe.ts';
 import { observeSnapshot } from '../observe/snapshot.ts';
@@ -95,7 +95,7 @@ export async function prepareFunction(fleet: Fleet, plan: Plan, verify: Verify =
  */
 export async function applyRights(fleet: Fleet, plan: Plan, objects = plan.facts.objects): Promise<void> {
   const client = fleet.cluster(plan.connection.context);
-  const existing = await readObjects(client, [...plan.facts.secrets, ...objects]);
+  const existing = await readExistingObjects(client, [...plan.facts.secrets, ...objects]);
   const target = { ...plan, facts: { ...plan.facts, objects } };
   await client.apply(rightsChanges(target, { ...plan.present, objects: existing }).apply);
 }

@@ -27,9 +27,9 @@ export async function retireRoutings(
   const { store } = fleet;
   if (before && !(await fleet.hasPresentSignature(clusterKey(name))))
     await pMap(await store.list(`${FOLDERS.retired}${name}/`), (key) => signAgain(store, key), IN_PARALLEL);
-  if (hasLostRoutings) await replace(store, retiredKey(name, LOST_ROUTINGS), encodeRetired({}));
+  if (hasLostRoutings) await replaceObject(store, retiredKey(name, LOST_ROUTINGS), encodeRetired({}));
   for (const { shadow: _, ...pin } of retired)
-    await replace(store, retiredKey(name, pin.routing), encodeRetired({ pin }));
+    await replaceObject(store, retiredKey(name, pin.routing), encodeRetired({ pin }));
 }
 
 /** A pin that no trusted key has signed is dropped. */
@@ -37,10 +37,10 @@ async function signAgain(store: BundleStore, key: string): Promise<void> {
   const got = await store.get(key).catch((error: unknown) => {
     if (!(error instanceof StoreError && error.code === 'untrusted')) throw error;
   });
-  await replace(store, key, got?.kind === 'object' ? got.bytes : encodeRetired({}));
+  await replaceObject(store, key, got?.kind === 'object' ? got.bytes : encodeRetired({}));
 }
 
-async function replace(store: BundleStore, key: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
+async function replaceObject(store: BundleStore, key: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
   const got = await store.get(key, { isUnverified: true });
   const put = await (got.kind === 'object' ? store.putIfMatch(key, bytes, got.etag) : store.putIfAbsent(key, bytes));
   if (put.kind === 'conflict') throw new Overtaken(`somebody else changed \`${key}\` at the same time; try again`);

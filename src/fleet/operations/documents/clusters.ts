@@ -25,8 +25,8 @@ export async function clusterNames(store: BundleStore): Promise<readonly string[
 
 /** The document of a cluster; `undefined` when it has none or was removed. */
 export async function readCluster(store: BundleStore, name: string): Promise<Cluster | undefined> {
-  const found = await readDocument(store, name);
-  return found && present(found.document);
+  const found = await readClusterDocument(store, name);
+  return found && unlessRemoved(found.document);
 }
 
 export interface StoredClusters {
@@ -72,7 +72,7 @@ export async function existingCluster(store: BundleStore, name: string): Promise
 
 /** Whether a cluster was disconnected, and not only lost with its store. */
 export async function wasRemoved(store: BundleStore, name: string): Promise<boolean> {
-  const found = await readDocument(store, name);
+  const found = await readClusterDocument(store, name);
   return found !== undefined && 'removed' in found.document;
 }
 
@@ -87,13 +87,13 @@ export function changeCluster<Next extends Cluster | RemovedCluster>(
   next: Next,
 ): Promise<Next> {
   return updateDocument(store, name, (current) => {
-    const stored = current && present(current);
+    const stored = current && unlessRemoved(current);
     if (stored?.revision !== before?.revision) throw changedMeanwhile(name);
 
     const { suspensions: _, ...content } = { suspensions: undefined, ...next };
     return {
       ...(content as Next),
-      ...(stored?.suspensions && present(next) && { suspensions: stored.suspensions }),
+      ...(stored?.suspensions && unlessRemoved(next) && { suspensions: stored.suspensions }),
       revision: (current?.revision ?? 0) + 1,
       createdAt: timeAfter(current, new Date().toISOString()),
     };
@@ -110,7 +110,7 @@ export async function changeSuspensions(
   change: (stored: readonly PolicySuspension[]) => readonly PolicySuspension[],
 ): Promise<void> {
   await updateDocument(store, name, (current) => {
-    const stored = current && present(current);
+    const stored = current && unlessRemoved(current);
     if (!stored) throw changedMeanwhile(name);
 
     const earliest = (Date.parse(stored.createdAt ?? '') || 0) + 1;
@@ -132,7 +132,7 @@ async function updateDocument<Next extends Cluster | RemovedCluster>(
   const key = clusterKey(name);
 
   for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
-    const found = await readDocument(store, name);
+    const found = await readClusterDocument(store, name);
     const next = update(found?.document);
 
     const bytes = encodeCluster(next);
@@ -146,7 +146,7 @@ function changedMeanwhile(name: string): InputError {
   return new InputError(`somebody else changed the cluster \`${name}\` at the same time; try again`);
 }
 
-async function readDocument(
+async function readClusterDocument(
   store: BundleStore,
   name: string,
 ): Promise<{ readonly document: Cluster | RemovedCluster; readonly etag: string } | undefined> {
@@ -154,6 +154,6 @@ async function readDocument(
   return got.kind === 'object' ? { document: decodeCluster(got.bytes), etag: got.etag } : undefined;
 }
 
-function present(document: Cluster | RemovedCluster): Cluster | undefined {
+function unlessRemoved(document: Cluster | RemovedCluster): Cluster | undefined {
   return 'removed' in document ? undefined : document;
 }

@@ -120,10 +120,10 @@ const documents = memo<string>(500);
 const deploymentAsYaml = sharedByClusters(SENDER_PARTS);
 
 export function yamlOf(objects: readonly JsonObject[]): string {
-  return objects.map(documentOf).join('---\n');
+  return objects.map(objectAsYaml).join('---\n');
 }
 
-function documentOf(object: JsonObject): string {
+function objectAsYaml(object: JsonObject): string {
   const written = (manifest: JsonObject): string => manifestText([{ object: manifest, comments: [] }]);
   const json = stringifyJson(object);
   return object['kind'] === 'Deployment'

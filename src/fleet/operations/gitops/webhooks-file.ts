@@ -27,12 +27,12 @@ export function webhooksIn(text = ''): readonly WebhookConfiguration[] {
     expressions.push(expressionAsJson(field, () => JSON.stringify(objectsIn(field)[0]?.['expression'])));
     return `    expression: ${GAP}\n`;
   });
-  const pieces = frameAsJson(frame, jsonOf).split(`"${GAP}"`);
+  const pieces = frameAsJson(frame, objectsAsJson).split(`"${GAP}"`);
 
   // In an edited file, such a line can be damaged, or a part of a longer string.
   const areAllFields = pieces.length === expressions.length + 1 && !expressions.includes(undefined);
   // INVARIANT: an earlier export wrote them
-  return JSON.parse(areAllFields ? interleaved(pieces, expressions) : jsonOf(text));
+  return JSON.parse(areAllFields ? interleaved(pieces, expressions) : objectsAsJson(text));
 }
 
 /**
@@ -50,7 +50,7 @@ export function webhooksText(configurations: readonly CommentedDocument[]): stri
   return interleaved(pieces, expressions);
 }
 
-function jsonOf(yaml: string): string {
+function objectsAsJson(yaml: string): string {
   return JSON.stringify(objectsIn(yaml));
 }
 

@@ -16,7 +16,7 @@ export function warningCheck(what: string, message: string): HealthCheck {
 }
 
 /** Thrown by an optional check that cannot run on this machine. */
-export class Skipped extends Error {}
+export class CheckSkipped extends Error {}
 
 /** Runs checks one after the other. Never rejects. */
 export async function runChecks(
@@ -31,7 +31,7 @@ export async function runChecks(
     } catch (error) {
       findings.push({
         check,
-        result: error instanceof Skipped ? 'skipped' : 'failed',
+        result: error instanceof CheckSkipped ? 'skipped' : 'failed',
         message: error instanceof Error ? error.message : String(error),
       });
     }

@@ -20,7 +20,7 @@ import { presentPins } from '../rollout/pins.ts';
 import { describeEnding, endingExceptions, newerVersionWarnings } from '../rollout/time-warnings.ts';
 import { copyReminder } from '../state/identity-condition.ts';
 import { readState, type StateRequest } from '../state/read-state.ts';
-import { type HealthCheck, type HealthFinding, runChecks, Skipped, warningCheck } from './checks.ts';
+import { CheckSkipped, type HealthCheck, type HealthFinding, runChecks, warningCheck } from './checks.ts';
 import { healthOf } from './cluster-health.ts';
 import { functionChecks, trustChecks } from './function-checks.ts';
 import { lookupChecks } from './lookup-checks.ts';
@@ -137,7 +137,7 @@ async function clusterChecks(
 
   const { revision, reason, failClosed, outage, lacksProbe, unmet = [], ...health } = await healthOf(fleet, state);
   const probe = async (): Promise<string> => {
-    if (health.state === 'not verified' && lacksProbe) throw new Skipped(`${health.state}: ${reason}`);
+    if (health.state === 'not verified' && lacksProbe) throw new CheckSkipped(`${health.state}: ${reason}`);
     if (health.state !== 'enforcing')
       throw new Error(`${health.state}${revision === undefined ? '' : ` at revision ${revision}`}: ${reason}`);
     const facts = cluster.facts ? `, with ${cluster.facts.source} facts` : '';
@@ -201,7 +201,7 @@ async function originalChecks(
     const served = (await presentPins(archive, channel, name, cluster)).at(-1);
     if (!served) throw new Error('the store does not say what the cluster runs');
     const { found, needed, unchecked } = await findOriginals(source, archive, served);
-    return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new Skipped(text))].map(
+    return [...found.map((text) => new Error(text)), ...needed, ...unchecked.map((text) => new CheckSkipped(text))].map(
       check,
     );
   } catch (error) {

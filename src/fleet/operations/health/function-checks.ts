@@ -6,7 +6,7 @@ import { isRenewable } from '../certificates/renewal.ts';
 import { readClusters } from '../documents/clusters.ts';
 import { type Fleet, urlOf } from '../fleet.ts';
 import { deliveryFor, syncCommand } from '../hints.ts';
-import { type HealthCheck, Skipped } from './checks.ts';
+import { CheckSkipped, type HealthCheck } from './checks.ts';
 import { functionOutage } from './running.ts';
 
 const REACH_FIX = 'check that the function runs, and that `url` in postern.yaml is its address';
@@ -36,14 +36,16 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
   // A name like `host.minikube.internal`, or one of a private zone, exists only in the cluster.
   const found = await lookup(hostOf(url)).catch((error: Error) => error);
   if (found instanceof Error && isReachedByCluster) {
-    const skip = new Skipped(`this machine cannot resolve ${url.hostname}, but a cluster reaches the function there`);
+    const skip = new CheckSkipped(
+      `this machine cannot resolve ${url.hostname}, but a cluster reaches the function there`,
+    );
     return [['address', () => Promise.reject(skip)], ...trustChecks(fleet)];
   }
 
   const trusting = (check: (certificate: string | undefined) => Promise<string>) => (): Promise<string> =>
     fleet.certificate().then(
       (certificate) => check(certificate).catch((error: unknown) => withFix(fleet, certificate, error)),
-      ({ message }: Error) => Promise.reject(new Skipped(message)),
+      ({ message }: Error) => Promise.reject(new CheckSkipped(message)),
     );
   const address = async (): Promise<string> => {
     if (found instanceof Error) throw new Error(`${found.message}: fix \`url\` in postern.yaml, or its DNS record`);
@@ -65,7 +67,7 @@ export async function functionChecks(fleet: Fleet, isReachedByCluster: boolean):
  */
 export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
   const check = async (): Promise<string> => {
-    const trusted = await fleet.certificate().catch(({ message }: Error) => Promise.reject(new Skipped(message)));
+    const trusted = await fleet.certificate().catch(({ message }: Error) => Promise.reject(new CheckSkipped(message)));
     // During a renewal the file has two. The one that lasts longer stays.
     return lifetime(fleet, byEnd(certificatesIn(trusted ?? '')).slice(-1), trusted);
   };
@@ -73,10 +75,10 @@ export function trustChecks(fleet: Fleet): readonly HealthCheck[] {
 }
 
 /** A failure whose message has its fix already. */
-class Explained extends Error {}
+class ExplainedError extends Error {}
 
 async function withFix(fleet: Fleet, trusted: string | undefined, error: unknown): Promise<never> {
-  if (error instanceof Explained || error instanceof Skipped) throw error;
+  if (error instanceof ExplainedError || error instanceof CheckSkipped) throw error;
   const { message, code = '' } = error as NodeJS.ErrnoException;
   throw new Error(
     `${message}: ${OUTDATED.includes(code) ? await renewalFix(fleet, trusted) : (TLS_FIXES[code] ?? REACH_FIX)}`,
@@ -90,11 +92,11 @@ const LEAST_DAYS = 14;
 /** A chain ends when its first certificate does, and that can be an authority. */
 async function lifetime(fleet: Fleet, chain: readonly X509Certificate[], trusted: string | undefined): Promise<string> {
   const [first] = byEnd(chain);
-  if (!first) throw new Explained(`the file has no certificate: ${TRUST_FIX}`);
+  if (!first) throw new ExplainedError(`the file has no certificate: ${TRUST_FIX}`);
   const days = Math.floor((Date.parse(first.validTo) - Date.now()) / DAY_MS);
   if (days >= LEAST_DAYS) return `ends in ${days} days`;
   const which = first === chain[0] ? 'it' : `its authority ${first.subject.replaceAll('\n', ', ')}`;
-  throw new Explained(
+  throw new ExplainedError(
     `${which} ${days < 0 ? 'has ended' : `ends in ${days} days`}: ${await renewalFix(fleet, trusted)}`,
   );
 }
@@ -117,9 +119,9 @@ const MAX_SKEW_SECONDS = 30;
 async function clockState({ call, now }: Fleet): Promise<string> {
   const { date } = await call('/formats');
   const seconds = Math.round((Date.parse(date) - now()) / 1000);
-  if (Number.isNaN(seconds)) throw new Skipped('the function does not say its time');
+  if (Number.isNaN(seconds)) throw new CheckSkipped('the function does not say its time');
   if (Math.abs(seconds) <= MAX_SKEW_SECONDS) return 'right';
-  throw new Explained(
+  throw new ExplainedError(
     `the function and this machine differ by ${seconds} s, so facts would seem too old or too new: synchronize both clocks with NTP`,
   );
 }

@@ -96,11 +96,16 @@ async function servedDigest(fleet: Fleet, row: ClusterStatus, cluster: Cluster, 
 }
 
 /** `content` changes with the policy, its bindings, its exceptions and the params of its kind. */
-type Bound = Omit<MatrixCell, 'native' | 'pending'> & { readonly content: string };
+type BoundCell = Omit<MatrixCell, 'native' | 'pending'> & { readonly content: string };
 
 /** By phase and name: a validating and a mutating policy can share a name. */
-function boundPolicies({ validating, mutating, params, activeExceptions = [] }: CompiledPolicies): Map<string, Bound> {
-  const found = new Map<string, Bound>();
+function boundPolicies({
+  validating,
+  mutating,
+  params,
+  activeExceptions = [],
+}: CompiledPolicies): Map<string, BoundCell> {
+  const found = new Map<string, BoundCell>();
   for (const policy of [...validating, ...mutating].filter(({ bindings }) => bindings.length > 0)) {
     const action = strongest(
       policy.bindings.flatMap((binding) => ('validationActions' in binding ? binding.validationActions : [])),

@@ -13,7 +13,7 @@ import {
   seesFreshSidecars,
 } from '../objects/neighbours.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { type HealthCheck, Skipped, warningCheck } from './checks.ts';
+import { CheckSkipped, type HealthCheck, warningCheck } from './checks.ts';
 
 /**
  * Returns warnings about the webhooks and LimitRanges that affect the result of postern's mutations. For a cluster that
@@ -55,5 +55,5 @@ async function limitRangeChecks(
 }
 
 function unchecked(what: string, need: string): HealthCheck {
-  return ['order', () => Promise.reject(new Skipped(`not checked ${what}: that needs ${need}`))];
+  return ['order', () => Promise.reject(new CheckSkipped(`not checked ${what}: that needs ${need}`))];
 }

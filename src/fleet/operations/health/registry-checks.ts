@@ -5,7 +5,7 @@ import { probeObject } from '#compiler/webhook';
 import { type CompiledAttestor, registriesOf } from '#engine/policy';
 import { once } from '#engine/values';
 import { PROBE_REGISTRIES, parseRegistryReports } from '#runtime/review';
-import { type HealthCheck, Skipped } from './checks.ts';
+import { CheckSkipped, type HealthCheck } from './checks.ts';
 
 /** One check for each registry. Only the function can try a registry: it has the credentials. */
 export function registryChecks(attestors: readonly CompiledAttestor[], client: ClusterClient): readonly HealthCheck[] {
@@ -31,7 +31,7 @@ export function rootChecks(attestors: readonly CompiledAttestor[], now: number):
     async () => {
       if (state === 'current') return message;
       const text = `${message}: ${RENEW_ROOT}`;
-      throw state === 'undated' ? new Skipped(text) : new Error(text);
+      throw state === 'undated' ? new CheckSkipped(text) : new Error(text);
     },
   ]);
 }

@@ -11,7 +11,7 @@ import { connectionOf } from '../documents/connection.ts';
 import { FACTS_ACCOUNT } from '../facts/rights.ts';
 import { MAX_REPORT_AGE_MS } from '../observe/by-sender.ts';
 import type { ClusterState, ObservedCluster } from '../state/cluster-state.ts';
-import { type HealthCheck, Skipped } from './checks.ts';
+import { CheckSkipped, type HealthCheck } from './checks.ts';
 
 const { name: NAME, namespace: NAMESPACE } = FACTS_ACCOUNT;
 const DEPLOYMENT = `the Deployment ${NAMESPACE}/${NAME}`;
@@ -36,9 +36,9 @@ export function senderChecks(state: ClusterState, client: ClusterClient): readon
     if (failures) throw failures;
     const [deployment] = await client
       .get([{ apiVersion: 'apps/v1', kind: 'Deployment', ...FACTS_ACCOUNT }])
-      .catch((error: Error) => Promise.reject(hasCode(error, 'forbidden') ? new Skipped(error.message) : error));
+      .catch((error: Error) => Promise.reject(hasCode(error, 'forbidden') ? new CheckSkipped(error.message) : error));
     if (!deployment && image === undefined)
-      throw new Skipped(
+      throw new CheckSkipped(
         'none is deployed, since postern.yaml has no `image`: it must run elsewhere (docs/guides/facts.md#snapshots)',
       );
     if (!deployment) throw new Error(`${DEPLOYMENT} is missing: ${fix}`);

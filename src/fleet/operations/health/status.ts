@@ -195,7 +195,7 @@ async function examineCluster(
     kubernetes: cluster.kubernetes,
     failClosed: found.failClosed ?? (await lastFailMode(fleet, name, cluster)),
     labels,
-    ...(!('problem' in channel) && (await shareOf(fleet, name, cluster, channel))),
+    ...(!('problem' in channel) && (await channelShare(fleet, name, cluster, channel))),
     connection: connectionSummary(name, cluster),
     running,
     ...(missing.length > 0 && { missingParams: missing }),
@@ -255,7 +255,7 @@ async function lastFailMode({ archive }: Fleet, name: string, cluster: Cluster):
 }
 
 /** Returns what a channel gives one cluster: its labels, whether it is in the canary, and how many bindings apply. */
-async function shareOf(
+async function channelShare(
   { archive }: Fleet,
   name: string,
   cluster: Cluster,

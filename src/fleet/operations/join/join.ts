@@ -12,7 +12,7 @@ import { type DeclaredCluster, deliveryTo, hasAccess, type ManifestSource, type 
 import { readSigningKey } from '#runtime/bundle';
 import type { Certify } from '../certificates/renewal.ts';
 import { declaredIn, OWN_NAMESPACE } from '../documents/connection.ts';
-import { changesFor, indexObjects, namespacesOf } from '../objects/objects.ts';
+import { changesFor, indexObjects, namespaceObjectsFor } from '../objects/objects.ts';
 import { FLUX_NAMESPACE, secretField, TOKEN_SECRETS, tokenSecretIn } from '../objects/token-secret.ts';
 import type { Observed } from '../observe/directly.ts';
 import { observe } from '../observe/directly.ts';
@@ -114,7 +114,7 @@ export async function joinCluster(project: Project, client: ClusterClient, reque
   ];
   // A secret manager may own a Secret, so one that has the right values is not touched.
   const changed = wanted.filter((secret) => !hasData(find(referenceOf(secret)), secret));
-  const { apply: namespaces } = await changesFor(client, namespacesOf(changed));
+  const { apply: namespaces } = await changesFor(client, namespaceObjectsFor(changed));
 
   const {
     flux,

@@ -84,7 +84,7 @@ export async function ownSecrets(
   // Compare its newest pair with Git, and decide which halves to replace.
   const generation = Math.max(1, ...tokens.keys());
   const token = tokens.get(generation);
-  const present = await pairOf(token, key, generation);
+  const present = await credentialPair(token, key, generation);
   const state = stateOf(
     present,
     newest,
@@ -135,7 +135,7 @@ function tokensIn(secret: JsonObject | undefined): Map<number, string> {
   return new Map(values.filter(([, token]) => token !== ''));
 }
 
-async function pairOf(
+async function credentialPair(
   token: string | undefined,
   key: string | undefined,
   generation: number,

@@ -42,7 +42,7 @@ function restored(actual: JsonObject, wanted: JsonObject | undefined, managed: R
   return { ...actual, namespaceSelector: { ...selector, matchExpressions: [...matchExpressions, ...others] } };
 }
 
-interface Parts {
+interface SelectorParts {
   readonly all: readonly JsonObject[];
   /** Names of namespaces. */
   readonly excluded: readonly string[];
@@ -50,7 +50,7 @@ interface Parts {
   readonly others: readonly JsonObject[];
 }
 
-function splitRequirements(match: JsonObject | undefined): Parts {
+function splitRequirements(match: JsonObject | undefined): SelectorParts {
   const all = objectsAt(match, 'namespaceSelector', 'matchExpressions');
   const excluded = all.filter(isExclusion).flatMap(({ values }) => (isList(values) ? values.map(String) : []));
   return { all, excluded, others: all.filter((requirement) => !isExclusion(requirement)) };

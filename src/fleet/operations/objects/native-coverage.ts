@@ -26,7 +26,7 @@ export interface ParamSources {
  * be read.
  */
 export async function findGap(native: PolicyTerms, own: OwnPolicy, params: ParamSources): Promise<string | undefined> {
-  const { rules, expressions, variables } = nativeTerms(fieldsOf(own), []);
+  const { rules, expressions, variables } = nativeTerms(ownPolicyFields(own), []);
   const requests = requestsBeyond(native.rules, rules);
   if (requests.length > 0) return `only the native one matches ${someOf(requests, 'requests')}`;
 
@@ -57,7 +57,7 @@ function bindingGap(
   own: OwnPolicy,
   ownBinding: CompiledBinding,
 ): string | undefined {
-  const fields = fieldsOf(own);
+  const fields = ownPolicyFields(own);
   const [terms] = nativeTerms(fields, [ownBinding]).bindings;
 
   // The native binding matches only what its own rules and those of its policy both match.
@@ -145,7 +145,7 @@ function coversNamedRule(outer: Rules[number], inner: Rules[number]): boolean {
   return coversNames && coversRule(outer as Rule, inner as Rule);
 }
 
-function fieldsOf(policy: OwnPolicy): PolicyFields {
+function ownPolicyFields(policy: OwnPolicy): PolicyFields {
   const withSources = (list: OwnPolicy['variables']): PolicyFields['variables'] =>
     list.map(({ name, expression }) => ({ name, expression: expression.source }));
   const steps = 'validations' in policy ? policy.validations : policy.mutations;

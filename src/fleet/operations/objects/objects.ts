@@ -60,12 +60,14 @@ export function indexObjects(objects: readonly JsonObject[]): ExistingObjects {
 }
 
 /** Reads what `objectChanges` needs. Throws `InputError`. */
-export async function readObjects(
+export async function readExistingObjects(
   client: ClusterReader,
   wanted: readonly JsonObject[],
   owned: readonly ObjectReference[] = [],
 ): Promise<ExistingObjects> {
-  return indexObjects(await client.get(joinReferences([...namespacesOf(wanted), ...wanted].map(referenceOf), owned)));
+  return indexObjects(
+    await client.get(joinReferences([...namespaceObjectsFor(wanted), ...wanted].map(referenceOf), owned)),
+  );
 }
 
 /**
@@ -78,7 +80,7 @@ export function objectChanges(
   owned: readonly ObjectReference[] = [],
   provider: Provider = 'self-managed',
 ): ObjectChanges {
-  const namespaces = namespacesOf(wanted);
+  const namespaces = namespaceObjectsFor(wanted);
   const keys = new Set(wanted.map(referenceKey));
   const unwanted = owned.filter((reference) => !keys.has(referenceText(reference)));
 
@@ -98,13 +100,13 @@ export function objectChanges(
   };
 }
 
-/** `readObjects` and `objectChanges` in one step. Throws `InputError`. */
+/** `readExistingObjects` and `objectChanges` in one step. Throws `InputError`. */
 export async function changesFor(
   client: ClusterReader,
   wanted: readonly JsonObject[],
   owned: readonly ObjectReference[] = [],
 ): Promise<ObjectChanges> {
-  return objectChanges(await readObjects(client, wanted, owned), wanted, owned);
+  return objectChanges(await readExistingObjects(client, wanted, owned), wanted, owned);
 }
 
 export const NO_CHANGES: ObjectChanges = { apply: [], foreign: [], prune: [] };
@@ -118,7 +120,7 @@ export function actionsOf({ apply, prune }: ObjectChanges): readonly string[] {
 }
 
 /** The namespaces that some objects are in. */
-export function namespacesOf(objects: readonly JsonObject[]): JsonObject[] {
+export function namespaceObjectsFor(objects: readonly JsonObject[]): JsonObject[] {
   const names = new Set(objects.flatMap((object) => referenceOf(object).namespace ?? []));
   return [...names].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
 }

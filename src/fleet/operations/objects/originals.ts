@@ -64,7 +64,7 @@ export async function findOriginals(
   return originals;
 }
 
-interface Comparison {
+interface OriginalComparison {
   readonly source: OriginalSource;
   readonly phase: PolicyPhase;
   readonly compiled: CompiledPolicies;
@@ -78,7 +78,7 @@ interface Comparison {
 async function adviceOn(
   policy: ForeignPolicy,
   copies: readonly OwnPolicy[],
-  { source, phase, compiled, routing }: Comparison,
+  { source, phase, compiled, routing }: OriginalComparison,
 ): Promise<{ readonly list: keyof Originals; readonly text: string } | undefined> {
   const { name, terms } = policy;
   const kind = KINDS[phase];

@@ -29,12 +29,12 @@ export async function platformWarnings(
   const ofAks = connection.provider === 'aks' ? await enforced(`${AKS_LABEL}=aks`) : [];
   const ofOpenShift = isOpenShift ? (await enforced()).filter((name) => isExcluded(OPENSHIFT_NAMESPACES, name)) : [];
   return [
-    ...warning(ofAks, {
+    ...namespacesWarning(ofAks, {
       code: 'aks-namespaces',
       message: `policies also apply in these namespaces, which have the label ${AKS_LABEL}=aks: ${ofAks.join(', ')}`,
       help: 'add those of AKS add-ons to `excludedNamespaces`, with kube-system and kube-node-lease',
     }),
-    ...warning(ofOpenShift, {
+    ...namespacesWarning(ofOpenShift, {
       code: 'openshift-namespaces',
       message: `policies also apply where OpenShift runs etcd, the API server and the network: ${someOf(ofOpenShift, 'namespaces')}`,
       help: `set \`excludedNamespaces: [kube-system, kube-node-lease, ${OPENSHIFT_NAMESPACES.join(', ')}]\``,
@@ -45,6 +45,6 @@ export async function platformWarnings(
 /** OpenShift lets no user request a project with such a name. */
 const OPENSHIFT_NAMESPACES = ['openshift', 'openshift-*'];
 
-function warning(names: readonly string[], text: Omit<Diagnostic, 'severity'>): readonly Diagnostic[] {
+function namespacesWarning(names: readonly string[], text: Omit<Diagnostic, 'severity'>): readonly Diagnostic[] {
   return names.length === 0 ? [] : [{ severity: 'warning', ...text }];
 }

@@ -10,7 +10,7 @@ import type { ClusterTarget, Present } from '../diff/sides.ts';
 import { FLOW_CONTROL_GROUP } from '../facts/priority.ts';
 import type { Fleet } from '../fleet.ts';
 import { asObject, FIRST, isVacated, nativeIn } from '../objects/installed.ts';
-import { joinReferences, type ObjectChanges, readObjects } from '../objects/objects.ts';
+import { joinReferences, type ObjectChanges, readExistingObjects } from '../objects/objects.ts';
 import { needsPodRights } from '../render/facts.ts';
 import type { Preconditions } from '../render/input.ts';
 import type { Wanted } from '../render/wanted.ts';
@@ -42,7 +42,7 @@ export async function readPresent(
     document,
     installed: observed.installed,
     routing: await routingOf(fleet, observed.installed),
-    objects: await readObjects(client, wanted, owned),
+    objects: await readExistingObjects(client, wanted, owned),
     natives,
     hasSecrets: !isDryRun,
   };

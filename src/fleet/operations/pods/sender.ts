@@ -93,7 +93,7 @@ export function senderManifests(sender: Sender): readonly JsonObject[] {
     ...(audited ? auditRights(AUDIT_ROLE, audited, subjects, sender.hasInventory) : []),
     ...(sender.reports ? reportRights(sender.reports, subjects) : []),
     ...(sender.credentials.kind === 'own' ? [NO_INGRESS] : []),
-    ...workloadOf(sender),
+    ...senderWorkload(sender),
   ];
 }
 
@@ -167,7 +167,7 @@ function throughBucket({ store, url, publicKeys, sealingKey }: Sender['project']
 }
 
 /** Builds the sender's ConfigMap and Deployment. */
-function workloadOf({ project, cluster, credentials, account, pod }: Sender): readonly JsonObject[] {
+function senderWorkload({ project, cluster, credentials, account, pod }: Sender): readonly JsonObject[] {
   const access =
     credentials.kind === 'own'
       ? throughFunction(project, credentials.certificate)

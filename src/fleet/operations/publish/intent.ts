@@ -17,7 +17,7 @@ import { existingChannel, previousRevision, revisionOf, revisionWithoutCandidate
 import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { without } from '../without.ts';
-import { labelsAfter, type Member } from './members.ts';
+import { type ChannelMember, labelsAfter } from './members.ts';
 
 export type Intent = { readonly channel: string; readonly allowRemoval?: boolean; readonly allowDeletion?: boolean } & (
   | {
@@ -57,7 +57,7 @@ export async function targetOf(
   fleet: Fleet,
   intent: Intent,
   clusters: ReadonlyMap<string, Cluster>,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
 ): Promise<MoveTarget> {
   if (!isName(intent.channel))
     throw new InputError(`invalid channel name \`${intent.channel}\`: use a-z, 0-9, dots and dashes`);
@@ -95,7 +95,7 @@ async function rollbackTarget({ store }: Fleet, { channel: name, to }: IntentTo<
 async function relabelTarget(
   { store }: Fleet,
   intent: IntentTo<'relabel'>,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
 ): Promise<MoveTarget> {
   const found = await existingChannel(store, intent.channel);
   const { digest, candidate } = found.channel;
@@ -108,7 +108,7 @@ async function relabelTarget(
 async function promotionTarget(
   { store }: Fleet,
   { channel: name, from }: IntentTo<'promote'>,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
 ): Promise<MoveTarget> {
   const source = await existingChannel(store, from);
   const { digest, revision, candidate } = source.channel;
@@ -129,7 +129,7 @@ async function publicationTarget(
   fleet: Fleet,
   intent: IntentTo<'publish'>,
   clusters: ReadonlyMap<string, Cluster>,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
 ): Promise<MoveTarget> {
   const { channel: name } = intent;
   const { digest } = intent.bundle;
@@ -152,7 +152,7 @@ async function publicationTarget(
     digest,
     ...intent.candidate,
     labels,
-    ...(percent === undefined ? {} : { clusters: shareOf(connected, percent) }),
+    ...(percent === undefined ? {} : { clusters: pickShare(connected, percent) }),
   };
   return {
     found,
@@ -168,7 +168,7 @@ async function publicationTarget(
 /** The candidate with the declared labels for the clusters in `relabelled`; by default for all. */
 function withLabels(
   candidate: Candidate,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
   relabelled: readonly string[] = members.map(({ name }) => name),
 ): Candidate {
   return { ...candidate, labels: labelsAfter(candidate, members, relabelled) };
@@ -186,7 +186,7 @@ async function beforeCandidate(store: BundleStore, name: string, channel: Channe
 }
 
 /** Picks `percent` of the names, rounded up. It orders them by a hash, so a cluster stays in a share that grows. */
-function shareOf(names: readonly string[], percent: number): readonly string[] {
+function pickShare(names: readonly string[], percent: number): readonly string[] {
   const hash = (name: string): string => createHash('sha256').update(name).digest('hex');
   const shuffled = [...names].sort((a, b) => order(hash(a), hash(b)));
   return shuffled.slice(0, Math.ceil((names.length * percent) / 100)).sort();

@@ -5,7 +5,7 @@ import type { Cluster } from '#runtime/bundle';
 import { declaredIn } from '../documents/connection.ts';
 import { firstLabels, isSameLabels, labelsText, type Side, sideView } from '../rollout/views.ts';
 
-export interface Member {
+export interface ChannelMember {
   readonly name: string;
   /** For revisions that do not name it. */
   readonly first: Labels;
@@ -14,11 +14,11 @@ export interface Member {
 }
 
 /** Returns the clusters that follow the channel, and those that will after a sync, sorted by name. */
-export function membersOf(
+export function channelMembers(
   project: Project,
   channel: string,
   clusters: ReadonlyMap<string, Cluster>,
-): readonly Member[] {
+): readonly ChannelMember[] {
   return [...new Set([...clusters.keys(), ...Object.keys(project.clusters)])].sort().flatMap((name) => {
     const [cluster, settings] = [clusters.get(name), declaredIn(project, name)];
     const declared =
@@ -31,7 +31,7 @@ export function membersOf(
 /** The labels of a side, with the declared ones for the members in `relabelled`. */
 export function labelsAfter(
   side: Side | undefined,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
   relabelled: readonly string[] = [],
 ): NonNullable<Side['labels']> {
   return members.map(({ name, first, declared }) => ({
@@ -41,7 +41,7 @@ export function labelsAfter(
 }
 
 /** One line for each member with other labels: `~ labels of prod: env=prod to none`. */
-export function labelChanges(before: Side, after: Side, members: readonly Member[]): readonly string[] {
+export function labelChanges(before: Side, after: Side, members: readonly ChannelMember[]): readonly string[] {
   return members.flatMap(({ name, first }) => {
     const [old, current] = [before, after].map((side) => sideView(side, name, first).labels);
     return isSameLabels(old, current) ? [] : [`~ labels of ${name}: ${labelsText(old)} to ${labelsText(current)}`];

@@ -35,7 +35,7 @@ import { wantedView } from '../rollout/views.ts';
 import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
 import { type Intent, type MoveTarget, targetOf } from './intent.ts';
-import { labelChanges, type Member, membersOf } from './members.ts';
+import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
@@ -71,7 +71,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
 
   // Find what the channel should hold.
   const stored = await readClusters(store);
-  const members = membersOf(fleet.project, intent.channel, stored.clusters);
+  const members = channelMembers(fleet.project, intent.channel, stored.clusters);
   const target = await targetOf(fleet, intent, stored.clusters, members);
   const { content } = target;
   const current = target.found?.channel;
@@ -124,7 +124,7 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
     ...content,
     ...(expires === undefined ? {} : { expires }),
     changes: shortened(changes, 100),
-    ...(await originOf(fleet, intent, target)),
+    ...(await revisionOrigin(fleet, intent, target)),
     // The next rollback goes on from the restored revision.
     ...((target.restored ? target.restored.relabels : relabels) && { relabels: true }),
     ...(await rollbackFields(store, intent, target)),
@@ -174,7 +174,7 @@ export async function applyMove(
 }
 
 /** Returns a revision's author and commit. A rollback gets the commit of the restored bundle, not the checkout's. */
-async function originOf(fleet: Fleet, intent: Intent, { restored }: MoveTarget): Promise<Origin> {
+async function revisionOrigin(fleet: Fleet, intent: Intent, { restored }: MoveTarget): Promise<Origin> {
   const origin = await fleet.origin();
   if (!restored) return origin;
 
@@ -213,7 +213,7 @@ function expiryOf(intent: Intent, current: Channel | undefined, now: number): st
 }
 
 /** Whether both have the same bundle and the same candidate, with the same labels for the newer of those. */
-function hasSameBundles(current: Channel, content: MoveTarget['content'], members: readonly Member[]): boolean {
+function hasSameBundles(current: Channel, content: MoveTarget['content'], members: readonly ChannelMember[]): boolean {
   const withoutLabels = (candidate: Channel['candidate']): string => canonicalJson({ ...candidate, labels: undefined });
 
   if (current.digest !== content.digest) return false;

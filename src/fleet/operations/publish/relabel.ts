@@ -6,7 +6,7 @@ import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
 import { lostDenials } from '../rollout/gains.ts';
 import { isSameLabels, wantedView } from '../rollout/views.ts';
-import { labelsAfter, type Member } from './members.ts';
+import { type ChannelMember, labelsAfter } from './members.ts';
 import { type MovePlan, planMove } from './move.ts';
 import { rolledBackIn } from './rolled-back.ts';
 
@@ -34,7 +34,7 @@ export async function planRelabel(
   fleet: Fleet,
   name: string,
   channel: Channel,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
   { allowRemoval = false, republishes, bundle, delivery }: RelabelOptions,
 ): Promise<ChannelPlan> {
   const [clusters, warnings]: [string[], string[]] = [[], []];

@@ -11,7 +11,7 @@ import { rollbacksOf } from '../older-formats/history.ts';
 import { canonicalObjects } from '../rollout/changes.ts';
 import { labelsText, type Side, sideView } from '../rollout/views.ts';
 import type { Intent, MoveTarget } from './intent.ts';
-import { type Member, membersOf } from './members.ts';
+import { type ChannelMember, channelMembers } from './members.ts';
 
 const MOST_KEPT = 16;
 
@@ -21,7 +21,7 @@ export async function rolledBackIn(
   name: string,
   channel: Channel,
   next: Side,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
 ): Promise<readonly string[]> {
   const rollbacks = await rollbacksOf(store, name, channel);
   if (rollbacks.length === 0) return [];
@@ -70,7 +70,7 @@ export async function republishedBy(
 ): Promise<readonly string[]> {
   if (!found || content.candidate?.shadow) return [];
 
-  const members = membersOf(fleet.project, name, (await readClusters(fleet.store)).clusters);
+  const members = channelMembers(fleet.project, name, (await readClusters(fleet.store)).clusters);
   return rolledBackIn(fleet, name, found.channel, content.candidate ?? content, members);
 }
 

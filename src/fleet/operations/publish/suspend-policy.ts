@@ -55,7 +55,12 @@ export async function suspendPolicy(
 
   const { author } = await fleet.origin();
   const now = fleet.now();
-  const suspension = { policy, since: timeText(now), until: timeText(now + durationMs), ...(author && { author }) };
+  const suspension = {
+    policy,
+    since: formatWholeSeconds(now),
+    until: formatWholeSeconds(now + durationMs),
+    ...(author && { author }),
+  };
   const results = await changeEach(fleet, [...clusters.keys()], (stored) => [
     ...ended(stored, policy, now),
     suspension,
@@ -107,7 +112,7 @@ function mayHold(suspension: PolicySuspension, policy: string, now: number): boo
 function ended(stored: readonly PolicySuspension[], policy: string, now: number): readonly PolicySuspension[] {
   const all = stored.map((suspension) =>
     mayHold(suspension, policy, now)
-      ? { ...suspension, endedAt: timeText(Math.min(now, Date.parse(suspension.until))) }
+      ? { ...suspension, endedAt: formatWholeSeconds(Math.min(now, Date.parse(suspension.until))) }
       : suspension,
   );
 
@@ -164,6 +169,6 @@ function checkFunction(fleet: Fleet, format: number | string): readonly string[]
 }
 
 /** RFC 3339, in whole seconds. */
-function timeText(time: number): string {
+function formatWholeSeconds(time: number): string {
   return iso(time).replace(/\.\d+/, '');
 }

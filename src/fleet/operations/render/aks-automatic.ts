@@ -33,17 +33,22 @@ export function aksAutomaticWarnings(
   if (!hasWebhooks && !isByHand) return [];
 
   if (kubernetes === undefined || minorOf(kubernetes) < MUTATES_SINCE)
-    return warning(
+    return aksWarning(
       `AKS Automatic refuses every MutatingWebhookConfiguration before Kubernetes 1.${MUTATES_SINCE}`,
       hasWebhooks ? KEEP_AWAY : 'on AKS Automatic, delete it from the file: it has no webhooks',
     );
 
-  const refused = REFUSED.filter((refused) => mutating.some((configuration) => matches(configuration, refused)));
+  const refused = REFUSED.filter((refused) =>
+    mutating.some((configuration) => matchesResource(configuration, refused)),
+  );
   const names = refused.map(([, resource]) => resource).join(', ');
-  return refused.length === 0 ? [] : warning(`AKS Automatic refuses mutating webhooks for ${names}`, KEEP_AWAY);
+  return refused.length === 0 ? [] : aksWarning(`AKS Automatic refuses mutating webhooks for ${names}`, KEEP_AWAY);
 }
 
-function matches({ webhooks = [] }: WebhookConfiguration, [group, resource]: (typeof REFUSED)[number]): boolean {
+function matchesResource(
+  { webhooks = [] }: WebhookConfiguration,
+  [group, resource]: (typeof REFUSED)[number],
+): boolean {
   return webhooks
     .flatMap(({ rules = [] }) => rules)
     .some(
@@ -53,6 +58,6 @@ function matches({ webhooks = [] }: WebhookConfiguration, [group, resource]: (ty
     );
 }
 
-function warning(message: string, help: string): readonly Diagnostic[] {
+function aksWarning(message: string, help: string): readonly Diagnostic[] {
   return [{ severity: 'warning', code: 'aks-automatic', message, help }];
 }

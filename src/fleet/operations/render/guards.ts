@@ -74,7 +74,7 @@ export function lacksSecretParams({ request, project }: RenderInput, { facts }: 
   return true;
 }
 
-export function warningsOf(
+export function renderingWarnings(
   input: RenderInput,
   wanted: Omit<Wanted, 'diagnostics'>,
   made: MadeRouting,

@@ -30,7 +30,7 @@ import {
   installedReferences,
   installedSecrets,
 } from './facts.ts';
-import { lacksSecretParams, refuseUnworkable, warningsOf } from './guards.ts';
+import { lacksSecretParams, refuseUnworkable, renderingWarnings } from './guards.ts';
 import type { RenderInput } from './input.ts';
 import { copyStageOf, copyWarnings, heldAddress, reserveOf } from './local-copy.ts';
 import { isReportedBySender, unseenNamespaces, withApplicableRoles } from './namespace-roles.ts';
@@ -61,7 +61,7 @@ export function render(input: RenderInput): Wanted {
   // See how much of that is safe in this sync, and make the cluster's document.
   const stage = stageOf(input, design.connection, credentials, made);
   const connection = { ...design.connection, record: recordOf(input, design) };
-  const document = documentOf(input, { ...design, connection }, credentials, kubernetes);
+  const document = clusterDocument(input, { ...design, connection }, credentials, kubernetes);
 
   // Choose the address that the webhooks call.
   const copy = copyStageOf(input);
@@ -89,7 +89,7 @@ export function render(input: RenderInput): Wanted {
     nativeCopies: nativeCopiesAt(now, name, document, published.wanted),
     lacksSecrets: lacksSecretParams(input, made.routing),
   };
-  return { ...wanted, diagnostics: [...warningsOf(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
+  return { ...wanted, diagnostics: [...renderingWarnings(input, wanted, made), ...copyWarnings(input, copy, reserve)] };
 }
 
 interface Design extends ClusterRoutings {
@@ -173,7 +173,7 @@ function recordOf({ request, published: { before }, observed, given }: RenderInp
   };
 }
 
-function documentOf(
+function clusterDocument(
   input: RenderInput,
   { connection, routings, installation }: Design,
   { tokens, keys }: AcceptedCredentials,

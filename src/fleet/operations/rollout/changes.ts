@@ -53,7 +53,7 @@ const texts = memoFor<ReadonlyMap<string, string>>();
 
 /** The canonical JSON of each object, by its kind and name. */
 export function canonicalObjects(policies: CompiledPolicies | undefined): ReadonlyMap<string, string> {
-  return policies ? texts(policies, '', () => textsOf(policies)) : new Map();
+  return policies ? texts(policies, '', () => canonicalTexts(policies)) : new Map();
 }
 
 /** By kind and name: the last two objects, of the revisions before and after, each with its JSON. */
@@ -79,7 +79,7 @@ function isShallowCopy(original: object, copy: object): boolean {
   return fields.size === copied.length && copied.every(([key, value]) => fields.has(key) && fields.get(key) === value);
 }
 
-function textsOf(policies: CompiledPolicies): ReadonlyMap<string, string> {
+function canonicalTexts(policies: CompiledPolicies): ReadonlyMap<string, string> {
   const objects = new Map([...decidersOf(policies)].map(([name, object]) => [name, deciderText(name, object)]));
   for (const param of policies.params) {
     const metadata = objectAt(param, 'metadata') ?? {};

@@ -68,7 +68,7 @@ function boundIn(view: CompiledPolicies): CompiledPolicies {
 }
 
 function gainsBetween(old: CompiledPolicies | undefined, current: CompiledPolicies | undefined): Gains {
-  const [had, has] = [actionsOf(old), actionsOf(current)];
+  const [had, has] = [bindingActions(old), bindingActions(current)];
   const changes = current ? changesBetween(old, current) : [];
   const others = (sign: BundleChange['sign']): readonly string[] =>
     changes.filter((change) => change.sign === sign && !change.decides).map(({ object }) => object);
@@ -143,7 +143,7 @@ interface Binding {
 /** Keyed by phase and name: `validate a`, `mutate b`. */
 type Bindings = ReadonlyMap<string, Binding>;
 
-function actionsOf(view: CompiledPolicies | undefined): Bindings {
+function bindingActions(view: CompiledPolicies | undefined): Bindings {
   const { validating = [], mutating = [] } = view ?? {};
   return new Map<string, Binding>([
     ...validating

@@ -64,7 +64,7 @@ export async function requirePublishedCommit(
   const tried = async (candidate: string | undefined): Promise<void> => {
     if (trial.value?.commit.id === head.id && trial.value.candidate === candidate) return;
     const isDirty = candidate !== undefined && (await fleet.origin()).commit?.endsWith('-dirty');
-    await replace(channel, trial, {
+    await replaceNote(channel, trial, {
       commit: head,
       ...(branch && { branch }),
       ...(candidate && { candidate }),
@@ -80,7 +80,7 @@ export async function requirePublishedCommit(
       return value.isDirty === true || !(await checkout.has(value.commit).catch(refuseGitFailure));
     },
     async published(keepsTrial = false) {
-      if (note.value?.id !== head.id) await replace(channel, note, head);
+      if (note.value?.id !== head.id) await replaceNote(channel, note, head);
       if (trial.value && !keepsTrial) await tried(undefined);
     },
   };
@@ -89,7 +89,7 @@ export async function requirePublishedCommit(
 /** Call it before a candidate is promoted: from then on, all clusters run the work of its commit. */
 export async function recordPromotion(fleet: Fleet, channel: string, candidate: string): Promise<void> {
   const [note, { value: trial }] = await readNotes(fleet, channel);
-  if (trial?.candidate === candidate) await replace(channel, note, trial.commit);
+  if (trial?.candidate === candidate) await replaceNote(channel, note, trial.commit);
 }
 
 async function missingCommit(
@@ -119,7 +119,7 @@ function readNotes({ store }: Fleet, channel: string): Promise<readonly [Note<Co
   return Promise.all([readNote(store, `commits/${channel}`, COMMIT), readNote(store, `trials/${channel}`, TRIAL)]);
 }
 
-async function replace<Value>(channel: string, note: Note<Value>, value: Value): Promise<void> {
+async function replaceNote<Value>(channel: string, note: Note<Value>, value: Value): Promise<void> {
   if (!(await note.replace(value)))
     throw new Overtaken(`somebody else published ${channel} at the same time; try again`);
 }

@@ -49,7 +49,7 @@ function ranked(problems: readonly (readonly [ConditionType, Problem | undefined
     .filter(({ type, state }, index) => index === 0 || state === 'failing' || type === 'identity');
 }
 
-function answerOf({ observed: { probed } }: ObservedCluster): ProbeReport | undefined {
+function probeAnswer({ observed: { probed } }: ObservedCluster): ProbeReport | undefined {
   return probed?.kind === 'answered' ? probed.report : undefined;
 }
 
@@ -63,7 +63,7 @@ function storeProblem(state: ClusterState): Problem | undefined {
     return failing(
       `the store has lost revision ${lostRevision}, as after a restore of the bucket: ${state.fix} (docs/operate/troubleshooting.md#the-bucket-is-lost-or-restored)`,
     );
-  const { store, revision } = answerOf(state) ?? {};
+  const { store, revision } = probeAnswer(state) ?? {};
   if (store === undefined) return undefined;
   return failing(
     declaredIn(state.project, state.name)?.localCopy

@@ -24,7 +24,7 @@ export interface FormatQuestion {
   readonly functionFormat: () => Promise<number | string>;
 }
 
-type Need = Omit<EntryFeature, 'isUsedBy'>;
+type FormatNeed = Omit<EntryFeature, 'isUsedBy'>;
 
 /**
  * Describes what goes wrong because the function is too old, and the fix. Returns `undefined` if nothing does, or if
@@ -43,15 +43,15 @@ export async function olderFunctionProblem(fleet: Fleet, question: FormatQuestio
 
   const harms = [...new Set(unmet.map(({ harm }) => harm))].join(', and ');
   const release = FIRST_RELEASE[newest.format];
-  return `${serverText(service)} is older than ${release}, so it ${harms}: ${fixFor(service, release)}`;
+  return `${serverText(service)} is older than ${release}, so it ${harms}: ${upgradeFix(service, release)}`;
 }
 
-async function webhookNeeds({ archive }: Fleet, { routings }: FormatQuestion): Promise<readonly Need[]> {
+async function webhookNeeds({ archive }: Fleet, { routings }: FormatQuestion): Promise<readonly FormatNeed[]> {
   const found = await Promise.all(routings.map((id) => unlessLost(archive.routing(id))));
   return found.flatMap((routing) => (routing && newestFeatureOf(routing.entries)) ?? []);
 }
 
-function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly Need[] {
+function suspensionNeeds({ suspensions = [] }: Cluster, now: number): readonly FormatNeed[] {
   const policies = suspensions.filter((suspension) => isInEffect(suspension, now)).map(({ policy }) => policy);
   const harm = `ignores the suspension of ${someOf(policies, 'policies')}`;
   return policies.length === 0 ? [] : [{ format: FIRST_FORMAT.suspensions, harm }];
@@ -73,7 +73,7 @@ function serverText(service: string | undefined): string {
   return service === LOCAL_SERVICE ? 'its local copy' : `the server ${service}`;
 }
 
-function fixFor(service: string | undefined, release: string): string {
+function upgradeFix(service: string | undefined, release: string): string {
   const action = service === LOCAL_SERVICE ? 'sync with an `image` of' : 'deploy';
   return `${action} ${release} or newer (docs/operate/upgrade.md)`;
 }

@@ -13,7 +13,7 @@ import { withLease } from '../documents/lease.ts';
 import type { Fleet } from '../fleet.ts';
 import { installedIn } from '../objects/installed.ts';
 import { planCluster } from '../plan/plan.ts';
-import { membersOf } from '../publish/members.ts';
+import { channelMembers } from '../publish/members.ts';
 import { applyMove } from '../publish/move.ts';
 import { planRelabel } from '../publish/relabel.ts';
 import type { ClusterRequest } from '../render/input.ts';
@@ -58,7 +58,7 @@ async function connect(fleet: Fleet, name: string, changes: DeclaredCluster, opt
 /** Publishes a revision if postern.yaml gives the cluster other labels than its channel does. */
 async function relabel(fleet: Fleet, name: string, cluster: Cluster, channelName: string): Promise<void> {
   const { channel } = await existingChannel(fleet.store, channelName);
-  const members = membersOf(fleet.project, channelName, new Map([[name, cluster]])).filter(
+  const members = channelMembers(fleet.project, channelName, new Map([[name, cluster]])).filter(
     (member) => member.name === name,
   );
   const { move, withheld } = await planRelabel(fleet, channelName, channel, members, { delivery: { kind: 'apply' } });

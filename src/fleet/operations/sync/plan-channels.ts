@@ -11,7 +11,7 @@ import { candidateText, isHoldingChannel } from '../documents/channels.ts';
 import { declaredIn } from '../documents/connection.ts';
 import type { Fleet } from '../fleet.ts';
 import { syncCommand } from '../hints.ts';
-import { labelsAfter, type Member, membersOf } from '../publish/members.ts';
+import { type ChannelMember, channelMembers, labelsAfter } from '../publish/members.ts';
 import { planMove } from '../publish/move.ts';
 import { WaitsForReaders } from '../publish/older-readers.ts';
 import { type ChannelPlan, planRelabel, withheldText } from '../publish/relabel.ts';
@@ -86,7 +86,7 @@ export async function planChannels(
   const followed = selected.map((name) => declaredIn(project, name)?.channel ?? project.channel);
   for (const name of new Set([...(request.selector ? [] : [project.channel]), ...followed])) {
     const current = (await readChannel(store, name))?.channel;
-    const members = membersOf(project, name, clusters).filter(
+    const members = channelMembers(project, name, clusters).filter(
       (member) => member.declared && selected.includes(member.name),
     );
     const plan = await planChannel(fleet, name, current, members, request).catch(withholdForReaders);
@@ -134,7 +134,7 @@ async function planChannel(
   fleet: Fleet,
   name: string,
   current: Channel | undefined,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
   request: SyncJob,
 ): Promise<ChannelPlan> {
   const { isShadow, keepsChannels } = request;
@@ -178,7 +178,7 @@ async function planPublish(
   fleet: Fleet,
   name: string,
   current: Channel | undefined,
-  members: readonly Member[],
+  members: readonly ChannelMember[],
   {
     bundle,
     selector,

@@ -24,7 +24,7 @@ import { createHeadWatch, followsHead } from './head-watch.ts';
 import { createLookups } from './lookups.ts';
 import { newerFacts } from './newer-facts.ts';
 import { patienceFor } from './patience.ts';
-import { type ReadContext, readCluster } from './read-cluster.ts';
+import { type ReadContext, readClusterState } from './read-cluster.ts';
 import { createRefresh, type Refresh } from './refresh.ts';
 import { LONGEST_WAIT_MS, reserveWaitMs } from './reserve-wait.ts';
 import { createRoutingUse } from './routing-use.ts';
@@ -213,7 +213,7 @@ export function createClusters(options: ClustersOptions): Clusters {
       ...signals,
     };
     const watching = followsHead(before) && head.refresh(refreshMs / 2, signals.documentsSignal ?? signal);
-    const read = await readCluster(reading, name, before, signal);
+    const read = await readClusterState(reading, name, before, signal);
     if (isSuperseded?.() && isFailing(read)) return peek(name) ?? read;
 
     const after = keep(name, read);

@@ -57,7 +57,7 @@ export interface ReadContext {
  * It takes two round trips, for which the first review of an instance waits: the cluster's document and its channel,
  * and then the bundles and the snapshot that they name.
  */
-export async function readCluster(
+export async function readClusterState(
   reading: ReadContext,
   name: string,
   before: ClusterState | undefined,
@@ -86,7 +86,7 @@ export async function readCluster(
   };
 
   const readChannel = async (channel: string, until: AbortSignal): Promise<Stored<Channel> | undefined> => {
-    const found = await readDocument(store, channelKey(channel), channels.get(channel), decodeChannel, until);
+    const found = await readIfChanged(store, channelKey(channel), channels.get(channel), decodeChannel, until);
     if (found) channels.set(channel, found);
     return found;
   };
@@ -99,7 +99,7 @@ export async function readCluster(
     if (guessed) guessed.catch(() => undefined);
 
     // Read the cluster's document.
-    const document = await readDocument(store, clusterKey(name), state.document, decodeCluster, documentsSignal);
+    const document = await readIfChanged(store, clusterKey(name), state.document, decodeCluster, documentsSignal);
     if (!document) {
       if (!state.document) return { checkedAt };
       throw new BundleError(
@@ -213,7 +213,7 @@ function refuseOlder(what: string, held: Revision | undefined, read: Revision): 
 }
 
 /** Reads and decodes a document. Returns `held` if its etag is unchanged, and `undefined` if the store lacks it. */
-async function readDocument<T>(
+async function readIfChanged<T>(
   store: Pick<BundleStore, 'get'>,
   key: string,
   held: Stored<T> | undefined,

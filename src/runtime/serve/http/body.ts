@@ -59,7 +59,7 @@ export async function readBody(request: ReviewHttpRequest, maxBytes: number): Pr
 }
 
 /** The bytes of the body; `undefined` as soon as it is known to have more than `maxBytes`. */
-export async function readBytes(request: Request, maxBytes: number): Promise<Uint8Array<ArrayBuffer> | undefined> {
+export async function readBodyBytes(request: Request, maxBytes: number): Promise<Uint8Array<ArrayBuffer> | undefined> {
   if (Number(request.headers.get('content-length')) > maxBytes) return undefined;
   const reader = request.body?.getReader();
   const chunks: Uint8Array<ArrayBuffer>[] = [];

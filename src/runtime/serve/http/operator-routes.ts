@@ -4,7 +4,7 @@ import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { mainServing } from '../clusters/state.ts';
 import type { Instance } from '../instance.ts';
-import { gaugesOf, statusOf } from '../telemetry/status-report.ts';
+import { gaugesOf, statusDocument } from '../telemetry/status-report.ts';
 import { createTokenCheck, NO_TOKENS } from './token.ts';
 
 /** Adds the routes to `hono`. `/status` and `/metrics` need a status token, and answer 404 without one. */
@@ -18,7 +18,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
     return (await isAccepted(token, [...statusTokens, ...NO_TOKENS])) ? respond() : rejectionResponse(NOT_FOUND);
   };
 
-  const statusResponse = (): Response => jsonResponse(statusOf(clusters.known(), startedAt, now()));
+  const statusResponse = (): Response => jsonResponse(statusDocument(clusters.known(), startedAt, now()));
 
   const metricsResponse = (): Response => {
     const headers = { 'content-type': 'text/plain; version=0.0.4' };

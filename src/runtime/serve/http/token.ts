@@ -19,10 +19,10 @@ export function createTokenCheck(): TokenCheck {
 
   return async (token, digests) => {
     const knownTokens = digests.map((digest) => remembered.get(digest) ?? '');
-    if (isIn(token, knownTokens)) return true;
+    if (includesInConstantTime(token, knownTokens)) return true;
 
     const digest = await digestOf(toBytes(token));
-    if (!isIn(digest, digests)) return false;
+    if (!includesInConstantTime(digest, digests)) return false;
 
     const [oldest] = remembered.size < MAX_REMEMBERED ? [] : remembered.keys();
     if (oldest !== undefined) remembered.delete(oldest);
@@ -32,7 +32,7 @@ export function createTokenCheck(): TokenCheck {
 }
 
 /** Whether the list has the text. It compares every item, so its time does not tell which. `''` is never found. */
-function isIn(text: string, list: readonly string[]): boolean {
+function includesInConstantTime(text: string, list: readonly string[]): boolean {
   let found = false;
   for (const candidate of list) found = equalText(text, candidate) || found;
   return found && text !== '';

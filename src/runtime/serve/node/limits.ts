@@ -4,7 +4,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { DEFAULT_MEMORY_BYTES } from '../decide/memory.ts';
 
-export interface Limits {
+export interface MachineLimits {
   /** Can be a fraction. */
   readonly cores: number;
   readonly memoryBytes: number;
@@ -16,7 +16,7 @@ const BYTES_PER_THREAD = 256 * 1024 * 1024;
 const MAX_THREADS = 9;
 
 /** The limits of this process. `cgroup` is where its control group is mounted, of version 2 or 1. */
-export function readLimits(cgroup = '/sys/fs/cgroup'): Limits {
+export function readLimits(cgroup = '/sys/fs/cgroup'): MachineLimits {
   const numbersIn = (file: string): readonly number[] => {
     try {
       return readFileSync(join(cgroup, file), 'utf8').split(' ').map(Number);
@@ -36,7 +36,10 @@ export function readLimits(cgroup = '/sys/fs/cgroup'): Limits {
  * Chooses the memory budget and the number of threads. It aims at one thread more than cores, so that one cluster may
  * keep all cores busy and the others still find a thread. Memory and `MAX_THREADS` can lower that, but not below 2.
  */
-export function sizeFor({ cores, memoryBytes }: Limits): { readonly threads: number; readonly memoryBytes: number } {
+export function sizeFor({ cores, memoryBytes }: MachineLimits): {
+  readonly threads: number;
+  readonly memoryBytes: number;
+} {
   return {
     threads: Math.max(2, Math.min(Math.ceil(cores) + 1, Math.floor(memoryBytes / BYTES_PER_THREAD), MAX_THREADS)),
     memoryBytes: Math.min(DEFAULT_MEMORY_BYTES, memoryBytes / 2),

@@ -24,12 +24,12 @@ interface Batch {
   deadline: number;
 }
 
-type Facts = ReadonlyMap<string, Fact<string>>;
+type SharedFacts = ReadonlyMap<string, Fact<string>>;
 
 /** The reads of one listing, which go one after the other. */
 interface Queue {
   /** The result of the newest read. */
-  last: Promise<Facts>;
+  last: Promise<SharedFacts>;
   /** The batch of the newest read, until that begins. */
   open?: Batch | undefined;
   /** The bytes that all its reads have received. */
@@ -68,7 +68,7 @@ export function sharedLookups(sources: LiveSources | undefined): SharedLookups {
 }
 
 /** Waits for the queue's previous read, closes the batch, and reads its needs. Found lists become JSON texts. */
-async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], open: Open): Promise<Facts> {
+async function readNext(queue: Queue, batch: Batch, verb: ObjectNeed['verb'], open: Open): Promise<SharedFacts> {
   await Promise.allSettled([queue.last]);
   if (verb === 'list') await gather(batch);
   queue.open = undefined;

@@ -35,7 +35,7 @@ export async function withSuspendedWarnings(
   });
 
   const decisions = results.flatMap((result) => result.decisions);
-  const warnings = warningsOf(decisions);
+  const warnings = decisionWarnings(decisions);
   const [workload] = results.flatMap((result) => result.subject?.workload ?? []);
   return {
     ...answer,
@@ -99,7 +99,7 @@ function softenedDecisions(
   });
 }
 
-function warningsOf(decisions: readonly Decision[]): readonly string[] {
+function decisionWarnings(decisions: readonly Decision[]): readonly string[] {
   const texts = decisions
     .filter(({ action }) => action === 'Warn')
     .map(({ policy, binding, message }) =>

@@ -12,7 +12,7 @@ const MAX_AGE_MS = 1_000;
 /** How often the clusters are listed while too many unknown names are asked for. */
 const LISTING_MS = 15_000;
 
-export interface Members {
+export interface ClusterDocuments {
   /**
    * Returns a cluster's document, cached for `MAX_AGE_MS`; `undefined` if the cluster is unknown or removed. Rejects
    * with `StoreError`, `BundleError` or `TooManyLookups`.
@@ -22,13 +22,13 @@ export interface Members {
   reread(name: string, signal: AbortSignal): Promise<Cluster | undefined>;
 }
 
-export function createMembers(store: BundleStore, now: () => number, shareReads: boolean): Members {
+export function createMembers(store: BundleStore, now: () => number, shareReads: boolean): ClusterDocuments {
   const loadOnce = sharedLoads(shareReads);
   const lookups = createLookups(store, now, LISTING_MS, loadOnce);
   /** Only names that have a document: anybody can make up others. */
   const held = new Map<string, { readonly cluster: Cluster | undefined; readonly readAt: number }>();
 
-  const reread: Members['reread'] = async (name, signal) => {
+  const reread: ClusterDocuments['reread'] = async (name, signal) => {
     const readAt = now();
     const got = await store.get(clusterKey(name), { maxBytes: MAX_DOCUMENT_BYTES, signal });
     if (got.kind !== 'object') return void held.delete(name);

@@ -23,7 +23,7 @@ import { NOT_FOUND, type Rejection, reject, rejectionResponse } from '#runtime/r
 import { TooManyLookups } from '../clusters/lookups.ts';
 import { CHECK_TIMEOUT_MS } from '../clusters/shared-load.ts';
 import { after } from '../deadline.ts';
-import { readBytes } from '../http/body.ts';
+import { readBodyBytes } from '../http/body.ts';
 import { createTokenAlarm } from '../http/token-alarm.ts';
 import type { AppOptions } from '../options.ts';
 import { isBaseInUse, MAX_SKEW_MS, objectionTo } from './check-document.ts';
@@ -88,7 +88,7 @@ export function createStoreRoutes(
     if (!right) return reject(403, `the cluster \`${name}\` may not write this`);
 
     // Read the body.
-    const bytes = await readBytes(request, MAX_ROUTED_BYTES);
+    const bytes = await readBodyBytes(request, MAX_ROUTED_BYTES);
     turn.charge(bytes?.byteLength ?? MAX_ROUTED_BYTES);
     if (!bytes) return reject(413, `an object may have ${MAX_ROUTED_BYTES} bytes`);
     if (request.headers.get('content-digest') !== (await contentDigest(bytes)))

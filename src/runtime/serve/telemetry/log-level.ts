@@ -14,7 +14,7 @@ export type Log = (record: LogRecord) => void;
 export function filterLog(write: Log, level: LogLevel, sample: number): Log {
   const least = LOG_LEVELS.indexOf(level);
   return (record) => {
-    if (record.event !== 'review' || LOG_LEVELS.indexOf(levelOf(record)) >= least) write(record);
+    if (record.event !== 'review' || LOG_LEVELS.indexOf(reviewLogLevel(record)) >= least) write(record);
     else if (Math.random() < sample) write({ ...record, sampled: sample });
   };
 }
@@ -22,7 +22,7 @@ export function filterLog(write: Log, level: LogLevel, sample: number): Log {
 /** Well above the read of the store that a new instance begins with. */
 const LONG_WAIT_SECONDS = 0.5;
 
-function levelOf({ result, warnings, decisions, waited }: Extract<LogRecord, { event: 'review' }>): LogLevel {
+function reviewLogLevel({ result, warnings, decisions, waited }: Extract<LogRecord, { event: 'review' }>): LogLevel {
   if (result !== 'allowed') return result === 'denied' ? 'warn' : 'error';
 
   const isSlow = waited && Object.values(waited).reduce((sum, seconds) => sum + seconds, 0) >= LONG_WAIT_SECONDS;

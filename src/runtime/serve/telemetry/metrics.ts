@@ -56,7 +56,7 @@ export function createMetrics(): Metrics {
 
   return {
     answered(cluster, phase, result, seconds) {
-      const key = `cluster="${escaped(cluster)}",phase="${phase}"`;
+      const key = `cluster="${escapeLabelValue(cluster)}",phase="${phase}"`;
       addCount(answers, `${key},result="${result}"`);
       const entry = durations.get(key) ?? { counts: BUCKETS.map(() => 0), sum: 0, total: 0 };
       BUCKETS.forEach((bound, index) => {
@@ -153,10 +153,10 @@ function counter(name: string, help: string, counts: ReadonlyMap<string, number>
 
 function labelText(labels: Labels): string {
   return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escaped(value)}"`)
+    .map(([name, value]) => `${name}="${escapeLabelValue(value)}"`)
     .join(',');
 }
 
-function escaped(value: string): string {
+function escapeLabelValue(value: string): string {
   return /[\\"\n]/.test(value) ? value.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n') : value;
 }

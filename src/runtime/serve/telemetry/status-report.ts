@@ -6,7 +6,7 @@ import type { Gauge } from './metrics.ts';
 type NamedStates = readonly (readonly [string, ClusterState])[];
 
 /** The document of `/status`. It shows the last success and the last failure of each cluster. */
-export function statusOf(states: NamedStates, startedAt: number, now: number): object {
+export function statusDocument(states: NamedStates, startedAt: number, now: number): object {
   return {
     version: RELEASE,
     startedAt: iso(startedAt),
