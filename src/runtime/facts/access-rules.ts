@@ -79,11 +79,13 @@ function questionOf({ user, verb, path = '', resource }: AccessNeed): Readonly<R
   };
 }
 
+/** Checks and reads one rule. `place` names it in the error for a malformed one. */
 function readRule(value: Json, place: string): AccessRule {
   if (!isObject(value)) throw malformed(`\`${place}\` is not an object`);
   for (const key of Object.keys(value)) {
     if (!MEMBERS.includes(key) && !OTHERS.includes(key)) throw malformed(`unknown member \`${key}\` in \`${place}\``);
   }
+
   const members = new Map<string, string>();
   for (const key of MEMBERS) {
     const text = own(value, key);
@@ -91,8 +93,10 @@ function readRule(value: Json, place: string): AccessRule {
     if (typeof text !== 'string') throw malformed(`\`${place}.${key}\` is not a string`);
     members.set(key, text);
   }
+
   const groups = own(value, 'groups') ?? [];
   if (!isTextList(groups)) throw malformed(`\`${place}.groups\` is not a list of strings`);
+
   const answer = {
     decision: readDecision(own(value, 'decision'), `${place}.decision`),
     ...optionalText(value, 'reason', place),

@@ -33,6 +33,7 @@ export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
     used -= entries.get(key)?.bytes ?? 0;
     entries.delete(key);
   };
+
   return {
     get(key) {
       const entry = entries.get(key);

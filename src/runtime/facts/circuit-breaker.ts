@@ -46,7 +46,10 @@ export function withCircuitBreaker(callApi: CallApi, now: () => number): CallApi
   };
 }
 
-/** `example.com/v1/limits` for `/apis/example.com/v1/namespaces/shop/limits/all?limit=1`. */
+/**
+ * Returns the resource of an API path: `example.com/v1/limits` for
+ * `/apis/example.com/v1/namespaces/shop/limits/all?limit=1`.
+ */
 function resourceOf(path: string): string {
   const [, root, ...rest] = path.replace(/\?.*/, '').split('/');
   const version = rest.splice(0, root === 'api' ? 1 : 2);

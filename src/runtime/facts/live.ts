@@ -47,6 +47,7 @@ export function createLiveCache(now: () => number): LiveCache {
  */
 export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number, deadline: number): FactSource {
   const ask = askWithin(callApi, () => deadline - now());
+
   /** Returns a cached fact, or reads and caches it. Its lifetime counts from when it was asked for. */
   const cached = async <T>(key: string, read: (ask: Ask) => Promise<Fact<T>>): Promise<Fact<T>> => {
     const held = cache.get(key);
@@ -63,6 +64,7 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
     cache.set(key, fact, CACHE_MS - timeSince(asked, now()), bytes);
     return fact;
   };
+
   /** Answers needs of one `kind` through the cache, by their keys. A `FactError` becomes an unknown fact. */
   const each = async <Need, T>(
     needs: readonly Need[],
@@ -76,6 +78,7 @@ export function liveSource(callApi: CallApi, cache: LiveCache, now: () => number
     });
     return new Map(await Promise.all(entries));
   };
+
   return {
     atHand: (namespace) => {
       const fact = namespace === undefined ? undefined : cache.get(`namespace ${namespace}`);
@@ -121,6 +124,7 @@ async function getParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly JsonO
   }
 }
 
+/** Gets a param by its name, or lists those that its selector matches. */
 async function getServedParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly JsonObject[]>> {
   const { apiVersion, kind, name, selector } = need;
   const all = collectionPath(need);
@@ -128,6 +132,7 @@ async function getServedParams(ask: Ask, need: ParamNeed): Promise<Fact<readonly
     const object = await getObject(ask, `${all}/${encodeURIComponent(name)}`, kind);
     return object ? { kind: 'found', value: [object] } : { kind: 'absent' };
   }
+
   const parsed = parseSelector(selector ?? {});
   if ('error' in parsed) return { kind: 'error', message: parsed.error };
   const list = await getList(ask, `${all}?labelSelector=${encodeURIComponent(selectorText(parsed))}`);
@@ -159,6 +164,7 @@ async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed
   const result = valueAt(decode(text), 'status');
   if (typeof valueAt(result, 'allowed') !== 'boolean')
     throw new FactError('unavailable', 'the answer of the cluster to an access review has no decision');
+
   const is = (key: string): boolean => valueAt(result, key) === true;
   const [reason, error] = [stringAt(result, 'reason'), stringAt(result, 'evaluationError')];
   const decision = is('allowed') ? 'Allow' : is('denied') ? 'Deny' : 'NoOpinion';

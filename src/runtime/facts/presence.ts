@@ -20,7 +20,10 @@ export function fromNameList(list: readonly JsonObject[] | undefined): readonly 
   return list?.map((entry) => stringAt(entry, 'metadata', 'name'));
 }
 
-/** k8s: a kind that is not served is an error of configuration, which the policy's `failurePolicy` decides. */
+/**
+ * Returns the fact for a kind of params that the cluster does not serve. k8s: a kind that is not served is an error of
+ * configuration, which the policy's `failurePolicy` decides.
+ */
 export function unservedKind({
   apiVersion,
   kind,

@@ -95,7 +95,7 @@ export function holdsLookup(outer: CompiledLookup, inner: CompiledLookup): boole
   );
 }
 
-/** For people: `list ingresses (networking.k8s.io/v1) in all namespaces`. */
+/** Formats a look-up for people: `list ingresses (networking.k8s.io/v1) in all namespaces`. */
 export function lookupText({ verb, apiVersion, resource, namespaced, namespace, name }: CompiledLookup): string {
   const place = namespace === undefined ? ' in all namespaces' : ` in the namespace ${namespace}`;
   return `${verb} ${resource}${name === undefined ? '' : `/${name}`} (${apiVersion})${namespaced ? place : ''}`;

@@ -19,7 +19,7 @@ export interface SectionChanges {
   readonly byKey: ReadonlyMap<string, JsonObject | undefined>;
 }
 
-/** `<namespace>/<name>`, or the name alone. Lists are sorted by it. */
+/** Returns an object's key: `<namespace>/<name>`, or the name alone. Lists are sorted by it. */
 export function objectKey(object: JsonObject): string {
   const [namespace, name] = [stringAt(object, 'metadata', 'namespace'), stringAt(object, 'metadata', 'name')];
   return namespace === '' ? name : `${namespace}/${name}`;

@@ -22,8 +22,9 @@ export interface ShardedLists {
 const MAX_UNPACKED_NAMESPACES = 32;
 
 /**
- * `lengths` has the characters of JSON of each section that is in the shards. `onGrowth` is called before a list is
- * unpacked whole and after an index is made, with the characters that are about to be decoded.
+ * Creates the reader of the lists in some shards. `lengths` has the characters of JSON of each section that is in the
+ * shards. `onGrowth` is called before a list is unpacked whole and after an index is made, with the characters that are
+ * about to be decoded.
  */
 export function shardedLists(
   shards: Shards,

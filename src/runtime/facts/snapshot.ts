@@ -139,6 +139,7 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
     const taken = new Date(time).toISOString();
     throw new NotInSnapshot(`${what} is not in the cluster's facts of ${taken}: push newer ones`, right);
   };
+
   return {
     namespaces: new Map(
       needs.namespaces.map((name) => {
