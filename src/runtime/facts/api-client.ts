@@ -84,7 +84,7 @@ export class NoSuchPath extends FactError {}
 /** The object with a name; `undefined` when the API server says that there is none. Rejects with `FactError`. */
 export async function getObject(ask: Ask, path: string, kind: string): Promise<JsonObject | undefined> {
   const reply = await ask({ path });
-  const status = reply.status === 404 ? decode(reply.text) : undefined;
+  const status = reply.status === 404 ? parseBody(reply.text) : undefined;
   // For a path that it does not serve, the API server also says NotFound, but with empty `details`.
   const details = objectAt(status, 'details');
   const isAboutPath = details !== undefined && stringAt(details, 'name') === '';
@@ -105,7 +105,7 @@ function bodyOf({ status, text }: ApiReply, path: string, isExpected: (found: Js
   const place = withoutQuery(path);
   if (status === 404) throw new NoSuchPath('unavailable', `the API of the cluster does not serve ${place} (404)`);
   if (status !== 200) throw refused(status, `read ${place}`);
-  const found = decode(text);
+  const found = parseBody(text);
   if (!found) throw new FactError('unavailable', `the answer of the cluster to ${place} is not JSON`);
   if (isExpected(found)) return found;
   throw new FactError('unavailable', `${place} is not answered by the API of the cluster, but by something else`);
@@ -125,7 +125,7 @@ export function refused(status: number, what: string): FactError {
 }
 
 /** Parses a response body. Returns `undefined` for anything but a JSON object. */
-export function decode(text: string): JsonObject | undefined {
+export function parseBody(text: string): JsonObject | undefined {
   try {
     const value = parseDeepJson(text);
     return isObject(value) ? value : undefined;

@@ -13,7 +13,7 @@ export interface Cache<T> {
   set(key: string, value: T, lifetimeMs: number, valueBytes?: number): void;
 }
 
-interface Entry<T> {
+interface FactCacheEntry<T> {
   readonly value: T;
   /** Milliseconds since the epoch. */
   readonly since: number;
@@ -25,8 +25,8 @@ interface Entry<T> {
 const ENTRY_BYTES = 400;
 
 export function createCache<T>(maxBytes: number, now: () => number): Cache<T> {
-  const entries = new Map<string, Entry<T>>();
-  const isFresh = ({ since, lifetimeMs }: Entry<T>): boolean => timeSince(since, now()) < lifetimeMs;
+  const entries = new Map<string, FactCacheEntry<T>>();
+  const isFresh = ({ since, lifetimeMs }: FactCacheEntry<T>): boolean => timeSince(since, now()) < lifetimeMs;
   let used = 0;
 
   const remove = (key: string): void => {

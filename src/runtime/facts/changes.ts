@@ -16,7 +16,7 @@ import { FactError } from './fact-source.ts';
 import { rbacWithChanges } from './rbac.ts';
 import { NAMESPACES_SECTION, objectKey, overlay, type SectionChanges } from './sections.ts';
 import { SENDER_NOTE, type SenderNote } from './sender-note.ts';
-import { objectsOf, type Snapshot } from './snapshot.ts';
+import { readObjectList, type Snapshot } from './snapshot.ts';
 
 const BASE = v.strictObject({ slot: v.picklist([0, 1]), digest: v.string() });
 export type BaseReference = Read<typeof BASE>;
@@ -51,7 +51,7 @@ export function readChanges(document: Json): SnapshotChanges {
 
   const sections = new Map<string, SectionChanges>();
   for (const [section, { put, deleted }] of Object.entries(changes)) {
-    const objects = objectsOf(put as Json, `changes["${section}"].put`);
+    const objects = readObjectList(put as Json, `changes["${section}"].put`);
     const byKey = new Map<string, JsonObject | undefined>(deleted.map((key) => [key, undefined]));
     for (const object of objects) byKey.set(objectKey(object), object);
     sections.set(section, { objects, byKey });

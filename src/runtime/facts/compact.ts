@@ -95,7 +95,7 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
    * of its objects has no namespace, or if the snapshot is a file without a scope.
    */
   const shardList = (section: string, list: Objects): Objects => {
-    const groups = groupBy(list, namespaceOf);
+    const groups = groupBy(list, metadataNamespace);
     if (!whole.scope || groups.has('')) {
       keptLength += jsonLength(list);
       return list;
@@ -112,7 +112,7 @@ export function packTables(whole: Snapshot, length: number): PackedTables {
   addAll(NAMESPACES_SECTION, namespaces);
   addAll('created', creationTimes);
   addAll('roles', rbac?.roles);
-  addAll('bindings', groupBy(allBindings, namespaceOf));
+  addAll('bindings', groupBy(allBindings, metadataNamespace));
 
   const kept = {
     params: new Map(withoutNote(params).map(([type, list]) => [type, shardList(paramsSection(type), list)])),
@@ -180,6 +180,6 @@ function mapOf<Value extends Json>(shards: Shards, section: string): NameMap<Val
   );
 }
 
-function namespaceOf(object: JsonObject): string {
+function metadataNamespace(object: JsonObject): string {
   return stringAt(object, 'metadata', 'namespace');
 }

@@ -6,7 +6,7 @@ import { FactError, unknownFact } from './fact-source.ts';
 import { projection, tooLarge } from './projection.ts';
 import { objectsWhere } from './value-index.ts';
 
-type Found = Fact<readonly JsonObject[]>;
+type LookupFact = Fact<readonly JsonObject[]>;
 
 /**
  * Objects in one page. `usual` is kubectl's page size. `ofLargeObjects` is used once a page was too long: it fits even
@@ -36,7 +36,7 @@ export async function lookUpAll(
   ask: Ask,
   needs: readonly ObjectNeed[],
   isLate: () => boolean,
-): Promise<ReadonlyMap<string, Found>> {
+): Promise<ReadonlyMap<string, LookupFact>> {
   const groups = new Map<string, readonly [ObjectNeed, ...ObjectNeed[]]>();
   for (const need of needs) groups.set(listingKey(need), [need, ...(groups.get(listingKey(need)) ?? [])]);
 
@@ -53,7 +53,7 @@ export async function lookUpAll(
   return new Map((await Promise.all(answers)).flat());
 }
 
-type Answers = readonly (readonly [key: string, fact: Found])[];
+type Answers = readonly (readonly [key: string, fact: LookupFact])[];
 
 async function getOne(ask: Ask, need: ObjectNeed): Promise<Answers> {
   const object = await getObject(ask, `${collectionPath(need)}/${encodeURIComponent(need.name ?? '')}`, need.kind);
@@ -129,7 +129,7 @@ export function tooSlow(need: ObjectNeed): FactError {
  * such object can exist, and the fact is absent. In every other case objects may exist that the function cannot see,
  * and this rejects with `FactError`.
  */
-async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound: NoSuchPath): Promise<Found> {
+async function unserved(ask: Ask, { apiVersion, resource }: ObjectNeed, notFound: NoSuchPath): Promise<LookupFact> {
   const served = await versionsServing(ask, apiVersion, resource).catch((error: unknown) => {
     throw error instanceof FactError ? notFound : error;
   });

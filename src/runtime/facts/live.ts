@@ -17,10 +17,10 @@ import {
   askWithin,
   type CallApi,
   collectionPath,
-  decode,
   getList,
   getObject,
   NoSuchPath,
+  parseBody,
   refused,
 } from './api-client.ts';
 import { type Cache, createCache } from './cache.ts';
@@ -161,7 +161,7 @@ async function reviewAccess(ask: Ask, { user, verb, path, resource }: AccessNeed
   });
   if (status !== 201) throw refused(status, 'create subjectaccessreviews');
 
-  const result = valueAt(decode(text), 'status');
+  const result = valueAt(parseBody(text), 'status');
   if (typeof valueAt(result, 'allowed') !== 'boolean')
     throw new FactError('unavailable', 'the answer of the cluster to an access review has no decision');
 

@@ -39,13 +39,13 @@ export function indexNamespaces(
     }
     names.push(namespace);
   }
-  return indexOf(names, Uint32Array.from(hashes), Uint32Array.from(places), match === 'host');
+  return buildNamespaceIndex(names, Uint32Array.from(hashes), Uint32Array.from(places), match === 'host');
 }
 
 /**
  * Builds the index from two parallel arrays: `hashes[i]` is the hash of a value in the namespace `names[places[i]]`.
  */
-function indexOf(
+function buildNamespaceIndex(
   names: readonly string[],
   hashes: Uint32Array,
   places: Uint32Array,

@@ -28,7 +28,7 @@ interface Resource {
 }
 
 /** The fields of a `FactsScope` that matter here. */
-interface Scope {
+interface NarrowableScope {
   readonly namespaces: boolean;
   readonly params: readonly unknown[];
   readonly lookups?: readonly Resource[];
@@ -39,7 +39,7 @@ export function partOfLookup({ apiVersion, resource }: Resource): string {
   return `${apiVersion}/${resource}`;
 }
 
-function partsOf({ namespaces, params, lookups = [] }: Scope): readonly string[] {
+function narrowableParts({ namespaces, params, lookups = [] }: NarrowableScope): readonly string[] {
   return [
     ...(namespaces ? ['namespaces', 'namespaceFields'] : []),
     ...(params.length > 0 ? ['params', 'paramFields'] : []),
@@ -50,11 +50,13 @@ function partsOf({ namespaces, params, lookups = [] }: Scope): readonly string[]
 /**
  * Joins the scopes' narrowings into one that keeps what any of them keeps, sorted. `undefined` if that is everything.
  */
-export function joinNarrowings(scopes: readonly Scope[]): Narrowing | undefined {
+export function joinNarrowings(scopes: readonly NarrowableScope[]): Narrowing | undefined {
   const joined: Record<string, readonly string[]> = {};
 
-  for (const part of new Set(scopes.flatMap(partsOf).sort())) {
-    const lists = scopes.filter((scope) => partsOf(scope).includes(part)).map(({ narrowing }) => narrowing?.[part]);
+  for (const part of new Set(scopes.flatMap(narrowableParts).sort())) {
+    const lists = scopes
+      .filter((scope) => narrowableParts(scope).includes(part))
+      .map(({ narrowing }) => narrowing?.[part]);
     if (lists.every((list) => list !== undefined)) joined[part] = [...new Set(lists.flat())].sort();
   }
 
@@ -62,8 +64,8 @@ export function joinNarrowings(scopes: readonly Scope[]): Narrowing | undefined 
 }
 
 /** Whether `outer` keeps all that `inner` does, of the parts that `inner` has. */
-export function keepsAllOf(outer: Scope, inner: Scope): boolean {
-  return partsOf(inner).every((part) => {
+export function keepsAllOf(outer: NarrowableScope, inner: NarrowableScope): boolean {
+  return narrowableParts(inner).every((part) => {
     const [kept, needed] = [outer.narrowing?.[part], inner.narrowing?.[part]];
     return kept === undefined || needed?.every((item) => kept.includes(item));
   });

@@ -71,12 +71,12 @@ export function decideByRbac(rbac: Rbac, need: AccessNeed): AccessAnswer | undef
   const missing: string[] = [];
   for (const namespace of new Set(['', need.resource?.namespace ?? ''])) {
     for (const binding of rbac.bindings.get(namespace) ?? []) {
-      const subject = listAt(binding, 'subjects').find((one) => isSubject(one, need, namespace));
+      const subject = listAt(binding, 'subjects').find((candidate) => isSubject(candidate, need, namespace));
       if (!subject) continue;
       const role = roleOf(rbac, binding, namespace);
       if (typeof role === 'string') missing.push(role);
       else if (listAt(role, 'rules').some((rule) => allows(rule, need)))
-        return { decision: 'Allow', reason: `RBAC: allowed by ${describe(binding, subject, namespace)}` };
+        return { decision: 'Allow', reason: `RBAC: allowed by ${describeGrant(binding, subject, namespace)}` };
     }
   }
 
@@ -110,7 +110,7 @@ function isSubject(subject: JsonObject, { user }: AccessNeed, namespace: string)
 }
 
 /** Words the binding that allowed a request: `RoleBinding "edit/shop" of ClusterRole "edit" to User "ann"`. */
-function describe(binding: JsonObject, subject: JsonObject, namespace: string): string {
+function describeGrant(binding: JsonObject, subject: JsonObject, namespace: string): string {
   const name = stringAt(binding, 'metadata', 'name');
   const what =
     namespace === '' ? `ClusterRoleBinding ${goQuote(name)}` : `RoleBinding ${goQuote(`${name}/${namespace}`)}`;

@@ -60,9 +60,9 @@ export function paramNeedOf(scope: ParamScope): ParamNeed {
 
 /** The smallest scope that holds all, in an order that does not depend on theirs. */
 export function joinScopes(scopes: readonly FactsScope[]): FactsScope {
-  const params = new Map(scopes.flatMap((scope) => scope.params).map((one) => [JSON.stringify(one), one]));
+  const params = new Map(scopes.flatMap((scope) => scope.params).map((param) => [JSON.stringify(param), param]));
   const lookups = new Set(
-    scopes.flatMap((scope) => scope.lookups ?? []).map((one) => JSON.stringify(one, Object.keys(one).sort())),
+    scopes.flatMap((scope) => scope.lookups ?? []).map((lookup) => JSON.stringify(lookup, Object.keys(lookup).sort())),
   );
   const narrowing = joinNarrowings(scopes);
   return {
@@ -80,8 +80,8 @@ export function holdsScope(outer: FactsScope, inner: FactsScope): boolean {
     (outer.namespaces || !inner.namespaces) &&
     (outer.access || !inner.access) &&
     keepsAllOf(outer, inner) &&
-    inner.params.every((one) => outer.params.some((other) => holds(other, one))) &&
-    (inner.lookups ?? []).every((one) => outer.lookups?.some((other) => holdsLookup(other, one)))
+    inner.params.every((param) => outer.params.some((other) => holds(other, param))) &&
+    (inner.lookups ?? []).every((lookup) => outer.lookups?.some((other) => holdsLookup(other, lookup)))
   );
 }
 
@@ -108,7 +108,7 @@ export function isEmptyScope({ namespaces, access, params, lookups }: FactsScope
 /** The parts of a scope that answer a need. */
 export function scopesFor({ params }: FactsScope, { selector, ...need }: ParamNeed): readonly ParamScope[] {
   const asked = { ...need, ...whichOf({ ...need, ...(selector ? { selector } : {}) }) };
-  return params.filter((one) => holds(one, asked));
+  return params.filter((param) => holds(param, asked));
 }
 
 export function isSecret({ apiVersion, kind }: { readonly apiVersion?: unknown; readonly kind?: unknown }): boolean {

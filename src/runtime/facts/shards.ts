@@ -100,7 +100,7 @@ export function readShards({ shards, large }: PackedShards): Shards {
     packedBytes: shards.reduce((sum, { packed }) => sum + packed.byteLength, 0),
 
     get(section, group) {
-      const text = textOf(shards[fnv1a(group) % shards.length] as Shard);
+      const text = unpackShard(shards[fnv1a(group) % shards.length] as Shard);
       const prefix = prefixOf(section, group);
       const start = text.indexOf(prefix);
       if (start < 0) return large.find((entry) => entry[0] === section && entry[1] === group)?.[2];
@@ -112,7 +112,7 @@ export function readShards({ shards, large }: PackedShards): Shards {
 
       const quoted = JSON.stringify(section);
       for (const shard of shards) {
-        for (const line of textOf(shard).split('\n')) {
+        for (const line of unpackShard(shard).split('\n')) {
           const [ofSection, group = '', value = ''] = line.split('\t');
           if (ofSection === quoted) yield [JSON.parse(group), parseJson(value)];
         }
@@ -127,7 +127,7 @@ function prefixOf(section: string, group: string): string {
 }
 
 /** Unpacks a shard, or takes it from the cache. When the cache is full, the shard that entered it first is dropped. */
-function textOf(shard: Shard): string {
+function unpackShard(shard: Shard): string {
   const text =
     unpacked.get(shard) ?? new TextDecoder().decode(inflateSync(shard.packed, { out: new Uint8Array(shard.size) }));
   unpacked.set(shard, text);

@@ -76,7 +76,7 @@ type Lists = readonly (readonly JsonObject[])[];
 
 /** Finds the candidates in a snapshot with a scope, from the list of the first look-up that covers the need. */
 function candidatesInScope(snapshot: Sections, need: ObjectNeed): readonly JsonObject[] {
-  const index = snapshot.scope?.lookups?.findIndex((one) => holdsLookup(one, need)) ?? -1;
+  const index = snapshot.scope?.lookups?.findIndex((lookup) => holdsLookup(lookup, need)) ?? -1;
   const list = snapshot.shardedList?.(objectsSection(index), need.namespace, need.where) ?? snapshot.objects?.[index];
   if (!list) throw notHeld(snapshot, need);
 

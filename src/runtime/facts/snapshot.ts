@@ -150,7 +150,7 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
     params: new Map(
       needs.params.map((need) => {
         refuseLeftOut(sender, paramSource(need), [need.namespace ?? '']);
-        const params = paramsOf(snapshot, need);
+        const params = findParams(snapshot, need);
         if ('error' in params) return [need.key, params.error];
         if (!params.objects && hasLookedFor(snapshot, need)) return [need.key, { kind: 'absent' }];
         return [need.key, found(params.objects, `${need.kind} \`${need.name ?? '*'}\``)];
@@ -190,7 +190,7 @@ export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
   );
 
   return (readable ?? []).flatMap((scope) => {
-    const found = paramsOf(snapshot, paramNeedOf(scope));
+    const found = findParams(snapshot, paramNeedOf(scope));
     return 'error' in found || !found.objects ? { scope, isUnserved: 'error' in found } : [];
   });
 }
@@ -202,7 +202,7 @@ export function missingParamsIn(snapshot: Snapshot): readonly MissingParam[] {
 function hasLookedFor({ scope, created, namespaces }: Snapshot, need: ParamNeed): boolean {
   const { namespace } = need;
   if (namespace === undefined || created?.has(namespace) || namespaces?.has(namespace)) return true;
-  return scope !== undefined && scopesFor(scope, need).some((one) => one.namespace === namespace);
+  return scope !== undefined && scopesFor(scope, need).some((param) => param.namespace === namespace);
 }
 
 function covered<T>(section: T | undefined, what: string): T {
@@ -221,7 +221,7 @@ export function atHandIn(snapshot: Snapshot, namespace: string | undefined): Fac
  * Finds the params that fit a need; `objects` is `undefined` if there are none. A kind that is not served, or an
  * invalid selector, gives an `error` fact. Throws `FactError` if the snapshot did not look for them.
  */
-function paramsOf(
+function findParams(
   snapshot: Snapshot,
   need: ParamNeed,
 ): { readonly objects: readonly JsonObject[] | undefined } | { readonly error: Fact<never> } {
@@ -276,22 +276,22 @@ function readTime(value: Json | undefined): number | undefined {
 }
 
 function readNamespaces(value: Json): ReadonlyMap<string, JsonObject> {
-  return new Map(objectsOf(value, 'namespaces').map((object) => [stringAt(object, 'metadata', 'name'), object]));
+  return new Map(readObjectList(value, 'namespaces').map((object) => [stringAt(object, 'metadata', 'name'), object]));
 }
 
 function readParams(value: Json | undefined): ReadonlyMap<string, readonly JsonObject[]> {
   if (value === undefined) return new Map();
   if (!isObject(value)) throw malformed('`params` is not an object of lists, named `<apiVersion>/<Kind>`');
-  return new Map(Object.keys(value).map((kind) => [kind, objectsOf(own(value, kind), `params["${kind}"]`)]));
+  return new Map(Object.keys(value).map((kind) => [kind, readObjectList(own(value, kind), `params["${kind}"]`)]));
 }
 
 function readObjects(value: Json | undefined): readonly (readonly JsonObject[])[] {
   if (!Array.isArray(value)) throw malformed('`objects` is not a list');
-  return value.map((list: Json, index) => objectsOf(list, `objects[${index}]`));
+  return value.map((list: Json, index) => readObjectList(list, `objects[${index}]`));
 }
 
 /** Checks that `value` is a list of objects with metadata. Throws `FactError`, with `place` in its message. */
-export function objectsOf(value: Json | undefined, place: string): readonly JsonObject[] {
+export function readObjectList(value: Json | undefined, place: string): readonly JsonObject[] {
   if (!Array.isArray(value)) throw malformed(`\`${place}\` is not a list`);
   return value.map((item: Json, index) => {
     if (!isObject(item) || !objectAt(item, 'metadata'))

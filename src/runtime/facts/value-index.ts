@@ -35,13 +35,13 @@ const indexes = new WeakMap<readonly JsonObject[], Map<string, Index>>();
 
 /** The objects that pass a filter, in the order of the list. */
 export function objectsWhere(objects: readonly JsonObject[], filter: ValueFilter): readonly JsonObject[] {
-  const index = indexOf(objects, filter.path);
+  const index = valueIndex(objects, filter.path);
   const values = new Set(MATCHES[filter.match]([...new Set(filter.values)], index));
   const found = new Set([...values].flatMap((value) => index.positions.get(value) ?? []));
   return [...found].sort((a, b) => a - b).map((position) => objects[position] as JsonObject);
 }
 
-function indexOf(objects: readonly JsonObject[], path: readonly string[]): Index {
+function valueIndex(objects: readonly JsonObject[], path: readonly string[]): Index {
   const byField = indexes.get(objects) ?? new Map<string, Index>();
   const field = JSON.stringify(path);
   const index = byField.get(field) ?? { positions: positionsOf(objects, path) };
