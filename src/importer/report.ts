@@ -84,7 +84,10 @@ export function printRemaining(remaining: readonly Remaining[], out: string | un
     return;
   }
 
-  printIndented([`${subject}. When postern enforces the other rules, replace the originals:`], io);
+  printIndented(
+    [`${subject}. Wait until postern enforces all other rules, without --warn. Then replace the originals:`],
+    io,
+  );
   io.err(`  ${shellCommand(['kubectl', 'apply', '-f', join(out, REMAINING_FOLDER)])}\n`);
   const losses = remaining.flatMap(({ source: { kind, name }, lostRules }) =>
     lostRules.map(
@@ -124,7 +127,7 @@ function printRequirements(entries: readonly Entry[], io: Io): void {
 export function printSettings({ origin, untranslated }: Settings, io: Io): void {
   const texts = [
     origin === undefined
-      ? 'the defaults of its chart are assumed: no policy sees ReplicaSets, Nodes, Events, requests of nodes, or the namespaces kube-public, kube-node-lease and kyverno. Only validations outside the API groups core, apps and batch see kube-system, if the webhooks send it. For your own settings, use --context or give its ConfigMap too'
+      ? "the defaults of its chart are assumed: no policy sees ReplicaSets, Nodes, Events, requests by kubelets, or the namespaces kube-public, kube-node-lease and kyverno. In kube-system, nothing is mutated, and kinds of the API groups core, apps and batch are not validated. postern's webhooks skip that namespace by default in any case. To import your own settings, use --context, or give Kyverno's ConfigMap as a file too"
       : `no policy sees the requests that the ConfigMap ${origin} exempts`,
     ...untranslated.map((key) => `\`${key}\` has no translation: the policies act as with its default`),
   ];

@@ -7,11 +7,13 @@ import { PROJECT_FLAG, readProject } from './project-flag.ts';
 
 export const FLEET_FLAGS = {
   project: PROJECT_FLAG,
-  deployed: { help: 'after an upgrade: the new function is deployed, although this machine cannot reach it' },
+  deployed: {
+    help: 'after an upgrade: confirm that you have deployed the new function, if this machine cannot reach it to check',
+  },
 } satisfies Readonly<Record<string, Flag>>;
 
 export const FORGET_FLAG: Flag = {
-  help: 'drop what the webhooks keep for the previous revision; a rollback may then need new ones',
+  help: 'let the webhooks stop matching what only the previous revision needs; a rollback may then need a sync',
 };
 
 export const STALE_FLAG: Flag = { help: 'go on although this checkout lacks the commit that was last published' };

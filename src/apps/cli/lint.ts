@@ -35,7 +35,9 @@ export const lint: Verb = defineVerb({
   flags: {
     project: PROJECT_FLAG,
     kubernetes: KUBERNETES_FLAG,
-    prefilter: { help: 'name what keeps a binding from being filtered; the default in a project with a prefilter' },
+    prefilter: {
+      help: 'report bindings that need a call of the function even for compliant requests, and why; the default in a project with a prefilter',
+    },
     fix: { help: 'correct what has only one right form, in the files' },
     exclude: EXCLUDE_FLAG,
     output: { short: 'o', value: 'format', choices: ['text', 'json', 'github'], help: 'format of the report' },

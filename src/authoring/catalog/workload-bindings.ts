@@ -153,5 +153,5 @@ export function workloadNote(text: string): string {
   const rules = objectsAt(binding.toJS(), 'spec', 'matchResources', 'resourceRules');
   const isForUpdates = rules.length > 0 && rules.every(({ operations }) => String(operations) === 'UPDATE');
   const updates = nameOf(binding).endsWith('-helm') ? 'updates by Helm' : 'updates of workloads';
-  return `; ${isForUpdates ? updates : 'workloads'} only get a warning, unless you use --enforce --workloads`;
+  return `; it denies, but ${isForUpdates ? updates : 'workloads'} only get a warning, unless you use --enforce --workloads`;
 }

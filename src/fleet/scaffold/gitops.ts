@@ -62,7 +62,7 @@ export function gitOpsSteps(values: ProjectValues, isInRepository: boolean, cont
     ...published,
     [
       `${shellCommand(['kubectl', '--context', context])} run web --image=nginx:1.29 --privileged --labels=${LABEL}=true --dry-run=server`,
-      'once Flux or Argo CD has applied the manifests, this is denied',
+      'once Flux or Argo CD has applied the manifests, this is denied; the first policy only warns about Pods without this label',
     ],
   ];
 }

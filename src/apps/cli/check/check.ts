@@ -55,7 +55,9 @@ export const check: Verb = defineVerb({
     ...FLEET_CHECK_FLAGS,
     'verify-images': { help: 'call the registries of attestors; without it, bindings that verify images are skipped' },
     explain: { help: 'tell for each object which policies apply, why not the others, and what each expression gives' },
-    outage: { help: 'list what the function admits and an outage would refuse, with the reason and the fix' },
+    outage: {
+      help: 'list the objects that would be refused only while the function is down, with the reason and the fix',
+    },
     verbose: VERBOSE_FLAG,
     decision: {
       value: 'line',

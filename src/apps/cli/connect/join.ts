@@ -91,7 +91,7 @@ const REUSE_HINT =
   'kept the token and the key that the cluster had; if they may have leaked, remove them first (docs/guides/fleet.md#add-a-cluster)';
 const AKS_HINT =
   'warning: the API server of AKS calls only webhooks inside its cluster: run this again with --local-copy';
-const NO_IMAGE_HINT = `warning: the cluster gets no sender, so nothing reports what it enforces: ${NO_IMAGE}`;
+const NO_IMAGE_HINT = `warning: the cluster gets no sender (postern's Pod), so \`postern status\` cannot verify it from elsewhere: ${NO_IMAGE}`;
 
 const NEXT_STEP: Readonly<Record<SyncDelivery['kind'], string>> = {
   apply: 'commit it, and run `postern sync`',

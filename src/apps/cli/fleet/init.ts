@@ -23,10 +23,11 @@ export const init: Verb = defineVerb({
   summary: 'make the folder of a fleet: policies, keys, the function, a CI workflow, a Git hook',
   usage: '[flags] <folder>',
   description: [
-    'The store decides what the folder has. Without --store, bundles are in a folder and `postern serve` answers the',
-    'clusters: this needs no account, and you can try everything. With r2:// there is a Cloudflare Worker, with s3:// an',
-    'AWS Lambda function, with gs:// a service on Cloud Run, and with azblob://, --platform node or the --url of a Service',
-    'a Helm chart. It prints the steps that deploy them. The keys are in .postern, and Git ignores them.',
+    'The store decides where the function runs. Without --store, bundles are in a folder and `postern serve` answers the',
+    'clusters: this needs no account, and you can try everything. With r2:// you get a Cloudflare Worker, with s3:// an',
+    'AWS Lambda function, and with gs:// a service on Cloud Run. You get a Helm chart for a Node.js server with azblob://,',
+    'with --platform node, or if --url names a Service. It prints the steps that deploy them.',
+    'The keys are in .postern, and Git ignores them.',
     'Only --upgrade changes files: it replaces postern/, and merges the new templates with your edits.',
   ].join(' '),
   flags: {

@@ -30,7 +30,8 @@ export const promote: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     const [from, to = from, ...more] = args.paths;
-    if (from === undefined || to === undefined || more.length > 0) throw new InputError('give one or two channels');
+    if (from === undefined || to === undefined || more.length > 0)
+      throw new InputError('give one or two channels: `postern promote stable` accepts the candidate of stable');
     const allowRemoval = args.given('allow-any-loss');
     return runMove(
       await fleetOf(args, io),

@@ -12,9 +12,10 @@ export const rollback: Verb = defineVerb({
   summary: 'move a channel back to an earlier revision',
   usage: '[flags] [<channel>]',
   description: [
-    'Drops the candidate of the channel, if it has one. Otherwise it goes back to the bundle and labels before the present ones, or to',
-    'those of --to. It stops a sync that is running. A second rollback goes back one more. One rollback needs no access to any cluster. The history',
-    'stays: a rollback is a new revision too.',
+    'Cancels the candidate of the channel, if it has one. Otherwise it restores the policies and the labels of clusters',
+    'that the channel had before, or those of --to. It stops a sync that is running. Going back one step takes effect',
+    'without a sync, and needs no access to any cluster. A second rollback goes back one more, and may need a sync.',
+    'The history stays: a rollback is a new revision too.',
   ].join(' '),
   flags: {
     ...MOVE_FLAGS,

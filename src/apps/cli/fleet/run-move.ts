@@ -23,7 +23,7 @@ export const MOVE_FLAGS = {
 } satisfies Readonly<Record<string, Flag>>;
 
 export const ALLOW_UNDECIDED: Flag = {
-  help: 'has no effect: a cluster that lacks facts keeps its revision until it has them',
+  help: 'obsolete, and ignored',
 };
 
 export async function runMove(

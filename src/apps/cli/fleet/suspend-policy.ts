@@ -111,6 +111,6 @@ function resultLines(
   const byFlag = selector === undefined ? ['--all'] : ['--selector', selector];
   const target = args.paths.length > 0 ? args.paths : byFlag;
   const resume = shellCommand(['postern', 'suspend', ...target, '--policy', policy, '--resume']);
-  const effect = `this counts within seconds${warnings.length > 0 ? ', unless a warning says otherwise' : ''}`;
+  const effect = `this takes effect within seconds${warnings.length > 0 ? ', unless a warning says otherwise' : ''}`;
   return [...[...lines, `${effect}. To end it earlier, run \`${resume}\``].map(oneLine), ...retryAdvice(now)];
 }

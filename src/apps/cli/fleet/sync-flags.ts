@@ -33,11 +33,11 @@ export const SYNC_FLAGS = {
   rotate: { help: 'give each cluster a new token' },
   'take-over': { help: 'replace the webhooks and native policies of another project' },
   'allow-any-loss': {
-    help: 'publish although policies or bindings are gone, or a label or a selector takes a Deny binding from a cluster; remove the folder of a cluster that still reports',
+    help: 'as --allow-deletion, and also if a changed label or selector takes a Deny binding from a cluster; with --out, also delete the manifests of a removed cluster that still runs postern',
     formerly: 'allow-removal',
   },
   'allow-deletion': {
-    help: 'publish although policies or bindings are gone, but not if a label or selector takes one away',
+    help: 'publish although you have deleted policies or bindings; it still refuses if a changed label or selector takes a Deny binding from a cluster',
   },
   'allow-stale': STALE_FLAG,
   republish: { help: 'publish although a rollback took these policies back' },

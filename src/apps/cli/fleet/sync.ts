@@ -29,8 +29,8 @@ export const sync: Verb = defineVerb({
   usage: '[flags]',
   description: [
     'Compiles, tests and publishes the policies. Then, for each cluster of postern.yaml and in parallel, it applies and prunes the',
-    'webhooks, the rights for facts and the native policies, and proves with a probe that the cluster enforces the revision.',
-    "A second run changes nothing, except that it renews a channel's expiry.",
+    'webhooks, the RBAC for reading facts, and the native policies. It then proves with a probe that the cluster enforces the revision.',
+    'A second run changes nothing, except that it postpones the end of a channel that is set to expire.',
     'A run that was killed is finished by the next. Exit code 1: a test or a cluster failed,',
     'or the policies were not published because a rollback took them back. 3: a part of the impact is not known.',
   ].join(' '),

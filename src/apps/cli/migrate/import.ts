@@ -18,7 +18,7 @@ export const importPolicies: Verb = defineVerb({
   ].join(' '),
   flags: {
     out: { value: 'folder', help: 'write a folder for each policy here, instead of YAML to standard output' },
-    context: { value: 'name', help: 'read the policies of this cluster; with files, only its custom kinds' },
+    context: { value: 'name', help: 'read the policies of this cluster; if you also give files, read only its CRDs' },
     warn: { help: 'for a trial beside the old engine: warn instead of denying, and write no mutations' },
   },
   examples: [

@@ -25,7 +25,9 @@ export async function openListeners(app: App, first: Address, firstTls: Tls | un
 
   const open = async (address: Address): Promise<Listening> => {
     const socket = await listen(app, { ...address, ...(tls && { tls }) }).catch(({ message }: Error) => {
-      throw new InputError(`cannot listen on port ${address.port}: ${message}`);
+      throw new InputError(
+        `cannot listen on port ${address.port}: ${message}. Stop what uses it, or give another --port`,
+      );
     });
     sockets.set(address, socket);
     return socket;

@@ -41,7 +41,7 @@ export function reasonsForNothing(search: Search): readonly string[] {
     'The request was compliant. That leaves no record, and with a prefilter it makes no call to the function.',
     'The function was down, so the fail mode decided. `postern status` says whether it answers now.',
     'It was a dry run, which leaves no record even if it is denied. Flux tries each object in a dry run first, and stops at a denial: `flux get kustomizations` has the message.',
-    "The record is not stored yet. That takes up to 20 seconds; on Lambda, a patch waits for the instance's next write.",
+    'The record is not stored yet. That takes up to 20 seconds; on Lambda, the record of a mutation waits until that instance stores another one.',
     suspensions.length > 0 &&
       `A suspended mutation leaves no record, but a suspended validation does. ${suspensions.join(' ')}`,
   ].filter((reason) => reason !== false);

@@ -111,7 +111,7 @@ async function exceptionChecks(fleet: Fleet, channels: Iterable<string>): Promis
  */
 function summarized(findings: readonly HealthFinding[]): readonly HealthFinding[] {
   const failed = findings.filter(({ result }) => result === 'failed');
-  const message = `${plural(findings.length, 'document')} and what they name can be used`;
+  const message = `${plural(findings.length, 'document')} checked, with signatures and policies`;
   return failed.length > 0 ? failed : [{ check: 'store', result: 'ok', message }];
 }
 
