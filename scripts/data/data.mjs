@@ -2,6 +2,7 @@
  * `npm run data -- --kubernetes 1.37.3`: makes the facts of a Kubernetes version out of its Go modules. Needs Go and its module proxy.
  *
  * It writes `builtin-<version>.json` for the Go types with their defaults and for the merge schemas, and adds to the resources.
+ * With `--libraries` it does without the module of the API server, and takes what only that has from the version before.
  * With `--servers` it records what real API servers accept instead, with `--vectors` what the oracle answers: test/cluster/record.
  * With `--custom-resources` it records what an API server hands to admission for seeded custom resources.
  */
@@ -14,6 +15,7 @@ import { importSource, root } from '../bundle-module.mjs';
 
 const options = {
   kubernetes: { type: 'string' },
+  libraries: { type: 'boolean' },
   servers: { type: 'boolean' },
   vectors: { type: 'string' },
   'custom-resources': { type: 'boolean' },
@@ -37,13 +39,23 @@ const { kubernetes = '' } = values;
 const [, minor, patch] = /^1\.(\d+)\.(\d+)$/.exec(kubernetes) ?? [];
 if (minor === undefined) {
   console.error(
-    'usage: npm run data -- --kubernetes 1.<minor>.<patch> | --servers [1.<minor>...] | --vectors <file> | --custom-resources',
+    'usage: npm run data -- --kubernetes 1.<minor>.<patch> [--libraries] | --servers [1.<minor>...] | --vectors <file> | --custom-resources',
   );
   process.exit(2);
 }
 
+/** By minor version, for `--libraries`: the new lines `+genclient:method=…,subresource=` in k8s.io/api. */
+const NEW_SUBRESOURCES = { 38: { 'v1 pods/dynamic': 'v1 Pod' } };
+
 const folder = mkdtempSync(join(tmpdir(), 'postern-data-'));
 try {
+  copyFileSync(join(root, 'scripts/data/main.go'), join(folder, 'main.go'));
+  await (values.libraries ? writeFromLibraries() : writeFromServer());
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function writeFromServer() {
   const source = prepareModule(`v${kubernetes}`, `v0.${minor}.${patch}`);
   const resources = readResources(join(source, 'api/discovery'));
   const kinds = [...new Set(resources.map(({ apiVersion, kind }) => `${apiVersion} ${kind}`))].sort();
@@ -60,13 +72,39 @@ try {
   addResources(resourceTable(resources, informers));
   write('src/engine/kubernetes/types', { kinds: typeOf, subresources: subresourceTable(resources), types });
   write('src/engine/merge', await mergeSchema(join(source, 'api/openapi-spec/v3'), kinds));
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+}
+
+async function writeFromLibraries() {
+  const { kindsIn, mergeSchemaOfClient, withEarlierDefaults } = await importSource('scripts/data/from-libraries.ts');
+  const earlier = (place) => JSON.parse(readFileSync(join(root, place, `builtin-1.${minor - 1}.json`), 'utf8'));
+  const earlierTypes = earlier('src/engine/kubernetes/types');
+  const client = prepareLibraries(`v0.${minor}.${patch}`);
+
+  const kinds = kindsIn(earlierTypes).map(({ apiVersion, kind }) => [apiVersion, kind]);
+  const found = JSON.parse(go(['run', '-trimpath', '.'], { kinds, resources: [], minor: Number(minor) }));
+  const types = withEarlierDefaults(found, earlierTypes);
+  const subresources = { ...earlierTypes.subresources, ...NEW_SUBRESOURCES[minor] };
+  write('src/engine/kubernetes/types', { kinds: found.kinds, subresources, types });
+
+  const newKinds = kindsIn(found).filter(
+    ({ apiVersion, kind }) => earlierTypes.kinds[apiVersion]?.[kind] === undefined,
+  );
+  const schemaSource = readFileSync(join(client, 'applyconfigurations/internal/internal.go'), 'utf8');
+  write('src/engine/merge', mergeSchemaOfClient(schemaSource, earlier('src/engine/merge'), newKinds));
+}
+
+/** A Go module that requires the libraries of this version; returns the folder of client-go. */
+function prepareLibraries(version) {
+  copyFileSync(join(root, 'scripts/data/libraries.go'), join(folder, 'libraries.go'));
+  writeFileSync(join(folder, 'go.mod'), 'module data\n');
+  const modules = ['client-go', 'apiextensions-apiserver', 'kube-aggregator'];
+  go(['get', ...modules.map((name) => `k8s.io/${name}@${version}`)]);
+  return go(['list', '-m', '-f', '{{.Dir}}', 'k8s.io/client-go']).trim();
 }
 
 /** A Go module that requires this Kubernetes; returns the folder of its source. */
 function prepareModule(version, staging) {
-  copyFileSync(join(root, 'scripts/data/main.go'), join(folder, 'main.go'));
+  copyFileSync(join(root, 'scripts/data/server.go'), join(folder, 'server.go'));
   writeFileSync(join(folder, 'go.mod'), 'module data\n');
   const { Dir, GoMod } = JSON.parse(go(['mod', 'download', '-json', `k8s.io/kubernetes@${version}`]));
   const own = readFileSync(GoMod, 'utf8');

@@ -1,6 +1,7 @@
 // Prints facts of Kubernetes' Go types as JSON: how each field of the wanted kinds is written, and its default.
 //
-// Input: {"kinds": [[apiVersion, kind], ...], "resources": [[group, version, resource], ...]}. scripts/data/data.mjs calls it.
+// Input: {"kinds": [[apiVersion, kind], ...], "resources": [[group, version, resource], ...]}. With "minor", it adds the
+// kinds that this version introduces. scripts/data/data.mjs builds it with server.go or with libraries.go.
 package main
 
 import (
@@ -21,33 +22,12 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	apiregistration "k8s.io/kube-aggregator/pkg/apis/apiregistration/install"
-	"k8s.io/kubernetes/pkg/api/legacyscheme"
-	_ "k8s.io/kubernetes/pkg/apis/admissionregistration/install"
-	_ "k8s.io/kubernetes/pkg/apis/apiserverinternal/install"
-	_ "k8s.io/kubernetes/pkg/apis/apps/install"
-	_ "k8s.io/kubernetes/pkg/apis/authentication/install"
-	_ "k8s.io/kubernetes/pkg/apis/authorization/install"
-	_ "k8s.io/kubernetes/pkg/apis/autoscaling/install"
-	_ "k8s.io/kubernetes/pkg/apis/batch/install"
-	_ "k8s.io/kubernetes/pkg/apis/certificates/install"
-	_ "k8s.io/kubernetes/pkg/apis/coordination/install"
-	_ "k8s.io/kubernetes/pkg/apis/core/install"
-	_ "k8s.io/kubernetes/pkg/apis/discovery/install"
-	_ "k8s.io/kubernetes/pkg/apis/events/install"
-	_ "k8s.io/kubernetes/pkg/apis/flowcontrol/install"
-	_ "k8s.io/kubernetes/pkg/apis/networking/install"
-	_ "k8s.io/kubernetes/pkg/apis/node/install"
-	_ "k8s.io/kubernetes/pkg/apis/policy/install"
-	_ "k8s.io/kubernetes/pkg/apis/rbac/install"
-	_ "k8s.io/kubernetes/pkg/apis/resource/install"
-	_ "k8s.io/kubernetes/pkg/apis/scheduling/install"
-	_ "k8s.io/kubernetes/pkg/apis/storage/install"
-	_ "k8s.io/kubernetes/pkg/apis/storagemigration/install"
 )
 
 type input struct {
 	Kinds     [][2]string `json:"kinds"`
 	Resources [][3]string `json:"resources"`
+	Minor     int         `json:"minor"`
 }
 
 type output struct {
@@ -61,12 +41,12 @@ func main() {
 	if err := json.NewDecoder(os.Stdin).Decode(&wanted); err != nil {
 		fail(err)
 	}
-	scheme := legacyscheme.Scheme
+	scheme := builtinScheme()
 	apiextensions.Install(scheme)
 	apiregistration.Install(scheme)
 	table := &types{known: map[reflect.Type]int{}, inside: map[reflect.Type]bool{}, defaults: defaults{}}
 	kinds := map[string]map[string]int{}
-	for _, names := range wanted.Kinds {
+	for _, names := range append(wanted.Kinds, newKinds(scheme, wanted.Minor)...) {
 		version, err := schema.ParseGroupVersion(names[0])
 		if err != nil {
 			fail(err)
@@ -88,6 +68,22 @@ func main() {
 	if err := json.NewEncoder(os.Stdout).Encode(out); err != nil {
 		fail(err)
 	}
+}
+
+// The kinds of objects whose Go types say that they are new in a minor version, sorted.
+func newKinds(scheme *runtime.Scheme, minor int) [][2]string {
+	found := [][2]string{}
+	for kind, of := range scheme.AllKnownTypes() {
+		lifecycle, ok := reflect.New(of).Interface().(interface{ APILifecycleIntroduced() (int, int) })
+		if _, isObject := of.FieldByName("ObjectMeta"); !ok || !isObject {
+			continue
+		}
+		if _, introduced := lifecycle.APILifecycleIntroduced(); introduced == minor {
+			found = append(found, [2]string{kind.GroupVersion().String(), kind.Kind})
+		}
+	}
+	slices.SortFunc(found, func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
+	return found
 }
 
 func fail(err error) {
