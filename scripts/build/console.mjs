@@ -10,7 +10,7 @@ const source = join(root, 'src/apps/console/page');
 /** Modules that the page loads only when it needs them (src/apps/console/late.ts), with the names that others import of them. */
 const LATE = [
   [/^re2js$/, ['RE2JS', 'RE2JSSyntaxException']],
-  [/\/builtin-1\.37\.json$/, ['default']],
+  [/\/builtin-1\.3[78]\.json$/, ['default']],
   [/^\.\/builtin-1\.36\.json$/, ['default'], /src\/engine\/merge\//],
   [/^\.\/attestors\/attestors\.ts$/, ['compileAttestors']],
   [/\/exceptions\/exceptions\.ts$/, ['compileExceptions'], /src\/compiler\/compile\/compile-policies/],

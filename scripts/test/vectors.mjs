@@ -54,7 +54,7 @@ const { readCases } = await importSource('test/conformance/read-cases.ts');
 const { EXACT_VERSIONS } = await importSource('src/engine/kubernetes/versions.ts');
 const { kubernetes } = values;
 if (kubernetes !== undefined && !EXACT_VERSIONS.includes(kubernetes)) {
-  usage(`no outcomes for \`${kubernetes}\`; there are those of ${EXACT_VERSIONS.join(' and ')}`);
+  usage(`no outcomes for \`${kubernetes}\`; there are those of ${EXACT_VERSIONS.join(', ')}`);
 }
 const cases = await read();
 

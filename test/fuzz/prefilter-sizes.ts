@@ -186,7 +186,7 @@ function randomLoop(source, sample) {
 }
 
 /** For so many random conditions and their negations. `near` counts the growths that got to a quarter of the cost limit. */
-export function fuzzSizes(seed, rounds) {
+export function fuzzSizes(seed, rounds, onlyKubernetes) {
   const result = { growths: 0, near: 0, findings: [] };
   for (let round = seed; round < seed + rounds; round++) {
     const source = random(Math.imul(round + 1, 2654435761));
@@ -194,7 +194,7 @@ export function fuzzSizes(seed, rounds) {
     const request = requestFor(source, target);
     const { group, version, resource } = target.resource;
     const resourceRules = [rule([resource, target.subResource].filter(Boolean).join('/'), [group], ['*'], [version])];
-    const kubernetes = source.pick(['1.30', '1.33', '1.36', '1.37']);
+    const kubernetes = onlyKubernetes ?? source.pick(['1.30', '1.33', '1.36', '1.37', '1.38']);
     const failurePolicy = source.pick(['Fail', 'Ignore']);
     for (const expression of randomLoop(source, request.object ?? request.oldObject)) {
       const compiled = compile(policy('p', expression, { matchConstraints: { resourceRules }, failurePolicy }));

@@ -150,7 +150,7 @@ export async function fuzzPrefilter(seed, pairs, { oracle, kubernetes, progress 
     const otherObjects = source.chance(0.3) ? randomPolicy(source, 'a', targets) : [];
     const other = otherObjects.length > 0 ? compile([...otherObjects, PARAM]) : undefined;
     const judge = judgeOf(compile([...objects, PARAM, ...exceptions]), {
-      kubernetes: kubernetes ?? source.pick(['1.30', '1.33', '1.36', '1.36', '1.37']),
+      kubernetes: kubernetes ?? source.pick(['1.30', '1.33', '1.36', '1.36', '1.37', '1.38']),
       failClosed: source.chance(0.2),
       others: other ? [other] : [],
     });

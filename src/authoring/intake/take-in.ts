@@ -7,6 +7,7 @@ import {
   nativeStruct,
   parseApiVersion,
   readManifest,
+  rulesOf,
   withApiDefaults,
 } from '#engine/kubernetes';
 import { builtinNative } from '#engine/kubernetes/types/author.ts';
@@ -62,7 +63,7 @@ export function createIntake(
   version: KnownVersion,
   { definitions = [], lookup = () => [], generated, hasServiceAccounts = true, keepsUnknownFields }: IntakeOptions = {},
 ): Intake {
-  const schema = linkNative(builtinNative(version));
+  const schema = linkNative(builtinNative(version), rulesOf({ kubernetes: version }));
   const withAccount = (pod: JsonObject): JsonObject =>
     hasServiceAccounts ? withServiceAccount(pod, (generated ?? GENERATED).suffix, accountOf(pod, lookup)) : pod;
   return {

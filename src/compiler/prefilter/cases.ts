@@ -133,7 +133,7 @@ function caseOf(operation: string, group: string, entry: string): Case {
   const row = named.find((candidate) => candidate.group === group);
   const kind =
     row &&
-    (subresource ? subresourceKind('1.37', row, subresource) : { apiVersion: apiVersionOf(row), kind: row.kind });
+    (subresource ? subresourceKind('1.38', row, subresource) : { apiVersion: apiVersionOf(row), kind: row.kind });
   const structs = schemas().flatMap((schema) => (kind && nativeStruct(schema, kind)) ?? []);
   if (!row || !hasOneVersion(group, resource) || !kind || structs.length < EXACT_VERSIONS.length)
     return { ...untypedCase(place, ANY), isUnserved: !row && named.length > 0 };

@@ -35,4 +35,30 @@ export interface Dialect {
   readonly globalMatchCosts?: boolean;
   /** `flatten` with a negative depth costs by the size of the list. Before, the cost was negative, and wrapped around. */
   readonly positiveCosts?: boolean;
+  /** The error for an undeclared name suggests similar names. Before, it ended with `(in container '')`. */
+  readonly nameSuggestions?: boolean;
+  /** The checker compares the parameters of two types of types: `type([]) == int` does not compile. Before, any two fitted. */
+  readonly checkedTypeParameters?: boolean;
+  /** `<`, `<=`, `>` and `>=` are false if an operand is NaN. Before, they were an error. */
+  readonly unorderedNaN?: boolean;
+  /** A macro takes any value of size 0, such as `""`, as an empty range. Before, only lists and maps were ranges. */
+  readonly emptyLoops?: boolean;
+  /** k8s: quantities keep 29 digits, and every int64 is an integer. `parseQuantity` and `addBounded` have the details. */
+  readonly boundedQuantities?: boolean;
+  /** k8s: `slice` and `reverse` of a list of Go structs give a list whose items are errors. Before, they were the structs. */
+  readonly unconvertedSlices?: boolean;
+  /** Errors name the Go types `sliceList[…]` and `nativeMap[…]`. Before, `baseList` and `baseMap`. */
+  readonly genericCollections?: boolean;
+  /**
+   * In the costs of `slice`, `reverse`, `flatten` and `lists.range`, an error has the length 0, and so does a
+   * negative depth. Before, they counted as 1, and a depth that was not an int was a panic.
+   */
+  readonly listLengthCosts?: boolean;
+  /**
+   * A call or literal ends at the first operand that is an error, and then costs nothing; `!`, `==` and `!=` still do.
+   * Before, most calls evaluated all operands and had their usual cost.
+   */
+  readonly freeErrors?: boolean;
+  /** An optional selection or index that fails costs 1. Before, it cost nothing. */
+  readonly optionalErrorCosts?: boolean;
 }

@@ -41,8 +41,8 @@ const TEXTS = {
   'sort-target': () => 'sortBy can only be applied to a list, identifier, comprehension, call or select expression',
 
   // names and types
-  'undeclared-reference': ({ name }: { name: string; kind: 'name' | 'function' | 'type' }) =>
-    `undeclared reference to '${name}' (in container '')`,
+  'undeclared-reference': ({ name, similar }: Undeclared) =>
+    `undeclared reference to '${name}'${similar ? suggestion(name, similar) : " (in container '')"}`,
   'undefined-field': ({ field }: { field: string; type: string }) => `undefined field '${field}'`,
   'no-fields': ({ type }: { type: CelType }) =>
     // k8s: cel-go takes types of this package for messages, and looks for their definition
@@ -95,6 +95,13 @@ interface Expectation {
   expected: readonly TokenKind[];
 }
 
+interface Undeclared {
+  name: string;
+  kind: 'name' | 'function' | 'type';
+  /** Only dialects with `nameSuggestions` have it. */
+  similar?: readonly string[];
+}
+
 interface Mismatch {
   expected: CelType;
   found: CelType;
@@ -105,6 +112,11 @@ interface FieldMismatch {
   /** `undefined` for a field that is declared without a type. */
   expected: CelType | undefined;
   found: CelType;
+}
+
+function suggestion(name: string, similar: readonly string[]): string {
+  if (similar.length === 0 || similar[0] === name) return '';
+  return ` (did you mean ${similar.map((other) => `'${other}'`).join(' or ')}?)`;
 }
 
 function mismatch(expected: CelType, found: CelType): string {

@@ -54,6 +54,7 @@ export type {
 export { POLICY_GROUP } from './policy-types.ts';
 export { PRERELEASES, prereleaseOf } from './prereleases.ts';
 export {
+  addBounded,
   addQuantities,
   approximateQuantity,
   canonicalQuantity,
@@ -61,9 +62,11 @@ export {
   parseQuantity,
   promoteQuantity,
   type Quantity,
+  type QuantityRules,
   quantityInteger,
   quantityOf,
   quantitySign,
+  subtractBounded,
   subtractQuantities,
 } from './quantity.ts';
 export { receivedFields } from './received-fields.ts';

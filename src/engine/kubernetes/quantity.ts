@@ -23,6 +23,11 @@ export interface Quantity {
   readonly text?: string;
 }
 
+/** The rule of versions.ts that quantities depend on. */
+export interface QuantityRules {
+  readonly boundedQuantities?: boolean;
+}
+
 /** The API server's error for a text that is not a quantity. */
 export interface QuantityError {
   readonly error: string;
@@ -34,6 +39,8 @@ const ERR_SUFFIX = "unable to parse quantity's suffix";
 
 const NANO = -9;
 const MAX_INT64_DIGITS = 18;
+/** With `boundedQuantities`: the digits that are kept before a decimal suffix, and before a binary one. */
+const KEPT_DIGITS = { 10: 29, 2: 70 } as const;
 
 /** Larger decimal exponents are not read. The API server has no limit, and computes for minutes on some of them. */
 const MAX_EXPONENT = 1_000_000;
@@ -46,11 +53,11 @@ const THOUSANDS = /000[numkMGTPE]?$/;
 const CANONICAL_BINARY = /^[1-9][0-9]{0,2}[KMGT]i$/;
 
 /** The text that the API server writes for a text that it reads, or its error. */
-export function canonicalText(text: string): string | QuantityError {
+export function canonicalText(text: string, rules: QuantityRules = {}): string | QuantityError {
   if (CANONICAL_DECIMAL.test(text) && !THOUSANDS.test(text)) return text;
   if (CANONICAL_BINARY.test(text)) return text;
-  const quantity = parseQuantity(text);
-  return 'error' in quantity ? quantity : canonicalQuantity(quantity);
+  const quantity = parseQuantity(text, rules);
+  return 'error' in quantity ? quantity : canonicalQuantity(quantity, rules);
 }
 
 interface Suffix {
@@ -87,8 +94,16 @@ function suffixesOf(base: number): Map<number, string> {
   return found;
 }
 
-/** Reads a quantity. Spaces are not trimmed. Throws `OutOfWork` for numbers that take too long to compute. */
-export function parseQuantity(text: string): Quantity | QuantityError {
+/**
+ * Reads a quantity. Spaces are not trimmed. Throws `OutOfWork` for numbers that take too long to compute.
+ *
+ * With `boundedQuantities`, an int64 of 19 digits has form `i`, digits beyond `KEPT_DIGITS` are rounded up, and an
+ * exponent beyond int32 does not wrap around.
+ */
+export function parseQuantity(
+  text: string,
+  { boundedQuantities: isBounded = false }: QuantityRules = {},
+): Quantity | QuantityError {
   if (text === '0') return { form: 'i', value: 0n, exponent: 0, format: 'DecimalSI', text };
   // One linear scan: a regular expression would backtrack on hostile texts.
   const start = text[0] === '+' || text[0] === '-' ? 1 : 0;
@@ -101,7 +116,7 @@ export function parseQuantity(text: string): Quantity | QuantityError {
   while (letters < text.length && SUFFIX_LETTERS.includes(text.charAt(letters))) letters += 1;
   const signed = text[letters] === '+' || text[letters] === '-' ? letters + 1 : letters;
   if (text === '' || digitsEnd(text, signed) !== text.length) return { error: ERR_FORMAT };
-  const suffix = parseSuffix(text.slice(fractionEnd));
+  const suffix = parseSuffix(text.slice(fractionEnd), !isBounded || !/[1-9]/.test(text.slice(0, fractionEnd)));
   if (suffix === undefined) return { error: ERR_SUFFIX };
   const number: Written = {
     text,
@@ -109,11 +124,11 @@ export function parseQuantity(text: string): Quantity | QuantityError {
     whole: text.slice(significant, wholeEnd) || '0',
     fraction: pointed ? text.slice(wholeEnd + 1, fractionEnd) : '',
   };
-  const fast = fastParse(number, suffix);
+  const fast = fastParse(number, suffix, isBounded);
   if (fast !== undefined) return fast;
-  checkDigits(number.whole.length + number.fraction.length);
+  if (!isBounded) checkDigits(number.whole.length + number.fraction.length);
   const digits = wholeEnd - start + number.fraction.length;
-  return digits === 0 ? { error: ERR_NUMERIC } : exactParse(number, suffix); // k8s: `.k` is zero, `.Pi` is refused
+  return digits === 0 ? { error: ERR_NUMERIC } : exactParse(number, suffix, isBounded); // k8s: `.k` is zero, `.Pi` is refused
 }
 
 /** The parts of a quantity's text; `whole` is `0` or has no leading zeros. */
@@ -133,13 +148,13 @@ function digitsEnd(text: string, from: number): number {
   return at;
 }
 
-function parseSuffix(text: string): Suffix | undefined {
+function parseSuffix(text: string, wraps: boolean): Suffix | undefined {
   const known = SUFFIXES.get(text);
   if (known !== undefined) return known;
   if (!/^[eE][+-]?[0-9]+$/.test(text)) return undefined;
   const exponent = int64Of(text.slice(1));
   if (exponent === undefined) return undefined;
-  const wrapped = Number(BigInt.asIntN(32, exponent)); // k8s: resource/suffix.go interpret, int32 of an int64
+  const wrapped = Number(wraps ? BigInt.asIntN(32, exponent) : exponent); // k8s: resource/suffix.go interpret, int32 of an int64
   if (Math.abs(wrapped) > MAX_EXPONENT) throw new OutOfWork(`the exponent of a quantity is beyond ${MAX_EXPONENT}`);
   return { base: 10, exponent: wrapped, format: 'DecimalExponent' };
 }
@@ -154,7 +169,11 @@ function powerOf10(exponent: number): bigint {
 }
 
 /** The `i` form; `undefined` for what upstream's int64 path does not accept. */
-function fastParse({ text, negative, whole, fraction }: Written, suffix: Suffix): Quantity | undefined {
+function fastParse(
+  { text, negative, whole, fraction }: Written,
+  suffix: Suffix,
+  isBounded: boolean,
+): Quantity | undefined {
   const digits = whole + fraction;
   const binary = suffix.format === 'BinarySI';
   if (binary && fraction !== '') return undefined;
@@ -162,24 +181,25 @@ function fastParse({ text, negative, whole, fraction }: Written, suffix: Suffix)
     ? 15 - whole.length - Math.trunc((suffix.exponent * 3) / 10) - 1
     : MAX_INT64_DIGITS - digits.length;
   const exponent = (binary ? 0 : suffix.exponent) - fraction.length;
-  if (precision < 0 || exponent < NANO) return undefined;
+  const isLongest = isBounded && !binary && precision === -1;
+  if ((precision < 0 && !isLongest) || exponent < NANO) return undefined;
   const count = BigInt(digits);
   const magnitude = binary ? count << BigInt(suffix.exponent) : count;
-  if (magnitude > MAX_INT64) return undefined;
   const value = negative ? -magnitude : magnitude;
+  if (!isInt64(value)) return undefined;
   const kept = binary ? (count & 7n) !== 0n : exponent % 3 === 0 && !digits.endsWith('000') && digits[0] !== '0';
   const plain: Quantity = { form: 'i', value, exponent, format: suffix.format };
-  return kept ? { text, ...plain } : plain;
+  return kept && !isLongest ? { text, ...plain } : plain;
 }
 
 /** The `d` form: exact, then rounded away from zero to nano, binary ones capped to the int64 range. */
-function exactParse({ negative, whole, fraction }: Written, suffix: Suffix): Quantity {
-  let magnitude = BigInt(whole + fraction);
-  let exponent = -fraction.length;
+function exactParse({ negative, whole, fraction }: Written, suffix: Suffix, isBounded: boolean): Quantity {
+  let [magnitude, exponent] = leadingDigits(whole + fraction, isBounded ? KEPT_DIGITS[suffix.base] : Infinity);
+  exponent -= fraction.length;
   let format = suffix.format;
   if (suffix.base === 10) exponent += suffix.exponent;
   else magnitude <<= BigInt(suffix.exponent);
-  if (magnitude !== 0n) [magnitude, exponent] = roundUpToNano(magnitude, exponent);
+  if (magnitude !== 0n && !(isBounded && exponent > NANO)) [magnitude, exponent] = roundUpToNano(magnitude, exponent);
   if (format === 'BinarySI') {
     if (compareDecimal(magnitude, exponent, MAX_INT64, 0) > 0) {
       magnitude = MAX_INT64;
@@ -188,6 +208,13 @@ function exactParse({ negative, whole, fraction }: Written, suffix: Suffix): Qua
     if (magnitude !== 0n && compareDecimal(magnitude, exponent, 1n, 0) < 0) format = 'DecimalSI';
   }
   return { form: 'd', value: negative ? -magnitude : magnitude, exponent, format };
+}
+
+/** At most `count` significant digits, rounded up, and the number of digits that are dropped. */
+function leadingDigits(digits: string, count: number): [bigint, number] {
+  const significant = digits.replace(/^0+/, '');
+  const dropped = significant.slice(count);
+  return [BigInt(significant.slice(0, count)) + (/[1-9]/.test(dropped) ? 1n : 0n), dropped.length];
 }
 
 function roundUpToNano(magnitude: bigint, exponent: number): [bigint, number] {
@@ -201,7 +228,7 @@ function roundUpToNano(magnitude: bigint, exponent: number): [bigint, number] {
 }
 
 /** The text that the API server writes for a quantity. */
-export function canonicalQuantity(quantity: Quantity): string {
+export function canonicalQuantity(quantity: Quantity, { boundedQuantities }: QuantityRules = {}): string {
   if (quantity.text !== undefined) return quantity.text;
   if (quantity.value === 0n) return '0';
   if (quantity.format === 'BinarySI') {
@@ -214,7 +241,8 @@ export function canonicalQuantity(quantity: Quantity): string {
     exponent -= 1;
   }
   if (quantity.format === 'DecimalExponent') return exponent === 0 ? `${amount}` : `${amount}e${exponent}`;
-  return `${amount}${DECIMAL_SUFFIX.get(exponent) ?? ''}`; // k8s: no suffix where the table ends
+  // k8s: where the table of suffixes ends, older versions drop the exponent
+  return `${amount}${DECIMAL_SUFFIX.get(exponent) ?? (boundedQuantities ? `e${exponent}` : '')}`;
 }
 
 function binaryText(whole: bigint): string {
@@ -293,6 +321,30 @@ function sum(a: Quantity, b: Quantity, addend: bigint): Quantity {
     if ([left, right, left + right].every(isInt64)) return { form: 'i', value: left + right, exponent, format };
   }
   return { form: 'd', value: left + addend * scale, exponent, format };
+}
+
+/** `a + b` by the rule `boundedQuantities`: an operand that is much finer than the other is rounded up first. */
+export function addBounded(a: Quantity, b: Quantity): Quantity {
+  const format = a.value === 0n ? b.format : a.format;
+  const form = a.form === 'i' && b.form === 'i' ? 'i' : 'd';
+  if (b.value === 0n) return { form, value: a.value, exponent: a.exponent, format };
+  if (a.value === 0n) return { form, value: b.value, exponent: b.exponent, format };
+
+  const finest = Math.max(a.exponent, b.exponent) - KEPT_DIGITS[10];
+  return addQuantities(roundedUp(a, finest), roundedUp(b, finest));
+}
+
+/** `a - b`, like `addBounded`. The negation of the smallest int64 has form `d`. */
+export function subtractBounded(a: Quantity, b: Quantity): Quantity {
+  return addBounded(a, { ...b, form: b.value === MIN_INT64 ? 'd' : b.form, value: -b.value });
+}
+
+/** Rounds away from zero to a multiple of `10^exponent`. */
+function roundedUp(quantity: Quantity, exponent: number): Quantity {
+  if (quantity.exponent >= exponent) return quantity;
+  const sign = BigInt(quantitySign(quantity));
+  const unit = powerOf10(Math.min(exponent - quantity.exponent, digitCount(quantity.value)));
+  return { form: 'd', value: sign * ((sign * quantity.value + unit - 1n) / unit), exponent, format: quantity.format };
 }
 
 function isInt64(value: bigint): boolean {

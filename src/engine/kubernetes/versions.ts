@@ -4,7 +4,7 @@
  */
 
 /** The versions that postern has the types of, and that bundles are compiled for, oldest first. */
-export const EXACT_VERSIONS = ['1.36', '1.37'] as const;
+export const EXACT_VERSIONS = ['1.36', '1.37', '1.38'] as const;
 export type ExactVersion = (typeof EXACT_VERSIONS)[number];
 
 /** The versions whose differences are known, oldest first. */
@@ -44,12 +44,24 @@ export const DIFFERENCES = {
   affixCosts: { since: 37, changes: 'costs' },
   globalMatchCosts: { since: 37, changes: 'costs' },
   positiveCosts: { since: 37, changes: 'costs' },
+  nameSuggestions: { since: 38, changes: 'outcomes' },
+  checkedTypeParameters: { since: 38, changes: 'outcomes' },
+  unorderedNaN: { since: 38, changes: 'outcomes' },
+  emptyLoops: { since: 38, changes: 'outcomes' },
+  boundedQuantities: { since: 38, changes: 'outcomes' },
+  unconvertedSlices: { since: 38, changes: 'outcomes' },
+  genericCollections: { since: 38, changes: 'outcomes' },
+  listLengthCosts: { since: 38, changes: 'costs' },
+  freeErrors: { since: 38, changes: 'costs' },
+  optionalErrorCosts: { since: 38, changes: 'costs' },
   /** Metadata without a `creationTimestamp`, such as that of a template, has it as null. */
   nullTimestamps: { before: 34, changes: 'outcomes' },
   /** Expressions read objects of built-in kinds as Go types. Comparing a list or map of theirs with a text is an error, not false. */
   typedObjects: { since: 37, changes: 'outcomes' },
   /** The audit annotation `validation_failure` lists up to 50 failures, not only the first one. */
   everyFailureAudited: { since: 37, changes: 'outcomes' },
+  /** An `Object.…{…}` that cannot be converted fails the object that has it as a field. Before, the merge refused it. */
+  nestedObjectErrors: { since: 38, changes: 'outcomes' },
 } as const satisfies Readonly<Record<string, Difference>>;
 
 /** Which rules apply. */
@@ -107,7 +119,10 @@ export function kindSince(kind: string): number {
 }
 
 /** Functions of CEL that not all exact versions can evaluate, each with its first minor version. */
-const FUNCTIONS: ReadonlyMap<string, number> = new Map([['includes', 37]]);
+const FUNCTIONS: ReadonlyMap<string, number> = new Map([
+  ['includes', 37],
+  ['isMask', 38],
+]);
 
 /** The first exact version that can evaluate a function, as its minor; 0 when all can. */
 export function functionSince(name: string): number {

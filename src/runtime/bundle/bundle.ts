@@ -5,6 +5,7 @@
  * policies always give the same bytes. Signatures cover the channel, which names the digest.
  */
 
+import { type ExactVersion, exactVersion, minorOf } from '#engine/kubernetes';
 import { type CompiledPolicies, hasGroups, hasNarrowExceptions, looksUpByValue, namesValues } from '#engine/policy';
 import { isObject, type Json, type JsonObject, own, parseJson } from '#engine/values';
 import { canonicalJson } from './canonical.ts';
@@ -55,11 +56,22 @@ export interface EncodedBundle {
   readonly digest: string;
 }
 
+/**
+ * The newest version that all readers accept as `compiled.kubernetes`. A bundle for a newer one has this there, and its
+ * own version beside `compiled`, where older readers ignore it.
+ */
+const COMMON_VERSION: ExactVersion = '1.37';
+
 /** Encodes a bundle. The same policies give the same bytes on every machine. */
 export async function encodeBundle(bundle: Bundle): Promise<EncodedBundle> {
+  const { kubernetes } = bundle.compiled;
+  const isNewer = minorOf(kubernetes) > minorOf(COMMON_VERSION);
+  const compiled = isNewer ? { ...bundle.compiled, kubernetes: COMMON_VERSION } : bundle.compiled;
+
   const document: JsonObject = {
     bundle: bundleFormatOf(bundle.compiled),
-    compiled: bundle.compiled as unknown as Json,
+    compiled: compiled as unknown as Json,
+    ...(isNewer && { kubernetes }),
     ...(bundle.source === undefined ? {} : { source: bundle.source }),
   };
   const bytes = gzip(new TextEncoder().encode(canonicalJson(document)));
@@ -83,8 +95,10 @@ export async function decodeBundle(
   const text = decodeUtf8(await gunzip(bytes, maxBytes));
   checkFormat(text);
   const document = parse(text);
-  const compiled = own(document, 'compiled');
-  if (!isObject(compiled)) throw new BundleError('corrupt', 'the bundle has no `compiled` object');
+  const stored = own(document, 'compiled');
+  if (!isObject(stored)) throw new BundleError('corrupt', 'the bundle has no `compiled` object');
+  const kubernetes = own(document, 'kubernetes');
+  const compiled = typeof kubernetes === 'string' ? { ...stored, kubernetes: exactVersion(kubernetes) } : stored;
   const source = own(document, 'source');
   return { compiled: compiled as unknown as CompiledPolicies, ...(typeof source === 'string' ? { source } : {}) };
 }

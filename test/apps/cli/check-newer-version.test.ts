@@ -4,7 +4,7 @@ import { mutation, object, policy } from '../../support/fixtures/manifests.ts';
 import { recordingProject } from './recording-project.ts';
 
 const FOR_PODS = { resources: ['pods'] };
-const spec = { containers: [{ name: 'web', image: 'web:1', hostCgroupNamespace: true }] };
+const spec = { containers: [{ name: 'web', image: 'web:1', hostCgroupNamespace: true, later: true }] };
 const labels = { app: 'web' };
 const DEPLOYMENT = {
   ...object('Deployment', 'web'),
@@ -14,7 +14,8 @@ const DEPLOYMENT = {
 
 it.each([
   ['1.37', 0, 'the API server drops it'],
-  ['1.38', 1, 'Kubernetes 1.38 is newer than postern knows'],
+  ['1.38', 1, 'the API server drops it'],
+  ['1.39', 1, 'Kubernetes 1.39 is newer than postern knows'],
 ])('a new field for %s gives the exit code %d, and "%s"', async (kubernetes, code, note) => {
   const { run, write } = await recordingProject([]);
   const items = [
@@ -29,4 +30,26 @@ it.each([
     expect(result).toMatchObject({ code, err: expect.stringContaining(note) });
     expect(result.out.includes('cgroups')).toBe(code === 1);
   }
+});
+
+it('a field of 1.38 is known there', async () => {
+  const { run, write } = await recordingProject([]);
+  const items = policy('cgroups', 'object.spec.containers.all(c, !has(c.hostCgroupNamespace))', FOR_PODS);
+  await write('postern.yaml', {
+    store: 'store',
+    policies: ['policies.json'],
+    clusters: { next: { kubernetes: '1.38' } },
+  });
+  await write('policies.json', { apiVersion: 'v1', kind: 'List', items });
+  const containers = [{ name: 'web', image: 'web:1', hostCgroupNamespace: true }];
+
+  const result = await run(
+    'check',
+    await write('web.json', { ...object('Pod', 'web'), spec: { containers } }),
+    '--cluster',
+    'next',
+  );
+
+  expect(result).toMatchObject({ code: 1, out: expect.stringContaining('cgroups') });
+  expect(result.err).not.toContain('hostCgroupNamespace');
 });

@@ -287,7 +287,11 @@ esac
     expect(out).toMatch(/^1 of 1 object changes; 1 skipped$/m);
     expect(out).toContain('skipped    metrics.k8s.io/v1beta1');
     await fakeCluster('v1.37.3');
-    expect((await run('--context', 'prod')).err).toBe('postern: --to must be newer than --from, which is 1.37\n');
+    expect((await run('--context', 'prod')).out).toContain(
+      'no expression is known to decide otherwise in Kubernetes 1.38',
+    );
+    await fakeCluster('v1.38.0');
+    expect((await run('--context', 'prod')).err).toBe('postern: --to must be newer than --from, which is 1.38\n');
   });
 
   it('finds nothing before 1.37', async () => {

@@ -36,7 +36,7 @@ it.each([
 
 it.each([
   ['1.28', '1.31', '1.28 to 1.30'],
-  ['1.36', '1.39', '1.37 to 1.39'],
+  ['1.36', '1.39', '1.38 to 1.39'],
 ])('upgrade-check from %s to %s gives no all-clear', async (from, to, unknown) => {
   expect(await run('true', 'upgrade-check', '--from', from, '--to', to, policy)).toEqual({
     code: 3,

@@ -36,16 +36,19 @@ it('custom resources of random schemas become what the API server handed to admi
   expect(rows.flatMap((row) => runCase(row).map((difference) => ({ id: row.id, ...difference })))).toEqual([]);
 });
 
-it.each(['1.36', '1.37'] as const)('each default of Kubernetes %s that depends on something has a rule', (version) => {
-  const covered = new Set([...DEPENDING_DEFAULTS.values()].flatMap(({ sets }) => sets));
-  const found = builtinNative(version).types.flatMap((type) =>
-    typeof type === 'object' && 'c' in type ? (type.c ?? []).map((field) => `${type.g}.${field}`) : [],
-  );
-  expect(found.length).toBeGreaterThan(30);
-  expect([...new Set(found)].filter((name) => !covered.has(name) && !name.endsWith('.DeviceTaint.timeAdded'))).toEqual(
-    [],
-  );
-});
+it.each(['1.36', '1.37', '1.38'] as const)(
+  'each default of Kubernetes %s that depends on something has a rule',
+  (version) => {
+    const covered = new Set([...DEPENDING_DEFAULTS.values()].flatMap(({ sets }) => sets));
+    const found = builtinNative(version).types.flatMap((type) =>
+      typeof type === 'object' && 'c' in type ? (type.c ?? []).map((field) => `${type.g}.${field}`) : [],
+    );
+    expect(found.length).toBeGreaterThan(30);
+    expect(
+      [...new Set(found)].filter((name) => !covered.has(name) && !name.endsWith('.DeviceTaint.timeAdded')),
+    ).toEqual([]);
+  },
+);
 
 describe('a custom resource', () => {
   const definition: JsonObject = {

@@ -5,7 +5,7 @@
 
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -135,6 +135,43 @@ export async function moduleProgram(
   } catch (error) {
     if (!lacksGo(error)) throw error;
     return missing(`Go, which builds ${program}`);
+  }
+}
+
+/** What the oracle's sources need for Kubernetes 1.38: two libraries have new import paths, and one option is gone. */
+const EDITS_1_38 = [
+  ['github.com/google/cel-go', 'cel.dev/cel-go'],
+  ['structured-merge-diff/v6', 'structured-merge-diff/v7'],
+  ['IncludeSelectableFields: true', ''],
+] as const;
+
+/**
+ * Builds the oracle of Kubernetes 1.38 from an edited copy of its sources, with the Go that this version needs. Resolves to
+ * its path, or without Go to `undefined` after a notice. Rejects when the build fails.
+ */
+export async function editedOracle(programs: string): Promise<string | undefined> {
+  const [source, copy, target] = [
+    join(folder, 'oracle'),
+    join(programs, 'oracle-1.38-source'),
+    join(programs, 'oracle-1.38'),
+  ];
+  await rm(copy, { recursive: true, force: true });
+  await mkdir(copy);
+  for (const end of ['mod', 'sum']) await copyFile(join(source, `go1.38.${end}`), join(copy, `go.${end}`));
+  for (const name of (await readdir(source)).filter((file) => file.endsWith('.go'))) {
+    const text = await readFile(join(source, name), 'utf8');
+    await writeFile(
+      join(copy, name),
+      EDITS_1_38.reduce((edited, [from, to]) => edited.replaceAll(from, to), text),
+    );
+  }
+
+  try {
+    await go(['build', '-trimpath', '-buildvcs=false', '-o', target], { GOTOOLCHAIN: 'go1.27.3' }, copy);
+    return target;
+  } catch (error) {
+    if (!lacksGo(error)) throw error;
+    return missing('Go, which builds oracle-1.38');
   }
 }
 

@@ -3,12 +3,16 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { DEFAULT_VERSION, EXACT_VERSIONS } from '#engine/kubernetes';
-import { clusterPrograms } from '../harness/programs.ts';
+import { clusterPrograms, editedOracle } from '../harness/programs.ts';
 
 /** The path of the oracle of a version, built if necessary. `undefined` without Go. */
 export async function oracleProgram(version: string = DEFAULT_VERSION): Promise<string | undefined> {
   if (!EXACT_VERSIONS.some((exact) => exact === version))
     throw new Error(`there is no oracle of Kubernetes ${version}: choose one of ${EXACT_VERSIONS.join(', ')}`);
+  if (version === '1.38') {
+    const programs = await clusterPrograms(console.error, []);
+    return programs && editedOracle(programs);
+  }
   const name = `oracle-${version}`;
   const folder = await clusterPrograms(console.error, [name]);
   return folder && join(folder, name);

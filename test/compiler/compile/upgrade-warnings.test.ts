@@ -8,10 +8,10 @@ const matchConstraints = {
   resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] }],
 };
 
-function warningsFor(kind: string, spec: JsonObject): readonly string[] {
+function warningsFor(kind: string, spec: JsonObject, [from, to] = ['1.36', '1.37']): readonly string[] {
   const apiVersion = 'admissionregistration.k8s.io/v1';
   const { documents } = manifestOf({ apiVersion, kind, metadata, spec: { matchConstraints, ...spec } });
-  return upgradeWarnings(documents, '1.36', '1.37').map(({ help = '' }) => help);
+  return upgradeWarnings(documents, from, to).map(({ help = '' }) => help);
 }
 
 describe('an upgrade to 1.37 changes a validation', () => {
@@ -37,6 +37,19 @@ describe('an upgrade to 1.37 changes a validation', () => {
     const spec = { variables, validations: [{ expression }] };
     expect(warningsFor('ValidatingAdmissionPolicy', spec)).toEqual(help === undefined ? [] : [help]);
   });
+});
+
+it.each([
+  ['!(double(object.metadata.labels.size) > 5.0)', 1],
+  ['double(object.metadata.labels.size) <= 5.0', 0],
+  ['!(object.spec.priority > 5)', 0],
+  ['object.spec.containers.slice(0, 1).all(c, has(c.image))', 1],
+  ['object.spec.containers.map(x, x).reverse()[0].name == "a"', 0],
+  ['object.spec.containers[0].args.reverse()[0] == "a"', 0],
+])('an upgrade to 1.38 warns of %s %d times', (expression, count) => {
+  const spec = { validations: [{ expression }] };
+  expect(warningsFor('ValidatingAdmissionPolicy', spec, ['1.37', '1.38'])).toHaveLength(count);
+  expect(warningsFor('ValidatingAdmissionPolicy', spec)).toEqual([]);
 });
 
 describe('an upgrade to 1.37 changes a mutation', () => {

@@ -278,6 +278,12 @@ it.each(['!(object.spec.priority in dyn(params.data))', '!dyn(params.data)[?obje
   },
 );
 
+it('on 1.38, a filter does not slice a list of objects, whose items it could not read', () => {
+  const compiled = compile(policy('p', "object.spec.containers.slice(0, 1).all(c, c.name != 'bad')"));
+  const slices = (kubernetes) => JSON.stringify(judgeOf(compiled, { kubernetes }).routing).includes('.slice(');
+  expect([slices('1.37'), slices('1.38')]).toEqual([true, false]);
+});
+
 it('a Secret stays out of the filter', () => {
   const judge = judgeOf(compile(withParam('Secret', { a: 'c2VjcmV0' }, 'object.metadata.name != params.data.a')));
   expect(JSON.stringify(judge.routing)).not.toContain('c2VjcmV0');

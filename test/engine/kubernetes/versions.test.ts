@@ -5,7 +5,8 @@ it.each([
   ['1.30', '1.36'],
   ['1.36', '1.36'],
   ['1.37', '1.37'],
-  ['1.99', '1.37'],
+  ['1.38', '1.38'],
+  ['1.99', '1.38'],
 ])('a cluster with %s has the types of %s', (version, exact) => {
   expect(exactVersion(version)).toBe(exact);
 });
@@ -28,7 +29,7 @@ describe('the version that a cluster states', () => {
   });
 
   it('is the nearest known one', () => {
-    expect(clusterVersion({ kubernetes: '1.33', celCosts: '1.38' })).toEqual({ kubernetes: '1.33', celCosts: '1.37' });
+    expect(clusterVersion({ kubernetes: '1.33', celCosts: '1.39' })).toEqual({ kubernetes: '1.33', celCosts: '1.38' });
   });
 
   it('is the default where the API server has no policies', () => {
@@ -39,6 +40,7 @@ describe('the version that a cluster states', () => {
 it.each([
   ['size', 0],
   ['includes', 37],
+  ['isMask', 38],
 ])('the function %s can be evaluated since 1.%i', (name, minor) => {
   expect(functionSince(name)).toBe(minor);
 });

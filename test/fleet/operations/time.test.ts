@@ -54,7 +54,7 @@ it('an exception that only a canary has is named too', async () => {
 });
 
 it.each([
-  ['1.37', false],
+  ['1.38', false],
   ['1.99', true],
 ])('for Kubernetes %s, a warning of a newer version in doctor and the plan is %s', async (kubernetes, isWarned) => {
   const fleet = await exportedFleet({ prod: { kubernetes } });

@@ -15,6 +15,8 @@ import { defineVerb, type Verb } from '../verb.ts';
 import { TARGET_FLAGS, targetOptions } from './targets.ts';
 
 const NEWEST = EXACT_VERSIONS[EXACT_VERSIONS.length - 1] ?? DEFAULT_VERSION;
+/** Without `--to`, the upgrade ends at the first of these that is newer than `--from`. */
+const DEFAULT_TARGETS = EXACT_VERSIONS.filter((version) => minorOf(version) > minorOf(DEFAULT_VERSION));
 const WITH_DATA = `there is data for ${KNOWN_VERSIONS.join(', ')}`;
 
 export const upgradeCheck: Verb = defineVerb({
@@ -33,7 +35,10 @@ export const upgradeCheck: Verb = defineVerb({
       value: 'version',
       help: `the version now; default: that of the cluster, or ${DEFAULT_VERSION}; ${WITH_DATA}`,
     },
-    to: { value: 'version', help: `the version after the upgrade; default ${NEWEST}; ${WITH_DATA}` },
+    to: {
+      value: 'version',
+      help: `the version after the upgrade; default: the first of ${DEFAULT_TARGETS.join(' and ')} that is newer; ${WITH_DATA}`,
+    },
     ...TARGET_FLAGS,
   },
   examples: [
@@ -43,7 +48,7 @@ export const upgradeCheck: Verb = defineVerb({
   ],
   async run(args, io): Promise<ExitCode> {
     const from = args.text('from') ?? (await versionOfContext(args.text('context'), io)) ?? DEFAULT_VERSION;
-    const to = args.text('to') ?? NEWEST;
+    const to = args.text('to') ?? DEFAULT_TARGETS.find((version) => minorOf(version) > minorOf(from)) ?? NEWEST;
     const malformed = [from, to].find((version) => !/^1\.\d{1,3}$/.test(version));
     if (malformed !== undefined)
       throw new InputError(`\`${malformed}\` is not a minor version of Kubernetes: write it like 1.33`);

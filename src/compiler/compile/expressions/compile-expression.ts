@@ -133,6 +133,7 @@ function functionsIn(dialect: Env['dialect']): FunctionTable {
 const BASES: Readonly<Record<ExactVersion, { readonly patches: Env; readonly other: Env }>> = {
   '1.36': basesOf('1.36'),
   '1.37': basesOf('1.37'),
+  '1.38': basesOf('1.38'),
 };
 
 function basesOf(version: ExactVersion): { readonly patches: Env; readonly other: Env } {

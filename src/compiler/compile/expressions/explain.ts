@@ -220,6 +220,7 @@ const MISSING_NAMES: ReadonlyMap<string, string> = new Map([
   ['authorizer', 'a messageExpression cannot use the authorizer'],
   ['variables', 'matchConditions cannot use variables'],
   ['includes', '`includes` needs Kubernetes 1.37'],
+  ['isMask', '`isMask` needs Kubernetes 1.38'],
   ['Object', 'only mutations can build an `Object`'],
   ['JSONPatch', 'only mutations can build a `JSONPatch`'],
 ]);

@@ -12,6 +12,14 @@ const NOTES: readonly (readonly [since: number, note: string])[] = [
     37,
     '1.37 also changes some costs, `lists.range` and sums of very large quantities: only a check with objects shows these',
   ],
+  [
+    38,
+    'no real server of 1.38 was compared: its step is known from its libraries, and its defaults are assumed to be those of 1.37',
+  ],
+  [
+    38,
+    '1.38 also changes the costs of errors, macros over an empty string, and quantities of 19 digits or more: only a check with objects shows these',
+  ],
 ];
 
 export interface UpgradeLimits {

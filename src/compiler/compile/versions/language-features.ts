@@ -21,7 +21,7 @@ export const SYNTAX = {
 
 /** The functions and types of all versions. */
 export const wholeLanguage = once(() =>
-  environment('validation', { params: false, variables: [], kubernetes: '1.37' }),
+  environment('validation', { params: false, variables: [], kubernetes: '1.38' }),
 );
 
 /** `arity` does not count the target of a method. */

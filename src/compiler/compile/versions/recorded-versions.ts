@@ -8,6 +8,8 @@ const LANGUAGE: Lacks = new Map([
   ...Object.entries(recorded.language),
   // No server of 1.37 is recorded. k8s.io/apiserver v0.37.3, pkg/cel/environment/base.go, introduces this function in 1.37.
   ['_.includes(_)', [37]],
+  // Likewise in v0.38.0.
+  ['_.isMask()', [38]],
 ]);
 
 const FIELDS: Lacks = new Map(Object.entries(recorded.fields));

@@ -14,11 +14,16 @@ import { objectTypes } from '../kinds/object-types.ts';
 import { isPolicy, type PolicyDocument } from '../policy-document.ts';
 import { specOf } from '../spec.ts';
 import { FINDERS_1_37 } from '../upgrade/changes-1.37.ts';
+import { FINDERS_1_38 } from '../upgrade/changes-1.38.ts';
 import type { Found, Subject } from '../upgrade/finder.ts';
 import { OLDER_FINDERS } from '../upgrade/older-changes.ts';
 import type { KindTypes } from './type-warnings.ts';
 
-const FINDERS = [...OLDER_FINDERS, ...FINDERS_1_37.map((finder) => [37, finder] as const)];
+const FINDERS = [
+  ...OLDER_FINDERS,
+  ...FINDERS_1_37.map((finder) => [37, finder] as const),
+  ...FINDERS_1_38.map((finder) => [38, finder] as const),
+];
 
 /** The policies among the documents that would decide otherwise after an upgrade between minor versions. Give all documents together. */
 export function upgradeWarnings(documents: readonly PolicyDocument[], from: string, to: string): readonly Diagnostic[] {

@@ -20,8 +20,8 @@ type Arguments = readonly [Computed, Computed, ...Computed[]];
 const TOTAL =
   `contains startsWith endsWith lowerAscii upperAscii trim replace split join strings.quote type isQuantity isGreaterThan
   isLessThan compareTo sign isInteger isIP isCIDR family isUnspecified isLoopback isGlobalUnicast isLinkLocalUnicast isLinkLocalMulticast
-  prefixLength masked isSemver major minor patch getScheme getHost getHostname getPort getEscapedPath sets.contains sets.intersects
-  sets.equivalent distinct reverse add_list add_string string_to_string int64_to_string bool_to_string double_to_string int64_to_int64
+  prefixLength masked isMask isSemver major minor patch getScheme getHost getHostname getPort getEscapedPath sets.contains sets.intersects
+  sets.equivalent distinct add_list add_string string_to_string int64_to_string bool_to_string double_to_string int64_to_int64
   int64_to_double double_to_double bool_to_bool cidr_contains_ip_ip cidr_ip`.split(/\s+/);
 
 /**
@@ -71,6 +71,15 @@ function atMost(low: Node, high: Node): Node {
 /** The domain of `substring`, `charAt` and `slice`: the offsets are in order, from 0 to the size. */
 const inside: Domain = ([of, ...offsets]) =>
   ascending(ZERO, ...offsets.map((offset) => offset.node), call('size', of.node));
+
+/** k8s: since 1.38, the items that `slice` and `reverse` take from a list of Go structs are errors. */
+const unlessOfObjects =
+  (domain: Domain): Domain =>
+  (args, minor) => {
+    if (minor >= DIFFERENCES.unconvertedSlices.since && args[0].shape.item().types.includes('map'))
+      throw new Unsupported('it calls `slice` or `reverse` on a list of objects');
+    return domain(args, minor);
+  };
 
 /** Drops an overflow check for small operands. No sum, difference or product of two ints of 32 bits overflows. */
 const unlessSmall =
@@ -195,7 +204,8 @@ const DOMAINS: ReadonlyMap<string, Domain> = new Map<string, Domain>([
   ['findAll', constantPattern],
   ['substring', inside],
   ['charAt', inside],
-  ['slice', inside],
+  ['slice', unlessOfObjects(inside)],
+  ['reverse', unlessOfObjects(() => TRUE)],
   ['string_index_of_string', searchable(DIFFERENCES.searchRangeErrors.before)],
   ['string_last_index_of_string', searchable(DIFFERENCES.emptySearchErrors.before)],
   ['list_a_index_of_int', searchableList],

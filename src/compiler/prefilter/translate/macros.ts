@@ -2,12 +2,13 @@
  * Translates CEL's macros. `all` and `exists` absorb an item's error if another item decides the result. `map`,
  * `filter` and `exists_one` fail if any item does.
  */
+import type { Evaluator } from '../constants.ts';
 import { simplify } from '../passes/simplify.ts';
 import { BOOL } from '../shapes.ts';
 import { and, or } from '../tree/logic.ts';
 import { type Node, TRUE, unknown } from '../tree/node.ts';
 import { ABSENT, index, present } from './access.ts';
-import { every, isOfType, onlyIf, segmentsOf, some, within } from './lists.ts';
+import { every, hasNoItems, isOfType, onlyIf, segmentsOf, some, within } from './lists.ts';
 import { comparison, size } from './operators.ts';
 import {
   apply,
@@ -35,12 +36,22 @@ interface LoopSegment extends Segment {
 }
 
 /** Translates the macro `written`, whose range is already translated. Throws `Unsupported`. */
-export function macro(written: Node, range: Translated, bodies: readonly MacroBody[]): Translated {
+export function macro(
+  written: Node,
+  range: Translated,
+  bodies: readonly MacroBody[],
+  { emptyLoops }: Evaluator['dialect'],
+): Translated {
   const [first, second] = bodies as readonly [MacroBody, MacroBody?];
   const { name } = written;
   if (range.value.kind === 'none') return range;
   if (name === 'optMap' || name === 'optFlatMap') return optionalMap(range, first, name === 'optMap');
-  const ok = and(range.ok, isOfType(range.value, 'list', 'map'));
+  const isCollection = isOfType(range.value, 'list', 'map');
+  // k8s: since 1.38, an empty string is an empty range.
+  const isRange = emptyLoops
+    ? or(isCollection, and(isOfType(range.value, 'string'), hasNoItems(range.value)))
+    : isCollection;
+  const ok = and(range.ok, isRange);
   const turns = turnsOf(written, range);
   switch (name) {
     case 'exists':

@@ -127,11 +127,14 @@ export function translator(
         const bound = values.map((value, at) => [tree.variables?.[at] ?? '', value] as const);
         return translate(body, new Map([...scope, ...bound]));
       });
-      const result = macro(tree, range, bodies);
+      const result = macro(tree, range, bodies, evaluator.dialect);
       if (!['exists', 'all'].includes(tree.name) || !mayPanic(arg(tree, 1))) return result;
       // `exists` and `all` absorb the error of an item, but not a panic. `map` fails if any item does, so its `ok` says
       // that no item fails.
-      return guarded(unlessPanicked(macro({ ...tree, name: 'map' }, range, bodies).ok, tree), result);
+      return guarded(
+        unlessPanicked(macro({ ...tree, name: 'map' }, range, bodies, evaluator.dialect).ok, tree),
+        result,
+      );
     } catch (error) {
       if (!(error instanceof Unsupported)) throw error;
       return { ok: unknown(error.message, tree.place), value: NONE };

@@ -2,6 +2,7 @@
  * Assignability of types, by the rules of cel-go's checker: `dyn` fits every type, null fits types that can be null,
  * and a type parameter becomes the most general of the types that it is given.
  */
+import type { Dialect } from '../dialect.ts';
 import { type CelType, DYN, paramType, sameType, typeType } from '../values/types.ts';
 
 /** The types of type parameters. */
@@ -11,37 +12,50 @@ export interface Substitution {
 }
 
 /** Whether each type of `from` fits its type of `to`. If so, `bound` gets the types that this takes; otherwise it stays as it is. */
-export function assign(bound: Substitution, from: readonly CelType[], to: readonly CelType[]): boolean {
+export function assign(
+  bound: Substitution,
+  from: readonly CelType[],
+  to: readonly CelType[],
+  dialect: Dialect,
+): boolean {
   if (from.length !== to.length) return false;
-  if (!from.some(isGeneric) && !to.some(isGeneric)) return allFit(bound, from, to);
+  if (!from.some(isGeneric) && !to.some(isGeneric)) return allFit(bound, from, to, dialect);
   // Only the changes are collected. A copy of `bound` for each attempt would take time by the square of an expression's length.
   const changes = new Map<string, CelType>();
   const attempt: Substitution = {
     get: (name) => changes.get(name) ?? bound.get(name),
     set: (name, type) => changes.set(name, type),
   };
-  if (!allFit(attempt, from, to)) return false;
+  if (!allFit(attempt, from, to, dialect)) return false;
   for (const [name, type] of changes) bound.set(name, type);
   return true;
 }
 
-function allFit(bound: Substitution, from: readonly CelType[], to: readonly CelType[]): boolean {
-  return from.every((type, index) => fits(bound, type, to[index] as CelType));
+function allFit(bound: Substitution, from: readonly CelType[], to: readonly CelType[], dialect: Dialect): boolean {
+  return from.every((type, index) => fits(bound, type, to[index] as CelType, dialect));
 }
 
-function fits(bound: Substitution, a: CelType, b: CelType): boolean {
+function fits(bound: Substitution, a: CelType, b: CelType, dialect: Dialect): boolean {
   if (b.kind === 'param') {
-    const outcome = bind(bound, a, b);
+    const outcome = bind(bound, a, b, dialect);
     if (outcome !== 'unbound') return outcome === 'fits';
   }
-  if (a.kind === 'param') return bind(bound, b, a) === 'fits';
+  if (a.kind === 'param') return bind(bound, b, a, dialect) === 'fits';
   if (isDynOrError(a) || isDynOrError(b)) return true;
   if (a.kind === 'null') return mayBeNull(b);
   if (b.kind === 'null') return mayBeNull(a);
   if (a.kind === 'wrapper') return sameType(a, b) || sameType(a.params[0] as CelType, b);
   if (b.kind === 'wrapper') return sameType(b.params[0] as CelType, a);
   if (a.kind !== b.kind) return false;
-  return sameForm(a, b, (param, other) => fits(bound, param, other));
+  if (a.kind === 'type' && dialect.checkedTypeParameters) return fitsTypeOfType(bound, a, b, dialect);
+  return sameForm(a, b, (param, other) => fits(bound, param, other, dialect));
+}
+
+/** `type(int)` fits `type(string)`, but where one has a type parameter, the types inside must fit. All fit a bare `type`. */
+function fitsTypeOfType(bound: Substitution, a: CelType, b: CelType, dialect: Dialect): boolean {
+  const [from, to] = [a.params[0], b.params[0]];
+  if (!from || !to) return !to;
+  return isGeneric(from) || isGeneric(to) ? fits(bound, from, to, dialect) : true;
 }
 
 /** Whether two types of one kind have the same name, and parameters that match. */
@@ -52,13 +66,13 @@ function sameForm(a: CelType, b: CelType, match: (a: CelType, b: CelType) => boo
 }
 
 /** Sets a parameter to a type. `unbound`: it contains the parameter itself, so the caller tries the other direction. */
-function bind(bound: Substitution, type: CelType, param: CelType): 'fits' | 'conflict' | 'unbound' {
+function bind(bound: Substitution, type: CelType, param: CelType, dialect: Dialect): 'fits' | 'conflict' | 'unbound' {
   if (sameType(type, param)) return 'fits';
   const known = bound.get(param.name);
   if (known) {
     if (sameType(type, known)) return 'fits';
-    if (!fits(bound, type, known)) return 'conflict';
-    const general = mostGeneral(type, known);
+    if (!fits(bound, type, known, dialect)) return 'conflict';
+    const general = mostGeneral(type, known, dialect);
     if (notReferencedIn(bound, param, general)) bound.set(param.name, general);
     return 'fits';
   }
@@ -95,14 +109,19 @@ function mayBeNull(type: CelType): boolean {
 }
 
 /** The less specific of two types that fit each other. */
-export function mostGeneral(a: CelType, b: CelType): CelType {
-  return lessSpecific(a, b) ? a : b;
+export function mostGeneral(a: CelType, b: CelType, dialect: Dialect): CelType {
+  return lessSpecific(a, b, dialect) ? a : b;
 }
 
-function lessSpecific(a: CelType, b: CelType): boolean {
+function lessSpecific(a: CelType, b: CelType, dialect: Dialect): boolean {
   if (a.kind === 'dyn' || a.kind === 'param') return true;
   if (b.kind === 'dyn' || b.kind === 'param') return false;
-  return a.kind === b.kind && sameForm(a, b, lessSpecific);
+  if (a.kind !== b.kind) return false;
+  if (a.kind === 'type' && dialect.checkedTypeParameters) {
+    const [inner, other] = [a.params[0], b.params[0]];
+    return !inner || (other !== undefined && lessSpecific(inner, other, dialect));
+  }
+  return sameForm(a, b, (param, other) => lessSpecific(param, other, dialect));
 }
 
 /** The type with its parameters replaced. Parameters without a type stay, or become dyn. */

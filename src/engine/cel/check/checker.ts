@@ -20,6 +20,7 @@ import {
 } from '../values/types.ts';
 import { assign, instantiate, isDynOrError, mostGeneral, type Substitution, substitute } from './assignability.ts';
 import type { DeclaredOverload, Env } from './env.ts';
+import { similarNames } from './similar-names.ts';
 
 /** A checked expression: the tree with resolved names, its types, and the overloads that each call can take. */
 export interface CheckedExpr {
@@ -80,8 +81,20 @@ class Checker {
   }
 
   #undeclared(id: number, name: string, kind: 'name' | 'function' | 'type'): CelType {
-    this.#report(id, { code: 'undeclared-reference', name, kind });
+    const suggestions = this.#env.dialect.nameSuggestions && { similar: similarNames(name, this.#env) };
+    this.#report(id, { code: 'undeclared-reference', name, kind, ...suggestions });
     return ERROR;
+  }
+
+  /**
+   * Whether `prefix.last` is reported as one misspelt name, like `optional.off`. Otherwise the error is about its first
+   * part alone.
+   */
+  #isMisspelt(prefix: string, last: string): boolean {
+    if (!this.#env.dialect.nameSuggestions) return false;
+    const parts = prefix.split(/(?<!^)\./);
+    const isDeclared = parts.some((_, index) => this.#lookup(parts.slice(0, index + 1).join('.')));
+    return !isDeclared && similarNames(`${prefix}.${last}`, this.#env).length > 0;
   }
 
   #mismatch(id: number, expected: CelType, found: CelType): void {
@@ -97,7 +110,7 @@ class Checker {
   }
 
   #assign(from: CelType, to: CelType): boolean {
-    return assign(this.#bound, [from], [to]);
+    return assign(this.#bound, [from], [to], this.#env.dialect);
   }
 
   #set<E extends Expr>(expr: E, type: CelType): E {
@@ -155,6 +168,8 @@ class Checker {
     const qualified = qualifiedName(expr);
     const found = qualified === undefined ? undefined : this.#lookup(qualified);
     if (found) return this.#set({ kind: 'ident', id: expr.id, name: found.name }, found.type);
+    if (qualified !== undefined && this.#isMisspelt(qualifiedName(expr.operand) ?? '', expr.field))
+      return this.#set(expr, this.#undeclared(expr.id, qualified, 'name'));
     const operand = this.check(expr.operand);
     const type = this.#fieldType(expr.id, operand, expr.field, false);
     return this.#set(operand === expr.operand ? expr : { ...expr, operand }, expr.test ? BOOL : this.#current(type));
@@ -205,6 +220,8 @@ class Checker {
     if (qualified !== undefined && namespaced) {
       return this.#resolve(callWith(expr, qualified, undefined, args), namespaced);
     }
+    if (prefix !== undefined && this.#isMisspelt(prefix, expr.name))
+      return this.#set(expr, this.#undeclared(expr.id, `${prefix}.${expr.name}`, 'function'));
     const target = this.check(expr.target);
     const declared = this.#env.functions.get(expr.name);
     if (!declared) return this.#set(expr, this.#undeclared(expr.id, expr.name, 'function'));
@@ -230,7 +247,7 @@ class Checker {
     for (const { id, signature } of declared) {
       if (signature.member !== (expr.target !== undefined)) continue;
       const { result: resultType, params } = instantiate(signature, () => this.#freshParam());
-      if (!assign(this.#bound, types, params)) continue;
+      if (!assign(this.#bound, types, params, this.#env.dialect)) continue;
       ids.push(id);
       const type = this.#current(resultType);
       if (!result) result = type;
@@ -270,7 +287,7 @@ class Checker {
   /** The common type of elements: dyn when they are mixed, which only the validators report. */
   #join(previous: CelType | undefined, type: CelType): CelType {
     if (!previous) return type;
-    return this.#assign(previous, type) ? mostGeneral(previous, type) : DYN;
+    return this.#assign(previous, type) ? mostGeneral(previous, type, this.#env.dialect) : DYN;
   }
 
   #list(expr: List): Expr {
@@ -299,7 +316,9 @@ class Checker {
 
   #struct(expr: Struct): Expr {
     const found = this.#lookup(expr.type);
-    if (!found) return this.#set(expr, this.#undeclared(expr.id, expr.type, 'type'));
+    // The dialects with `globalNames` look only among the types.
+    if (!found || (this.#env.dialect.globalNames && found.type.kind !== 'type'))
+      return this.#set(expr, this.#undeclared(expr.id, expr.type, 'type'));
     const type = this.#constructed(expr.id, found.name, found.type);
     const fields = expr.fields.map((field) => {
       const value = this.check(field.value);

@@ -35,6 +35,8 @@ export interface Env {
   readonly functions: ReadonlyMap<string, readonly DeclaredOverload[]>;
   /** Types whose names are values. */
   readonly typeNames: ReadonlyMap<string, CelType>;
+  /** The functions that errors never suggest: see `Library.isUnlisted`. */
+  readonly unlisted: ReadonlySet<string>;
   readonly structs: StructTypes;
   readonly dialect: Dialect;
 }
@@ -54,6 +56,9 @@ export function createEnv(options: EnvOptions): Env {
     variables: variables instanceof Map ? variables : new Map(Object.entries(variables)),
     functions: declaredFunctions(options.libraries, options.dialect ?? {}),
     typeNames: declaredTypes(options.libraries, options.dialect ?? {}),
+    unlisted: new Set(
+      options.libraries.flatMap(({ isUnlisted, overloads }) => (isUnlisted ? overloads.map(({ name }) => name) : [])),
+    ),
     structs: options.structs ?? NO_STRUCTS,
     dialect: options.dialect ?? {},
   };

@@ -26,6 +26,8 @@ export interface Overload {
   readonly until?: keyof Dialect;
   /** Only dialects with this rule have the overload. */
   readonly from?: keyof Dialect;
+  /** Set if the result is made of the Go slice of the target, which matters with the rule `unconvertedSlices`. */
+  readonly copiesSlice?: true;
   /** The `run` of dialects with this rule of an older version. */
   readonly formerly?: Pick<Overload, 'run'> & { readonly rule: keyof Dialect };
   /** What is tested before `run`, if not the signature: `list`, that the target is a list; `none`, nothing. */
@@ -57,6 +59,8 @@ export interface Overload {
   readonly variadic?: boolean;
   /** The cost of a call that the checker resolved to this overload. `callCost` has the order of the rules. */
   readonly cost?: CallCost;
+  /** The `cost` of dialects with this rule of a newer version. */
+  readonly newerCost?: { readonly rule: keyof Dialect; readonly cost: CallCost };
 }
 
 /**
@@ -77,6 +81,8 @@ export interface Library {
   readonly costs?: Readonly<Record<string, CallCost>>;
   /** Whether `Overload.cost` has priority over the rules by name. */
   readonly overloadCostsFirst?: boolean;
+  /** Set if no API server has the library. Errors that quote the API server then never suggest its functions. */
+  readonly isUnlisted?: boolean;
   /** The names of types that are values (`net.IP`). */
   readonly typeNames?: readonly string[];
 }
@@ -85,5 +91,6 @@ export interface Library {
 export function overloadsIn({ overloads }: Library, dialect: Dialect): readonly Overload[] {
   return overloads
     .filter(({ until, from }) => !(until && dialect[until]) && !(from && !dialect[from]))
-    .map((row) => (row.formerly && dialect[row.formerly.rule] ? { ...row, run: row.formerly.run } : row));
+    .map((row) => (row.formerly && dialect[row.formerly.rule] ? { ...row, run: row.formerly.run } : row))
+    .map((row) => (row.newerCost && dialect[row.newerCost.rule] ? { ...row, cost: row.newerCost.cost } : row));
 }

@@ -4,8 +4,8 @@ import { Interrupt } from '../values/interrupt.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { compare } from '../values/ordering.ts';
 import { checkSize, sizeOf } from '../values/size.ts';
-import { celGoType, typeName } from '../values/type-name.ts';
-import { CelError, Duration, isInt, isMap, Timestamp, type Value } from '../values/values.ts';
+import { celGoType, genericGoType, typeName } from '../values/type-name.ts';
+import { CelError, Duration, isInt, isMap, Optional, Timestamp, type Value } from '../values/values.ts';
 import { overCostLimit } from './cost-limit.ts';
 import { sortedIndices } from './go-sort.ts';
 import type { CallCost, Library, Overload } from './library.ts';
@@ -24,10 +24,14 @@ function slice(list: List, start: Int, end: Int): List | CelError {
   return list.slice(Number(start), Number(end));
 }
 
+function typeText(value: Value): string {
+  if (Array.isArray(value)) return 'list(dyn)';
+  return isMap(value) ? 'map(dyn, dyn)' : typeName(value);
+}
+
 function flatten(this: Work, list: Value, depth?: Value): List | CelError {
   if (!Array.isArray(list) || (depth !== undefined && !isInt(depth))) {
-    const target = isMap(list) ? 'map(dyn, dyn)' : typeName(list);
-    return new CelError(`no such overload: ${target}.flatten(${depth === undefined ? '' : typeName(depth)})`);
+    return new CelError(`no such overload: ${typeText(list)}.flatten(${depth === undefined ? '' : typeText(depth)})`);
   }
   if (depth !== undefined && depth < 0) return new CelError('level must be non-negative');
   const flat: Value[] = [];
@@ -125,6 +129,26 @@ const positiveFlattenCost: CallCost = (args, ...rest) => {
   return isInt(depth) && depth < 0 ? sizeOf(list) + CALL_AND_LIST : flattenCost(args, ...rest);
 };
 
+function lengthOf(value: Value | CelError): number {
+  if (value instanceof CelError) return 0;
+  if (!(value instanceof Optional)) return sizeOf(value);
+  return value.value === undefined ? 0 : sizeOf(value.value);
+}
+
+const OUTPUT_BY_LENGTH: NonNullable<Overload['newerCost']> = {
+  rule: 'listLengthCosts',
+  cost: (_args, result) => lengthOf(result) + CALL_AND_LIST,
+};
+
+const FLATTEN_BY_LENGTH: NonNullable<Overload['newerCost']> = {
+  rule: 'listLengthCosts',
+  cost: ([list = null, depth = null]) => {
+    const levels = isInt(depth) ? Math.max(Number(depth), 0) : 1;
+    // k8s: the product stops at the largest uint64
+    return Math.min(lengthOf(list) * levels, 2 ** 64) + CALL_AND_LIST;
+  },
+};
+
 function panicked(reason: string): Interrupt {
   return new Interrupt(`internal error: interface conversion: ${reason}`);
 }
@@ -138,9 +162,8 @@ function selfCompareCost(list: Value | undefined): number {
 }
 
 /** k8s: a value that is not a list makes the cost tracker panic with the name of a missing method. */
-function listCost(list: Value): number {
+function listCost(list: Value, type = celGoType(list)): number {
   if (Array.isArray(list)) return selfCompareCost(list);
-  const type = celGoType(list);
   throw panicked(`${type} is not traits.Lister: missing method ${ADDABLE.has(type) ? 'Contains' : 'Add'}`);
 }
 
@@ -163,7 +186,15 @@ const COMPARABLE_TYPES: readonly (readonly [type: string, idName: string])[] = [
 ];
 
 const rows: readonly Overload[] = [
-  { name: 'slice', id: 'list_slice', signature: 'list<T>.(int, int) -> list<T>', run: slice, cost: outputCost },
+  {
+    name: 'slice',
+    id: 'list_slice',
+    signature: 'list<T>.(int, int) -> list<T>',
+    run: slice,
+    copiesSlice: true,
+    cost: outputCost,
+    newerCost: OUTPUT_BY_LENGTH,
+  },
   {
     name: 'flatten',
     id: 'list_flatten',
@@ -171,6 +202,7 @@ const rows: readonly Overload[] = [
     guard: 'none',
     run: flatten,
     cost: flattenCost,
+    newerCost: FLATTEN_BY_LENGTH,
   },
   {
     name: 'flatten',
@@ -189,6 +221,7 @@ const rows: readonly Overload[] = [
     run: flatten,
     cost: positiveFlattenCost,
     from: 'positiveCosts',
+    newerCost: FLATTEN_BY_LENGTH,
   },
   ...COMPARABLE_TYPES.map(
     ([type, idName]): Overload => ({
@@ -224,6 +257,10 @@ const rows: readonly Overload[] = [
     signature: '(int) -> list<int>',
     run: boundedRange,
     cost: boundedRangeCost,
+    newerCost: {
+      ...OUTPUT_BY_LENGTH,
+      cost: ([count = null]) => (isInt(count) && count >= 0 && count <= MAX_RANGE ? Number(count) : 0) + CALL_AND_LIST,
+    },
     from: 'boundedRanges',
   },
   {
@@ -231,9 +268,18 @@ const rows: readonly Overload[] = [
     id: 'list_reverse',
     signature: 'list<T>.() -> list<T>',
     run: (list: List) => list.toReversed(),
+    copiesSlice: true,
     cost: outputCost,
+    newerCost: OUTPUT_BY_LENGTH,
   },
-  { name: 'distinct', id: 'list_distinct', signature: 'list<T>.() -> list<T>', run: distinct, cost: selfCost },
+  {
+    name: 'distinct',
+    id: 'list_distinct',
+    signature: 'list<T>.() -> list<T>',
+    run: distinct,
+    cost: selfCost,
+    newerCost: { rule: 'genericCollections', cost: ([list = null]) => listCost(list, genericGoType(list, true)) },
+  },
 ];
 
 /** cel-go's `ext.Lists(3)`. */

@@ -193,6 +193,12 @@ function ordering(name: string, holds: (order: number) => boolean): Binary {
   };
 }
 
+/** An ordering of the dialect rule `unorderedNaN`. A left operand without any order is still an error. */
+export function falseForNaN(ordered: Binary): Binary {
+  return (a, b, work) =>
+    (Number.isNaN(a) || Number.isNaN(b)) && ORDERED.has(typeName(a)) ? false : ordered(a, b, work);
+}
+
 export const less: Binary = ordering('_<_', (order) => order < 0);
 export const lessOrEqual: Binary = ordering('_<=_', (order) => order <= 0);
 export const greater: Binary = ordering('_>_', (order) => order > 0);

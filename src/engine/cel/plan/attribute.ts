@@ -8,7 +8,7 @@ import type { Dialect } from '../dialect.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
 import { CelError, Opaque, Optional, type Result, TypeValue, type Value } from '../values/values.ts';
 import { type Fields, fieldStep, hasFields, isSafeName, optionalStep, presenceStep } from './field-steps.ts';
-import { chargeUnits, type Frame, type Step } from './frame.ts';
+import { chargeUnits, type Frame, failedCall, type Step } from './frame.ts';
 import { invalidKey, isKey, missing, present, qualify, refusedKey } from './qualify.ts';
 
 export interface Attribute {
@@ -54,7 +54,7 @@ export function attributeStep({ base, qualifiers: written }: Attribute, charged:
   const contentOf = dialect.wholeOptionals ? wholeContent : nativeContent;
   const general: Step = (frame) => {
     const value = baseValue(frame, base);
-    const result = value instanceof CelError ? value : applyAll(frame, value, qualifiers, contentOf);
+    const result = value instanceof CelError ? value : applyAll(frame, value, qualifiers, contentOf, dialect);
     chargeUnits(frame, own);
     return result;
   };
@@ -100,6 +100,7 @@ function applyAll(
   start: Value,
   qualifiers: readonly PlannedQualifier[],
   contentOf: (optional: Optional) => Value,
+  dialect: Dialect,
 ): Result {
   let optional = false;
   let value = start;
@@ -114,25 +115,21 @@ function applyAll(
     const { key, optional: marked, test } = qualifier;
     const resolved = typeof key === 'function' ? key(frame) : key;
     optional ||= marked;
-    if (resolved instanceof CelError) {
-      if (!optional) chargeUnits(frame, 1);
-      return resolved;
-    }
+    const errorCost = optional && !dialect.optionalErrorCosts ? 0 : 1;
+    if (resolved instanceof CelError) return failedCall(frame, resolved, errorCost);
     if (test) {
       const there = present(value, resolved);
-      if (there !== false || !optional) chargeUnits(frame, 1);
+      if (there instanceof CelError) return failedCall(frame, there, errorCost);
+      if (there || !optional) chargeUnits(frame, 1);
       return there;
     }
-    const next = select(frame, value, resolved, qualifier);
+    const next = select(frame, value, resolved, qualifier, dialect);
     if (next === undefined) {
       if (optional) return absent(qualifiers);
       chargeUnits(frame, 1);
       return missing(value, resolved, frame.work);
     }
-    if (next instanceof CelError) {
-      if (!optional) chargeUnits(frame, 1);
-      return next;
-    }
+    if (next instanceof CelError) return failedCall(frame, next, errorCost);
     chargeUnits(frame, 1);
     value = next;
   }
@@ -140,11 +137,17 @@ function applyAll(
 }
 
 /** The value under a key; `undefined` when it is absent. */
-function select(frame: Frame, value: Value, key: Value, { field, constructed }: PlannedQualifier): Result | undefined {
+function select(
+  frame: Frame,
+  value: Value,
+  key: Value,
+  { field, constructed }: PlannedQualifier,
+  dialect: Dialect,
+): Result | undefined {
   if (field !== undefined) {
     return hasFields(value) && !Array.isArray(value) ? (value as Fields)[field] : qualify(value, field);
   }
-  const found = isKey(key) ? qualify(value, key) : invalidKey(key, constructed);
+  const found = isKey(key) ? qualify(value, key) : invalidKey(key, constructed, dialect);
   return found === undefined ? refusedKey(value, key, frame) : found;
 }
 

@@ -43,20 +43,21 @@ export function builtinCall({ name, id, args, method }: Call, options: BuiltinOp
   if (!left) return undefined;
   if (args.length === 1) {
     const operand = stepOf(left, dialect);
-    if (name === '!_') return run(unaryStep(not, operand));
-    if (name === '-_') return run(unaryStep(negate, operand));
+    const errorCost = dialect.freeErrors ? 0 : 1;
+    if (name === '!_') return run(unaryStep(not, operand, 1));
+    if (name === '-_') return run(unaryStep(negate, operand, errorCost));
     if (name === '@not_strictly_false') return run(notStrictlyFalse(operand));
-    if (name === 'size') return run(sizeStep(operand));
-    if (isTyped && name === 'optional.ofNonZeroValue') return run(typedOptional(operand, isTyped));
+    if (name === 'size') return run(sizeStep(operand, errorCost));
+    if (isTyped && name === 'optional.ofNonZeroValue') return run(typedOptional(operand, isTyped, errorCost));
     const unary = UNARY.get(name);
-    return unary && run(unaryStep(unary, operand));
+    return unary && run(unaryStep(unary, operand, errorCost));
   }
   if (args.length !== 2 || !right) return undefined;
   if (name === '_==_' || name === '_!=_') return run(equality(stepOf(left, dialect), right, name === '_!=_', options));
   const operator = operatorOf(name, dialect);
   if (!operator) return undefined;
   if (left.kind === 'const' && typeof left.value === 'string' && name === '@in' && id !== 'in_list') {
-    const lookup = constantKeyStep(left.value, stepOf(right, dialect));
+    const lookup = constantKeyStep(left.value, stepOf(right, dialect), dialect);
     if (lookup) return run(lookup);
   }
   const first = stepOf(left, dialect);
@@ -64,7 +65,7 @@ export function builtinCall({ name, id, args, method }: Call, options: BuiltinOp
     const special = constantRight({ name, id, method }, first, right.value, options);
     if (special) return special;
   }
-  return run(binaryStep(operator, id, first, stepOf(right, dialect)));
+  return run(binaryStep(operator, id, first, stepOf(right, dialect), dialect));
 }
 
 function equality(left: Step, right: Planned, negated: boolean, { dialect, same }: BuiltinOptions): Step {
@@ -72,10 +73,10 @@ function equality(left: Step, right: Planned, negated: boolean, { dialect, same 
     const { value } = right;
     const scalar = value === null || typeof value === 'string' || typeof value === 'boolean';
     if (scalar || (typeof value === 'number' && Number.isInteger(value))) {
-      return constantEquality(left, value, negated, same);
+      return constantEquality(left, value, negated, same, dialect);
     }
   }
-  return equalityStep(left, stepOf(right, dialect), negated, same);
+  return equalityStep(left, stepOf(right, dialect), negated, same, dialect);
 }
 
 /** Calls whose last argument is constant. */
@@ -101,7 +102,7 @@ function constantRight(
     return member && run(member);
   }
   if (typeof value === 'number' && Number.isInteger(value)) {
-    const comparison = intComparison(name, left, value);
+    const comparison = intComparison(name, left, value, dialect);
     return comparison && run(comparison);
   }
   return undefined;

@@ -10,6 +10,7 @@ import { CelError, type Result, type Value } from '../values/values.ts';
 import { PlanError } from './code.ts';
 import { charge, type Step } from './frame.ts';
 import { type Guard, signatureGuard } from './signature-guard.ts';
+import { withoutStructs } from './typed-slices.ts';
 
 /** The functions that programs can call, with the rules for their costs. */
 export interface FunctionTable {
@@ -184,11 +185,15 @@ export interface Call {
 /**
  * Plans a call. In cel-go the kind of the call decides what an error in an argument does. Most calls with one or two
  * arguments evaluate all of them and cost as usual. Other calls end at the first error, and cost nothing unless it was
- * the last argument.
+ * the last argument. With `freeErrors`, every call ends at the first error and costs nothing.
  */
-export function callStep({ name, rows, args, constants, cost, resolved, precompiled }: Call): Step {
+export function callStep(
+  { name, rows, args, constants, cost, resolved, precompiled }: Call,
+  { freeErrors, unconvertedSlices }: Dialect,
+): Step {
   const unresolved = !resolved && rows.every((row) => row.overload.guard === undefined);
   const stopEarly = args.length > 2 || unresolved || precompiled || rows.some((row) => row.overload.variadic);
+  const losesStructs = unconvertedSlices && rows.some((row) => row.overload.copiesSlice);
   const last = args.length - 1;
   return (frame) => {
     const { work } = frame;
@@ -198,12 +203,12 @@ export function callStep({ name, rows, args, constants, cost, resolved, precompi
       const value = constants[index] ?? (args[index] as Step)(frame);
       values[index] = value;
       if (!(value instanceof CelError)) continue;
-      if (stopEarly && index < last) return value;
+      if (freeErrors || (stopEarly && index < last)) return value;
       failed ??= value;
     }
     const result = failed ?? dispatch(name, rows, values as Value[], constants, work);
     countReading(result, work);
     charge(frame, cost(values as readonly Value[], result, undefined, work) ?? 1);
-    return result;
+    return losesStructs ? withoutStructs(name, values[0] as Value, result, frame) : result;
   };
 }

@@ -2,9 +2,11 @@
  * Comprehensions: the loops that macros expand to. Those of the standard macros have an implementation each, which does
  * not build a new accumulator in each turn; their costs are those of the expansion.
  */
+import type { Dialect } from '../dialect.ts';
 import { formatValue } from '../values/format-value.ts';
 import { mapEntries, mapKeys } from '../values/maps.ts';
 import { NO_OVERLOAD } from '../values/no-overload.ts';
+import { sizeOf } from '../values/size.ts';
 import { celGoType, typeName } from '../values/type-name.ts';
 import { CelError, CelMap, isMap, type Result, type Value } from '../values/values.ts';
 import { charge, chargeUnits, type Frame, type Step } from './frame.ts';
@@ -27,6 +29,15 @@ function elementsOf({ work }: Frame, range: Result, { variable2 }: LoopSlots): r
   const elements = pairs ? mapEntries(range) : mapKeys(range);
   work.visitMap(elements.length * (pairs ? 2 : 1));
   return elements;
+}
+
+/** A range of the dialect rule `emptyLoops`: each value of size 0, such as `""`, becomes an empty list. */
+export function orEmptyList(range: Step): Step {
+  return (frame) => {
+    const value = range(frame);
+    if (Array.isArray(value) || value instanceof CelError || isMap(value)) return value;
+    return (typeof value === 'string' ? value === '' : sizeOf(value) === 0) ? [] : value;
+  };
 }
 
 /** Starts a turn: counts its work and sets the variables. */
@@ -88,7 +99,7 @@ export function quantifier(range: Step, slots: LoopSlots, predicate: Step, absor
 }
 
 /** `exists_one`: it never ends early, and the last error is its result. */
-export function counter(range: Step, slots: LoopSlots, predicate: Step): Step {
+export function counter(range: Step, slots: LoopSlots, predicate: Step, { freeErrors }: Dialect): Step {
   return (frame) => {
     const elements = elementsOf(frame, range(frame), slots);
     if (!Array.isArray(elements)) return elements as CelError;
@@ -98,7 +109,7 @@ export function counter(range: Step, slots: LoopSlots, predicate: Step): Step {
       enter(frame, slots, elements[index] as Value);
       const value = predicate(frame);
       if (value === true) {
-        chargeUnits(frame, 2);
+        chargeUnits(frame, freeErrors && failed ? 1 : 2);
         matches++;
       } else if (value !== false) failed = value instanceof CelError ? value : NO_OVERLOAD;
     }
@@ -116,6 +127,7 @@ export function collector(
   filter: Step | undefined,
   element: Step,
   constant: boolean,
+  { freeErrors }: Dialect,
 ): Step {
   return (frame) => {
     const elements = elementsOf(frame, range(frame), slots);
@@ -132,7 +144,12 @@ export function collector(
         continue;
       }
       chargeUnits(frame, 1);
+      if (freeErrors && failed) continue;
       const value = element(frame);
+      if (freeErrors && value instanceof CelError) {
+        failed = value;
+        continue;
+      }
       if (!constant) charge(frame, 10);
       chargeUnits(frame, 1);
       if (value instanceof CelError) failed ??= value;
@@ -144,23 +161,39 @@ export function collector(
 }
 
 /** `transformMap`: each turn inserts a value under the key. After an error the following turns are not evaluated. */
-export function inserter(range: Step, slots: LoopSlots, filter: Step | undefined, key: Step, value: Step): Step {
+export function inserter(
+  range: Step,
+  slots: LoopSlots,
+  filter: Step | undefined,
+  key: Step,
+  value: Step,
+  { freeErrors }: Dialect,
+): Step {
   return mapBuilder(range, slots, filter, (frame, map, failed) => {
     chargeUnits(frame, 1);
     if (failed) return failed;
     const under = key(frame);
     if (under instanceof CelError) return under;
     const item = value(frame);
+    if (freeErrors && item instanceof CelError) return item;
     chargeUnits(frame, 1);
     return item instanceof CelError ? item : insert(frame, map, under, item);
   });
 }
 
 /** `transformMapEntry`: each turn inserts the entries of a map. */
-export function entryInserter(range: Step, slots: LoopSlots, filter: Step | undefined, entry: Step): Step {
+export function entryInserter(
+  range: Step,
+  slots: LoopSlots,
+  filter: Step | undefined,
+  entry: Step,
+  { freeErrors }: Dialect,
+): Step {
   return mapBuilder(range, slots, filter, (frame, map, failed) => {
     chargeUnits(frame, 1);
+    if (freeErrors && failed) return failed;
     const items = entry(frame);
+    if (freeErrors && items instanceof CelError) return items;
     chargeUnits(frame, 1);
     if (failed) return failed;
     if (items instanceof CelError) return items;

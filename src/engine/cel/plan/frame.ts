@@ -2,7 +2,7 @@
 import type { Work } from '#engine/values';
 import { Interrupt } from '../values/interrupt.ts';
 import { codePoints, sizeOf } from '../values/size.ts';
-import { isMap, type Result, type Value } from '../values/values.ts';
+import { type CelError, isMap, type Result, type Value } from '../values/values.ts';
 
 export interface Frame {
   /** The values of the declared variables; `undefined` is a variable without a value. */
@@ -41,6 +41,12 @@ export function chargeUnits(frame: Frame, count: number): void {
     frame.cost = frame.limit + 1;
     throw COST_EXCEEDED;
   }
+}
+
+/** Ends a call whose operand is an error, at the cost that the dialect has for that. */
+export function failedCall(frame: Frame, error: CelError, cost: number): CelError {
+  chargeUnits(frame, cost);
+  return error;
 }
 
 /** `sizeOf` a value, with the work of counting. The frame remembers the last string, which is often read again. */

@@ -10,6 +10,7 @@ import {
   add,
   concatText,
   divide,
+  falseForNaN,
   greater,
   greaterOrEqual,
   less,
@@ -20,7 +21,7 @@ import {
   subtract,
 } from './arithmetic.ts';
 import { hasFields, isSafeName } from './field-steps.ts';
-import { charge, chargeUnits, countedSize, type Frame, type IsTyped, type Step } from './frame.ts';
+import { charge, chargeUnits, countedSize, type Frame, failedCall, type IsTyped, type Step } from './frame.ts';
 import { refusedKey } from './qualify.ts';
 import { AFFIX_COSTS, matchesOperator, STRING_TESTS } from './string-tests.ts';
 
@@ -45,6 +46,7 @@ function ordered(run: Operator['run'], id: string): Operator {
 export function operatorOf(name: string, dialect: Dialect): Operator | undefined {
   if (name === 'matches') return matchesOperator(dialect);
   const operator = BINARY.get(name);
+  if (operator && dialect.unorderedNaN && name in INT_TESTS) return { ...operator, run: falseForNaN(operator.run) };
   const cost = dialect.affixCosts ? AFFIX_COSTS[name] : undefined;
   return operator && cost ? { ...operator, cost } : operator;
 }
@@ -109,13 +111,21 @@ function containsMap(item: Value, list: readonly Value[], work: Work): boolean {
   return false;
 }
 
-/** Evaluates both operands and charges for the call, also when one is an error. */
-export function binaryStep(operator: Operator, id: string | undefined, left: Step, right: Step): Step {
+/** Evaluates both operands and charges for the call. Without `freeErrors`, it does so also when one is an error. */
+export function binaryStep(
+  operator: Operator,
+  id: string | undefined,
+  left: Step,
+  right: Step,
+  { freeErrors }: Dialect,
+): Step {
   const { run, typed } = operator;
   const cost = id === undefined ? undefined : operator.cost?.[id];
   return (frame) => {
     const a = left(frame);
+    if (freeErrors && a instanceof CelError) return a;
     const b = right(frame);
+    if (freeErrors && b instanceof CelError) return b;
     const result =
       a instanceof CelError
         ? a
@@ -128,12 +138,14 @@ export function binaryStep(operator: Operator, id: string | undefined, left: Ste
 }
 
 /** `<`, `<=`, `>` or `>=` with a constant int on the right; `undefined` for other operators. */
-export function intComparison(name: string, left: Step, constant: number): Step | undefined {
-  const operator = BINARY.get(name);
+export function intComparison(name: string, left: Step, constant: number, dialect: Dialect): Step | undefined {
+  const operator = operatorOf(name, dialect);
+  const { freeErrors } = dialect;
   const test = INT_TESTS[name];
   if (!operator || !test) return undefined;
   return (frame) => {
     const value = left(frame);
+    if (freeErrors && value instanceof CelError) return value;
     const result =
       typeof value === 'number' && Number.isInteger(value)
         ? test(value, constant)
@@ -167,10 +179,20 @@ export function typedEquality(isTyped: IsTyped): Equality {
   };
 }
 
-/** `==` and `!=`. k8s: values that cannot be compared are an error for `==`, and unequal for `!=`. */
-export function equalityStep(left: Step, right: Step, negated: boolean, equality: Equality): Step {
+/**
+ * `==` and `!=`. k8s: values that cannot be compared are an error for `==`, and unequal for `!=`. With `freeErrors`, an
+ * error on the left costs 1, and the right side is not evaluated.
+ */
+export function equalityStep(
+  left: Step,
+  right: Step,
+  negated: boolean,
+  equality: Equality,
+  { freeErrors }: Dialect,
+): Step {
   return (frame) => {
     const a = left(frame);
+    if (freeErrors && a instanceof CelError) return failedCall(frame, a, 1);
     const b = right(frame);
     charge(frame, equalityCost(frame, a, b, negated));
     if (a instanceof CelError) return a;
@@ -191,8 +213,9 @@ export function constantEquality(
   constant: string | boolean | number | null,
   negated: boolean,
   equality: Equality,
+  dialect: Dialect,
 ): Step {
-  if (typeof constant === 'string') return textEquality(left, constant, negated, equality);
+  if (typeof constant === 'string') return textEquality(left, constant, negated, equality, dialect);
   return (frame) => {
     const value = left(frame);
     if (typeof value === 'boolean' || typeof value === 'number') {
@@ -204,10 +227,17 @@ export function constantEquality(
   };
 }
 
-function textEquality(left: Step, constant: string, negated: boolean, equality: Equality): Step {
+function textEquality(
+  left: Step,
+  constant: string,
+  negated: boolean,
+  equality: Equality,
+  { freeErrors }: Dialect,
+): Step {
   const length = codePoints(constant);
   return (frame) => {
     const value = left(frame);
+    if (freeErrors && value instanceof CelError) return failedCall(frame, value, 1);
     charge(frame, constantCost(frame, value, length, negated));
     if (typeof value === 'string') return (value === constant) !== negated;
     return comparedTo(frame, value, constant, negated, equality);
@@ -221,13 +251,19 @@ function comparedTo(frame: Frame, value: Result, constant: Value, negated: boole
 }
 
 /** A chain of string concatenations. The sizes of the parts are added, so that no intermediate text must be counted. */
-export function concatenation(parts: readonly Step[], constants: readonly (string | undefined)[]): Step {
+export function concatenation(
+  parts: readonly Step[],
+  constants: readonly (string | undefined)[],
+  { freeErrors }: Dialect,
+): Step {
   const sizes = constants.map((text) => (text === undefined ? undefined : codePoints(text)));
   return (frame) => {
     let result = (parts[0] as Step)(frame);
     let length = sizes[0] ?? countedSize(frame, result);
     for (let index = 1; index < parts.length; index++) {
+      if (freeErrors && result instanceof CelError) return result;
       const part = (parts[index] as Step)(frame);
+      if (freeErrors && part instanceof CelError) return part;
       const partLength = sizes[index] ?? countedSize(frame, part);
       charge(frame, traversalCost(length + partLength));
       if (result instanceof CelError) continue;
@@ -271,10 +307,11 @@ function isSetMember(value: Value): boolean {
 }
 
 /** `'key' in map` with a constant key; `undefined` for a name that a prototype has. */
-export function constantKeyStep(key: string, aggregate: Step): Step | undefined {
+export function constantKeyStep(key: string, aggregate: Step, { freeErrors }: Dialect): Step | undefined {
   if (!isSafeName(key)) return undefined;
   return (frame) => {
     const value = aggregate(frame);
+    if (freeErrors && value instanceof CelError) return value;
     chargeUnits(frame, 1);
     if (hasFields(value)) {
       if (value[key] !== undefined) return true;

@@ -1,7 +1,7 @@
 /** The planner: makes a step, a closure, of each node of stored code, the most specific one that its operands allow. */
 import { interned, unbounded } from '#engine/values';
 import type { Dialect } from '../dialect.ts';
-import { celGoType } from '../values/type-name.ts';
+import { celGoType, genericGoType } from '../values/type-name.ts';
 import { CelError, CelMap, Optional, TypeValue, type Value } from '../values/values.ts';
 import { listLiteral, mapLiteral, type Structs, structLiteral } from './aggregate-literals.ts';
 import { attributeStep, type Qualifier, qualified } from './attribute.ts';
@@ -27,6 +27,7 @@ import {
   entryInserter,
   inserter,
   type LoopSlots,
+  orEmptyList,
   quantifier,
 } from './comprehension.ts';
 import { chargeUnits, type IsTyped, type Step } from './frame.ts';
@@ -241,7 +242,9 @@ class Planner {
       const index = this.#options.slots.indexOf(slot);
       steps.push((frame) => frame.vars[index] ?? null);
     }
-    return run(callStep({ name, rows, args: steps, constants, cost, resolved: id !== undefined, precompiled }));
+    return run(
+      callStep({ name, rows, args: steps, constants, cost, resolved: id !== undefined, precompiled }, this.#dialect),
+    );
   }
 
   #logical(name: string, codes: readonly Code[]): Planned {
@@ -279,6 +282,7 @@ class Planner {
       concatenation(
         parts.map((part) => this.step(part)),
         constants,
+        this.#dialect,
       ),
     );
   }
@@ -296,7 +300,8 @@ class Planner {
     const [operand, key] = args;
     if (!operand || !key) throw new PlanError('expression code has an index without its key');
     if (key.kind === 'const' && !isKey(key.value)) {
-      throw new PlanError(`invalid qualifier type: ${celGoType(key.value)}`);
+      const type = this.#dialect.genericCollections ? genericGoType(key.value, true) : celGoType(key.value);
+      throw new PlanError(`invalid qualifier type: ${type}`);
     }
     return this.#qualify(operand, { key: this.#key(key), optional, test: false, constructed: key.kind === 'step' });
   }
@@ -316,6 +321,7 @@ class Planner {
       listLiteral(
         elements.map((element) => this.step(element)),
         optional,
+        this.#dialect,
       ),
     );
   }
@@ -325,12 +331,12 @@ class Planner {
     if (optional.size === 0 && parts.every((part) => part.kind === 'const')) {
       return { kind: 'const', value: new CelMap(pairs(parts.map((part) => part.value))) };
     }
-    return run(mapLiteral(pairs(parts.map((part) => this.step(part))), optional));
+    return run(mapLiteral(pairs(parts.map((part) => this.step(part))), optional, this.#dialect));
   }
 
   #struct(type: string, codes: readonly Code[], optional: ReadonlySet<number>): Planned {
     const fields = pairs(codes).map(([name, code]) => [interned(readText(name)), this.#child(code)] as const);
-    return run(structLiteral(type, fields, optional, this.#options.structs));
+    return run(structLiteral(type, fields, optional, this.#options.structs, this.#dialect));
   }
 
   #comprehension(code: readonly Code[]): Planned {
@@ -344,7 +350,7 @@ class Planner {
       accumulator: this.locals++,
       steps: 0,
     };
-    const over = this.#child(range);
+    const over = this.#dialect.emptyLoops ? orEmptyList(this.#child(range)) : this.#child(range);
     const variables: Local[] = [{ name: readText(variable), index: slots.variable }];
     if (slots.variable2 !== undefined) variables.push({ name: readText(second), index: slots.variable2 });
     const before = this.nodes;
@@ -390,17 +396,17 @@ class Planner {
       case 'quantifier':
         return quantifier(over, slots, this.#child(shape.predicate), shape.absorbing);
       case 'counter':
-        return counter(over, slots, this.#child(shape.predicate));
+        return counter(over, slots, this.#child(shape.predicate), this.#dialect);
       case 'append': {
         const filter = this.#optional(shape.filter);
         const element = this.node(shape.element);
-        return collector(over, slots, filter, this.step(element), element.kind === 'const');
+        return collector(over, slots, filter, this.step(element), element.kind === 'const', this.#dialect);
       }
       case 'insert': {
         const filter = this.#optional(shape.filter);
         const key = this.#child(shape.key);
-        if (shape.value === undefined) return entryInserter(over, slots, filter, key);
-        return inserter(over, slots, filter, key, this.#child(shape.value));
+        if (shape.value === undefined) return entryInserter(over, slots, filter, key, this.#dialect);
+        return inserter(over, slots, filter, key, this.#child(shape.value), this.#dialect);
       }
     }
   }

@@ -1,8 +1,9 @@
 /** Selects a field or an index of a value. */
 import { Double, isObject, own, type Work } from '#engine/values';
+import type { Dialect } from '../dialect.ts';
 import { formatValue } from '../values/format-value.ts';
 import { formatDouble } from '../values/go-numbers.ts';
-import { celGoType, typeName } from '../values/type-name.ts';
+import { celGoType, genericGoType, typeName } from '../values/type-name.ts';
 import { CelError, CelMap, isMap, Opaque, type Result, Uint, Unconverted, type Value } from '../values/values.ts';
 import type { Frame } from './frame.ts';
 
@@ -59,8 +60,9 @@ export function isKey(value: Value): boolean {
  * The error for a value that cannot be a key. It names the Go type, which differs for values that the expression
  * constructed.
  */
-export function invalidKey(key: Value, constructed = false): CelError {
-  return new CelError(`invalid qualifier type: ${goTypeOf(key, constructed)}`);
+export function invalidKey(key: Value, constructed: boolean, { genericCollections }: Dialect): CelError {
+  const type = genericCollections ? genericGoType(key, constructed) : goTypeOf(key, constructed);
+  return new CelError(`invalid qualifier type: ${type}`);
 }
 
 function goTypeOf(value: Value, constructed: boolean): string {

@@ -3,7 +3,7 @@ import { isObject } from '#engine/values';
 import { mapEntries } from '../values/maps.ts';
 import { typeName } from '../values/type-name.ts';
 import { type CelType, parseSignature, runtimeName } from '../values/types.ts';
-import { CelMap, Opaque, Optional, type Value } from '../values/values.ts';
+import { CelError, CelMap, Opaque, Optional, type Value } from '../values/values.ts';
 
 export type Guard = (args: readonly Value[]) => boolean;
 
@@ -29,7 +29,8 @@ function typeTest(type: CelType): Test {
       return (value) => typeof value === 'string';
     case 'list': {
       const element = typeTest(type.params[0] as CelType);
-      return (value) => Array.isArray(value) && (value.length === 0 || element(value[0] as Value));
+      return (value) =>
+        Array.isArray(value) && (value.length === 0 || (!(value[0] instanceof CelError) && element(value[0] as Value)));
     }
     case 'map':
       return mapTest(typeTest(type.params[0] as CelType), typeTest(type.params[1] as CelType));

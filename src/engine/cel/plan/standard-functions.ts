@@ -20,7 +20,7 @@ import {
   Uint,
   type Value,
 } from '../values/values.ts';
-import { chargeUnits, countedSize, type IsTyped, type Step } from './frame.ts';
+import { chargeUnits, countedSize, failedCall, type IsTyped, type Step } from './frame.ts';
 
 export type Unary = (value: Value, work: Work) => Result;
 
@@ -38,11 +38,13 @@ export const UNARY: ReadonlyMap<string, Unary> = new Map<string, Unary>([
   ['unwrapOpt', onList('unwrapOpt', (list, work) => unwrap('unwrapOpt', list, work))],
 ]);
 
-export function unaryStep(run: Unary, operand: Step): Step {
+/** `errorCost` is what the call costs if its operand is an error. */
+export function unaryStep(run: Unary, operand: Step, errorCost: number): Step {
   return (frame) => {
     const value = operand(frame);
+    if (value instanceof CelError) return failedCall(frame, value, errorCost);
     chargeUnits(frame, 1);
-    return value instanceof CelError ? value : run(value, frame.work);
+    return run(value, frame.work);
   };
 }
 
@@ -51,11 +53,11 @@ function ofNonZeroValue(value: Value, work: Work): Optional {
 }
 
 /** k8s: `optional.ofNonZeroValue`, where lists and maps in types of the host are never zero. */
-export function typedOptional(operand: Step, isTyped: IsTyped): Step {
+export function typedOptional(operand: Step, isTyped: IsTyped, errorCost: number): Step {
   return (frame) => {
     const value = operand(frame);
+    if (value instanceof CelError) return failedCall(frame, value, errorCost);
     chargeUnits(frame, 1);
-    if (value instanceof CelError) return value;
     const optional = ofNonZeroValue(value, frame.work);
     const isEmpty = optional === Optional.none && typeof value === 'object' && value !== null;
     return isEmpty && isTyped(value, frame.vars, frame.work) ? new Optional(value) : optional;
@@ -63,11 +65,11 @@ export function typedOptional(operand: Step, isTyped: IsTyped): Step {
 }
 
 /** `size` */
-export function sizeStep(operand: Step): Step {
+export function sizeStep(operand: Step, errorCost: number): Step {
   return (frame) => {
     const value = operand(frame);
+    if (value instanceof CelError) return failedCall(frame, value, errorCost);
     chargeUnits(frame, 1);
-    if (value instanceof CelError) return value;
     const sized = typeof value === 'string' || Array.isArray(value) || value instanceof Uint8Array || isMap(value);
     if (sized) return countedSize(frame, value);
     return value instanceof Timestamp || value instanceof Duration ? NO_OVERLOAD : noOverload('size');
@@ -98,7 +100,10 @@ function onOptional(name: string, run: (optional: Optional) => Result): Unary {
 }
 
 function onList(name: string, run: (list: readonly Value[], work: Work) => Result): Unary {
-  return (value, work) => (Array.isArray(value) ? run(value, work) : noOverload(`${name}(${typeName(value)})`));
+  return (value, work) =>
+    Array.isArray(value) && !(value[0] instanceof CelError)
+      ? run(value, work)
+      : noOverload(`${name}(${typeName(value)})`);
 }
 
 function optionalOf(value: Value | undefined): Optional {

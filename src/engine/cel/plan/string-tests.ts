@@ -47,12 +47,13 @@ export function constantTextTest(
   name: 'startsWith' | 'endsWith',
   target: Step,
   constant: string,
-  { affixCosts }: Dialect,
+  { affixCosts, freeErrors }: Dialect,
 ): Step {
   const starts = name === 'startsWith';
   const cost = affixCosts ? traversalCost(codePoints(constant)) : undefined;
   return (frame) => {
     const value = target(frame);
+    if (freeErrors && value instanceof CelError) return value;
     charge(frame, cost ?? traversed(frame, value));
     if (typeof value === 'string') return starts ? value.startsWith(constant) : value.endsWith(constant);
     return value instanceof CelError ? value : NO_OVERLOAD;

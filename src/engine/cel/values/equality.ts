@@ -71,7 +71,9 @@ function objectsEqual(a: Exclude<Value, string | boolean | number | bigint>, b: 
     if (b.value === null && a.value instanceof Opaque && a.value.flatEquality) return new CelError('no such overload');
     return equal(a.value, b.value, work);
   }
-  return false;
+  // An item of a list can be an error: see typed-slices.ts.
+  const item: unknown = a;
+  return item instanceof CelError && item;
 }
 
 function listsEqual(a: readonly Value[], b: readonly Value[], work: Work): boolean {

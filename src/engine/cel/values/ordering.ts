@@ -18,6 +18,7 @@ const NAN_ORDER = new CelError('NaN values cannot be ordered');
 /** Compares two values: negative, zero or positive; an error when they have no order. */
 export function compare(a: Value, b: Value, work: Work): number | CelError {
   if (typeof a === 'string') return typeof b === 'string' ? compareText(a, b, work) : NO_OVERLOAD;
+  if (Number.isNaN(a)) return NAN_ORDER;
   if (isNumeric(a)) return isNumeric(b) ? compareNumbers(a, b) : NO_OVERLOAD;
   if (typeof a === 'boolean') return typeof b === 'boolean' ? Number(a) - Number(b) : NO_OVERLOAD;
   if (a instanceof Timestamp) return b instanceof Timestamp ? sign(a.nanos, b.nanos) : NO_OVERLOAD;

@@ -62,6 +62,15 @@ export function celGoType(value: Result): string {
   }
 }
 
+const REF_VAL = 'cel.dev/cel-go/common/types/ref.Val';
+
+/** `celGoType` by the dialect rule `genericCollections`. `isBuilt` tells a list of the expression from one of the data. */
+export function genericGoType(value: Result, isBuilt: boolean): string {
+  if (Array.isArray(value)) return `*types.sliceList[${isBuilt ? REF_VAL : 'interface {}'}]`;
+  if (value instanceof CelMap) return `*types.nativeMap[${REF_VAL},${REF_VAL}]`;
+  return !(value instanceof CelError) && isMap(value) ? '*types.nativeMap[string,interface {}]' : celGoType(value);
+}
+
 const GO_TYPES: readonly (readonly [(value: Result) => boolean, string])[] = [
   [(value) => value instanceof CelError, '*types.Err'],
   [(value) => value === null, 'types.Null'],

@@ -3,6 +3,7 @@ import { apiVersionOf, type ObjectKind, parseApiVersion } from '../group-version
 import { DEFAULT_VERSION, type ExactVersion, exactVersion, type KnownVersion, rulesOf } from '../versions.ts';
 import types36 from './builtin-1.36.json' with { type: 'json' };
 import types37 from './builtin-1.37.json' with { type: 'json' };
+import types38 from './builtin-1.38.json' with { type: 'json' };
 import type { StoredNative, StoredType } from './go-types.ts';
 
 interface Facts extends StoredNative {
@@ -14,6 +15,7 @@ interface Facts extends StoredNative {
 const FACTS: Readonly<Record<ExactVersion, Facts>> = {
   '1.36': types36 as unknown as Facts,
   '1.37': types37 as unknown as Facts,
+  '1.38': types38 as unknown as Facts,
 };
 
 /** The types of all built-in kinds. */

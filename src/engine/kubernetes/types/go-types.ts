@@ -7,6 +7,7 @@
 
 import { type Json, memoFor } from '#engine/values';
 import type { ObjectKind } from '../group-version.ts';
+import type { QuantityRules } from '../quantity.ts';
 
 /**
  * A stored type. A scalar is a letter: `s` string, `b` bool, `i` int32, `l` int64, `y` bytes in base64, `q` quantity,
@@ -75,6 +76,8 @@ export type NativeType = ScalarType | ListType | MapType | StructType;
 export interface ScalarType {
   readonly kind: ScalarKind;
   readonly go: string;
+  /** How a quantity is read and written. */
+  readonly rules?: QuantityRules;
 }
 
 export interface ListType {
@@ -138,11 +141,11 @@ const GROUPS: readonly (readonly ['o' | 'p' | 'r' | 'n', Presence])[] = [
 const schemas = memoFor<NativeSchema>();
 
 /** The linked form of a table. Throws a `RangeError` when the table is invalid. */
-export function linkNative(stored: StoredNative): NativeSchema {
-  return schemas(stored, '', () => link(stored));
+export function linkNative(stored: StoredNative, { boundedQuantities = false }: QuantityRules = {}): NativeSchema {
+  return schemas(stored, String(boundedQuantities), () => link(stored, { boundedQuantities }));
 }
 
-function link(stored: StoredNative): NativeSchema {
+function link(stored: StoredNative, rules: QuantityRules): NativeSchema {
   const linked = new Map<number, NativeType>();
   const at = (index: number): NativeType => {
     const known = linked.get(index);
@@ -156,7 +159,7 @@ function link(stored: StoredNative): NativeSchema {
       linkFields(struct, source, at);
       return struct;
     }
-    const type = linkType(source, at);
+    const type = linkType(source, at, rules);
     linked.set(index, type);
     return type;
   };
@@ -177,10 +180,15 @@ function isStruct(source: StoredType): source is StoredStruct {
   return typeof source === 'object' && !('l' in source) && !('m' in source);
 }
 
-function linkType(source: Exclude<StoredType, StoredStruct>, at: (index: number) => NativeType): NativeType {
+function linkType(
+  source: Exclude<StoredType, StoredStruct>,
+  at: (index: number) => NativeType,
+  rules: QuantityRules,
+): NativeType {
   if (typeof source === 'string') {
     const scalar = SCALARS[source[0] ?? ''];
     if (scalar === undefined) throw new RangeError(`native schema has no scalar \`${source}\``);
+    if (scalar.kind === 'quantity') return { ...scalar, rules };
     return source.length > 2 ? { ...scalar, go: source.slice(2) } : scalar;
   }
   if ('l' in source) {

@@ -49,7 +49,7 @@ export function readScalar(type: ScalarType, value: Json, reader: Reader): Scala
     case 'bytes':
       return readBytes(type, value, reader);
     case 'quantity':
-      return readQuantity(value);
+      return readQuantity(type, value);
     case 'time':
     case 'microtime':
       return readTime(type, value);
@@ -114,11 +114,11 @@ function readBytes(type: ScalarType, value: Json, reader: Reader): ScalarResult 
   return { value: encodeBase64(bytes) };
 }
 
-function readQuantity(value: Json): ScalarResult {
+function readQuantity({ rules }: ScalarType, value: Json): ScalarResult {
   const number = numberOf(value);
   // Any other value reaches the parser as JSON text, which is never a quantity.
   const text = typeof value === 'string' ? value : number === undefined ? '{}' : numberText(number);
-  const written = canonicalText(goTrim(text));
+  const written = canonicalText(goTrim(text), rules);
   return typeof written === 'string' ? { value: written } : { stop: written.error };
 }
 

@@ -104,7 +104,7 @@ export function policySet(
   const mutating = ruleIndex(compiled.mutating.filter(isBound), (policy) =>
     loadMutating(policy, expressionLoader(policy.name, plan)),
   );
-  const goTypes = once(() => linkNative(compiled.nativeTypes));
+  const goTypes = once(() => linkNative(compiled.nativeTypes, rules));
   const patchersOfSet = once(() =>
     patchers(link(compiled.mergeSchema), goTypes(), compiled.customResources, isWholeCluster),
   );

@@ -118,6 +118,12 @@ export const cidrs: Library = {
     },
     { name: 'masked', id: 'cidr_masked', signature: 'net.CIDR.() -> net.CIDR', run: masked },
     {
+      name: 'isMask',
+      id: 'cidr_is_mask',
+      signature: 'net.CIDR.() -> bool',
+      run: (value: CidrValue) => String(masked(value)) === String(value),
+    },
+    {
       name: 'isCIDR',
       id: 'is_cidr',
       signature: '(string) -> bool',

@@ -4,7 +4,10 @@ import type { Library } from '#engine/cel/runtime.ts';
 import { images } from '../images/library.ts';
 import { lookups } from '../lookups/library.ts';
 
-export const extensionLibraries: readonly Library[] = [images, lookups];
+export const extensionLibraries: readonly Library[] = [images, lookups].map((library) => ({
+  ...library,
+  isUnlisted: true,
+}));
 
 /** Whether a qualified name, such as `images.verify`, is one of them. */
 export function isExtension(name: string): boolean {

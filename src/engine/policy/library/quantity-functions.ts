@@ -1,6 +1,7 @@
 /** Kubernetes' CEL library for quantities. */
 import { CelError, type Library, type Overload, type Value } from '#engine/cel/runtime.ts';
 import {
+  addBounded,
   addQuantities,
   approximateQuantity,
   canonicalQuantity,
@@ -8,9 +9,11 @@ import {
   parseQuantity,
   promoteQuantity,
   type Quantity,
+  type QuantityRules,
   quantityInteger,
   quantityOf,
   quantitySign,
+  subtractBounded,
   subtractQuantities,
 } from '#engine/kubernetes';
 import { double, type Int, normalizeInt, type Work } from '#engine/values';
@@ -21,10 +24,13 @@ export class QuantityValue extends KubernetesValue {
   readonly typeName = 'kubernetes.Quantity';
   /** Whether it is a result of `add` or `sub`. k8s: these are pointers, for which `==` is an error on its right side. */
   readonly computed: boolean;
+  /** The rules by which it was read. They also hold for what is computed from it. */
+  readonly rules: QuantityRules;
   #quantity: Quantity;
 
-  constructor(quantity: Quantity, computed = false) {
+  constructor(quantity: Quantity, rules: QuantityRules, computed = false) {
     super();
+    this.rules = rules;
     this.#quantity = quantity;
     this.computed = computed;
   }
@@ -33,16 +39,16 @@ export class QuantityValue extends KubernetesValue {
     return this.#quantity;
   }
 
-  /** -1, 0 or 1. k8s: `Cmp` changes an int64 quantity into a decimal when it compares it with one. */
+  /** -1, 0 or 1. k8s: until 1.37, `Cmp` changes an int64 quantity into a decimal when it compares it with one. */
   compareTo(other: QuantityValue): -1 | 0 | 1 {
-    if (other.#quantity.form === 'd') this.#quantity = promoteQuantity(this.#quantity);
+    if (other.#quantity.form === 'd' && !this.rules.boundedQuantities) this.#quantity = promoteQuantity(this.#quantity);
     return compareQuantities(this.#quantity, other.#quantity);
   }
 
   /** The result of an addition. k8s: until 1.36 a decimal operand shared its digits with the result, and so changed too. */
   replacedBy(result: Quantity): QuantityValue {
     if (this.#quantity.form === 'd') this.#quantity = result;
-    return new QuantityValue(result, true);
+    return new QuantityValue(result, this.rules, true);
   }
 
   override get weight(): number {
@@ -59,22 +65,16 @@ export class QuantityValue extends KubernetesValue {
   }
 
   override toString(): string {
-    return canonicalQuantity(this.#quantity);
+    return canonicalQuantity(this.#quantity, this.rules);
   }
 }
 
 /** The steps of calculating with a digit of a long number. */
 const STEPS_PER_DIGIT = 15;
 
-function parse(text: string, work: Work): Quantity | CelError {
-  if (text.length > 50) work.spend(text.length * STEPS_PER_DIGIT);
-  const quantity = parseQuantity(text);
-  return 'error' in quantity ? new CelError(quantity.error) : quantity;
-}
-
-function quantity(this: Work, text: string): QuantityValue | CelError {
-  const parsed = parse(text, this);
-  return parsed instanceof CelError ? parsed : new QuantityValue(parsed);
+/** k8s: until 1.37, a zero with an exponent beyond 308 is 0 × Inf, which is NaN. */
+function approximate({ quantity, rules }: QuantityValue): Value {
+  return double(rules.boundedQuantities && quantity.value === 0n ? 0 : approximateQuantity(quantity));
 }
 
 function integer(value: QuantityValue): Int | CelError {
@@ -84,10 +84,43 @@ function integer(value: QuantityValue): Int | CelError {
 
 const TYPE = 'kubernetes.Quantity';
 
+/** `quantity` and `isQuantity`. */
+function parsers(rules: QuantityRules): readonly Overload[] {
+  const parse = (text: string, work: Work): Quantity | CelError => {
+    if (text.length > 50) work.spend(text.length * STEPS_PER_DIGIT);
+    const quantity = parseQuantity(text, rules);
+    return 'error' in quantity ? new CelError(quantity.error) : quantity;
+  };
+  return [
+    {
+      name: 'quantity',
+      id: 'string_to_quantity',
+      signature: `(string) -> ${TYPE}`,
+      run(this: Work, text: string) {
+        const parsed = parse(text, this);
+        return parsed instanceof CelError ? parsed : new QuantityValue(parsed, rules);
+      },
+      specialize: readOnce(parse, (parsed) => new QuantityValue(parsed, rules)),
+    },
+    {
+      name: 'isQuantity',
+      id: 'is_quantity_string',
+      signature: '(string) -> bool',
+      run(this: Work, text: string) {
+        return !(parse(text, this) instanceof CelError);
+      },
+    },
+  ];
+}
+
+type Calculation = (left: Quantity, right: Quantity) => Quantity;
+
 /** `add` or `sub`, of a quantity and of an int. */
-function sums(name: 'add' | 'sub', calculate: (left: Quantity, right: Quantity) => Quantity): readonly Overload[] {
-  const calculated = (left: QuantityValue, right: QuantityValue | Int): Quantity =>
-    calculate(left.quantity, right instanceof QuantityValue ? right.quantity : quantityOf(BigInt(right)));
+function sums(name: 'add' | 'sub', exact: Calculation, bounded: Calculation): readonly Overload[] {
+  const calculated = (left: QuantityValue, right: QuantityValue | Int): Quantity => {
+    const calculate = left.rules.boundedQuantities ? bounded : exact;
+    return calculate(left.quantity, right instanceof QuantityValue ? right.quantity : quantityOf(BigInt(right)));
+  };
   return [
     { id: `quantity_${name}`, signature: `${TYPE}.(${TYPE}) -> ${TYPE}` },
     { id: `quantity_${name}_int`, signature: `${TYPE}.(int) -> ${TYPE}` },
@@ -101,7 +134,8 @@ function sums(name: 'add' | 'sub', calculate: (left: Quantity, right: Quantity) 
     {
       name,
       ...row,
-      run: (left: QuantityValue, right: QuantityValue | Int) => new QuantityValue(calculated(left, right), true),
+      run: (left: QuantityValue, right: QuantityValue | Int) =>
+        new QuantityValue(calculated(left, right), left.rules, true),
       from: 'separateQuantities',
     },
   ]);
@@ -111,21 +145,8 @@ function sums(name: 'add' | 'sub', calculate: (left: Quantity, right: Quantity) 
 export const quantities: Library = {
   name: 'kubernetes.quantity',
   overloads: [
-    {
-      name: 'quantity',
-      id: 'string_to_quantity',
-      signature: `(string) -> ${TYPE}`,
-      run: quantity,
-      specialize: readOnce(parse, (parsed) => new QuantityValue(parsed)),
-    },
-    {
-      name: 'isQuantity',
-      id: 'is_quantity_string',
-      signature: '(string) -> bool',
-      run(this: Work, text: string) {
-        return !(parse(text, this) instanceof CelError);
-      },
-    },
+    ...parsers({}).map((row): Overload => ({ ...row, until: 'boundedQuantities' })),
+    ...parsers({ boundedQuantities: true }).map((row): Overload => ({ ...row, from: 'boundedQuantities' })),
     {
       name: 'sign',
       id: 'quantity_sign',
@@ -154,7 +175,7 @@ export const quantities: Library = {
       name: 'asApproximateFloat',
       id: 'quantity_get_float',
       signature: `${TYPE}.() -> double`,
-      run: (value: QuantityValue) => double(approximateQuantity(value.quantity)),
+      run: approximate,
     },
     { name: 'asInteger', id: 'quantity_get_int', signature: `${TYPE}.() -> int`, run: integer },
     {
@@ -163,7 +184,7 @@ export const quantities: Library = {
       signature: `${TYPE}.() -> bool`,
       run: (value: QuantityValue) => quantityInteger(value.quantity) !== undefined,
     },
-    ...sums('add', addQuantities),
-    ...sums('sub', subtractQuantities),
+    ...sums('add', addQuantities, addBounded),
+    ...sums('sub', subtractQuantities, subtractBounded),
   ],
 };

@@ -100,6 +100,7 @@ export function invoke(
       applied,
       target,
       goTypes,
+      nestedObjectErrors: rules.nestedObjectErrors,
     });
     if (mutated.status) {
       trace.erred(mutated.status.message ?? '', false);

@@ -32,6 +32,7 @@ export interface Mutation {
   readonly target: VersionedObject;
   /** The Go types of the kinds. Absent before Kubernetes 1.37, where expressions read plain data. */
   readonly goTypes: NativeSchema | undefined;
+  readonly nestedObjectErrors: boolean;
   readonly context: ScopeContext;
 }
 
@@ -45,6 +46,7 @@ export function mutate({
   applied,
   target,
   goTypes,
+  nestedObjectErrors,
   context,
 }: Mutation): Mutated {
   const { kind, patcher } = target;
@@ -73,7 +75,7 @@ export function mutate({
       return place && goTypeAt(place, part, goTypes, { apiVersion: apiVersionOf(kind), kind: kind.kind });
     });
   const roots = [object, oldObject, request, params, namespaceObject];
-  const native = nativeLists(roots, { work, typeOf, found: nativeData });
+  const native = nativeLists(roots, { work, typeOf, nestedObjectErrors, found: nativeData });
   const apply = patchType === 'JSONPatch' ? applyJsonPatch : applyConfiguration;
   const mutated = apply(value, native, live, patcher);
   applied.set(expression, { value, live, mutated });

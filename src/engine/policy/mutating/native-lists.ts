@@ -16,6 +16,8 @@ export interface NativeLists {
    * only copy such a value as a whole field of an `Object`.
    */
   readonly typeOf?: ((value: Value) => GoType | undefined) | undefined;
+  /** The rule of that name in versions.ts. */
+  readonly nestedObjectErrors?: boolean;
 }
 
 export interface NativeListsOptions extends Partial<Omit<NativeLists, 'has'>> {
@@ -26,12 +28,12 @@ export interface NativeListsOptions extends Partial<Omit<NativeLists, 'has'>> {
 /** `roots` are the values that the expression could use. They are searched when `has` is first called. */
 export function nativeLists(
   roots: readonly (Value | undefined)[],
-  { work = unbounded(), typeOf, found = new Set() }: NativeListsOptions = {},
+  { work = unbounded(), found = new Set(), ...rules }: NativeListsOptions = {},
 ): NativeLists {
   let isSearched = false;
   return {
     work,
-    typeOf,
+    ...rules,
     has: (list) => {
       if (!isSearched) for (const root of roots) if (root !== undefined) collect(root, found, work);
       isSearched = true;

@@ -30,13 +30,13 @@ export function plainObject(value: ObjectValue, native: NativeLists): Plain {
   const object: Record<string, unknown> = {};
   for (const [name, field] of value.fields) {
     const plain = fieldValue(field, native);
-    if (plain instanceof InvalidKey) return { error: `fail to convert field ${goQuote(name)}: ${plain.text}` };
+    if (plain instanceof Unconvertible) return { error: `fail to convert field ${goQuote(name)}: ${plain.text}` };
     setOwn(object, name, plain);
   }
   return { object };
 }
 
-class InvalidKey {
+class Unconvertible {
   readonly text: string;
   constructor(text: string) {
     this.text = text;
@@ -45,6 +45,10 @@ class InvalidKey {
 
 /** The value of a field. A list or map literal is converted item by item. */
 function fieldValue(field: Value, native: NativeLists): unknown {
+  if (native.nestedObjectErrors && field instanceof ObjectValue) {
+    const plain = plainObject(field, native);
+    return plain.error === undefined ? plain.object : new Unconvertible(plain.error);
+  }
   if (native.typeOf && field instanceof TextList) return emptyList(field) ?? [...field];
   const value = unwrap(field);
   if (native.typeOf && isData(value, native)) {
@@ -58,7 +62,7 @@ function fieldValue(field: Value, native: NativeLists): unknown {
   native.work.buildMap(value.size);
   const entries: Record<string, unknown> = {};
   for (const [key, item] of value.entries.values()) {
-    if (typeof key !== 'string') return new InvalidKey(keyText(key));
+    if (typeof key !== 'string') return new Unconvertible(keyText(key));
     setOwn(entries, key, rawValue(item, native));
   }
   return entries;

@@ -36,6 +36,7 @@ import { without } from '../without.ts';
 import { type Effects, effectsOf } from './effects.ts';
 import { type Intent, type MoveTarget, targetOf } from './intent.ts';
 import { type ChannelMember, channelMembers, labelChanges } from './members.ts';
+import { requireCelFunctions } from './newer-functions.ts';
 import { holdClusters, type OlderReader, readersToHold } from './older-readers.ts';
 import { commitOfBundle } from './restored-commit.ts';
 import { rollbackFields } from './rolled-back.ts';
@@ -102,7 +103,9 @@ export async function planMove(fleet: Fleet, intent: Intent): Promise<MovePlan> 
   }
 
   // A bundle that is lost must not keep people from publishing a new one.
-  const differences = changesBetween(current && (await unlessLost(archive.policies(current.digest))), compiled);
+  const before = current && (await unlessLost(archive.policies(current.digest)));
+  const differences = changesBetween(before, compiled);
+  if (!target.restored) await requireCelFunctions(fleet, compiled, before);
   const changes = [...relabelled, ...differences.map(changeText)];
   if ((intent.kind === 'publish' || intent.kind === 'promote') && !intent.allowRemoval)
     refuseLoss(differences, compiled, intent.allowDeletion);

@@ -1,5 +1,7 @@
 /** The routes for operators and their tools: health, readiness, formats, status and metrics. */
+
 import type { Context, Hono } from 'hono';
+import { EXACT_VERSIONS } from '#engine/kubernetes';
 import { DOCUMENT_FORMAT } from '#runtime/bundle';
 import { jsonResponse, NOT_FOUND, rejectionResponse } from '#runtime/review';
 import { mainServing } from '../clusters/state.ts';
@@ -35,6 +37,7 @@ export function addOperatorRoutes(hono: Hono, instance: Instance): void {
   hono.get('/formats', (context) =>
     jsonResponse({
       documents: DOCUMENT_FORMAT,
+      kubernetes: EXACT_VERSIONS.at(-1),
       maxFactsBytes: platform.limits?.maxFactsBytes,
       ...(!platform.sourceAddress?.(context) && { sourceAddress: false }),
     }),

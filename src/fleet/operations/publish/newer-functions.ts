@@ -1,0 +1,40 @@
+/** A store format does not say which CEL functions a bundle calls, so the deployed function is asked. */
+
+import { InputError } from '#engine/diagnostics';
+import { functionSince, minorOf } from '#engine/kubernetes';
+import type { CompiledPolicies } from '#engine/policy';
+import { type Json, parseJson, stringAt, stringifyJson } from '#engine/values';
+import { olderFunctionText } from '../documents/deployed.ts';
+import type { Fleet } from '../fleet.ts';
+
+/**
+ * Throws `InputError` if `next` is the first bundle of a channel to call `isMask`, and the function is older than that
+ * or, without `--deployed`, cannot be asked. It could not decide the requests that need such a policy.
+ */
+export async function requireCelFunctions(
+  fleet: Fleet,
+  next: CompiledPolicies,
+  current: CompiledPolicies | undefined,
+): Promise<void> {
+  if (!callsIsMask(next) || (current && callsIsMask(current))) return;
+
+  const answer = await fleet.call('/formats').catch(() => undefined);
+  if (answer?.status === 200 && answer.text.startsWith('{')) {
+    // The first release that states a version of Kubernetes is also the first with `isMask`.
+    if (stringAt(parseJson(answer.text), 'kubernetes') !== '') return;
+    throw new InputError(`${olderFunctionText(fleet.project)}. It lacks \`isMask\`, which a policy calls`);
+  }
+
+  if (fleet.isDeployed) return;
+  throw new InputError(
+    'a policy calls `isMask`, and the function cannot be asked whether it has that: add --deployed if it is postern 0.9.0 or newer',
+  );
+}
+
+/** Stored code names the overload of each call, in policies and in exceptions. */
+function callsIsMask({ kubernetes, validating, mutating, exceptions }: CompiledPolicies): boolean {
+  return (
+    minorOf(kubernetes) >= functionSince('isMask') &&
+    stringifyJson([validating, mutating, exceptions ?? []] as unknown as Json).includes('"cidr_is_mask"')
+  );
+}
