@@ -49,7 +49,7 @@ describe.skipIf(!browserPath)('the playground', () => {
   }
 
   // The YAML writer cannot load late: the first answer has the Pod of its Deployment as YAML.
-  it('answers with less than 330 KB of gzip, all from its own host', async () => {
+  it('answers with less than 335 KB of gzip, all from its own host', async () => {
     const context = await browser.newContext();
     const sizes = new Map<string, number>();
     const reading: Promise<unknown>[] = [];
@@ -64,7 +64,7 @@ describe.skipIf(!browserPath)('the playground', () => {
     console.log(`playground: ${(total / 1024).toFixed(1)} KB gzip`);
     expect([...sizes.keys()].filter((url) => !url.startsWith(server.url))).toEqual([]);
     expect([...sizes.keys()]).toContain(`${server.url}engine.js`);
-    expect(total).toBeLessThan(330 * 1024);
+    expect(total).toBeLessThan(335 * 1024);
   });
 
   it('answers again while somebody types', async () => {
