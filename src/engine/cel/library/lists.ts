@@ -26,6 +26,7 @@ function slice(list: List, start: Int, end: Int): List | CelError {
 
 function typeText(value: Value): string {
   if (Array.isArray(value)) return 'list(dyn)';
+  if (value instanceof Optional) return 'optional_type(dyn)';
   return isMap(value) ? 'map(dyn, dyn)' : typeName(value);
 }
 
