@@ -208,8 +208,8 @@ it.each([
   const spec = `{policies: [a], namespaces: [shop], reason: old, owner: shop, expires: ${expires}}`;
   const exception = `{apiVersion: postern.dev/v1, kind: Exception, metadata: {name: e}, spec: ${spec}}`;
   const path = await write('duration/policy.yaml', `${policy()}---\n${exception}\n`);
-  const io = { ...testIo(), now: () => Date.parse('2027-01-01T10:00:00Z') };
 
-  expect(await postern([command, path], io)).toBe(1);
-  expect(io.errors()).toContain(advice);
+  const { code, err } = await runPostern([command, path], { now: () => Date.parse('2027-01-01T10:00:00Z') });
+
+  expect([code, err]).toEqual([1, expect.stringContaining(advice)]);
 });
