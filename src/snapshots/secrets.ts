@@ -1,6 +1,8 @@
 /**
- * Seals the Secrets of a draft. This is the one place that reads their values. A writer takes a `SealedDraft`, and
- * tables hand it no Secret, so a Secret that changes during an upload can only go into the next draft.
+ * Encrypts ("seals") the Secrets of a draft, which is a snapshot that is about to be stored.
+ *
+ * This is the one place that reads their values, and it does so once for each draft. Tables give the code that writes
+ * the document no Secret. So one that changes during an upload cannot get into it in plain text.
  */
 import { createHash } from 'node:crypto';
 import { seal } from '#runtime/bundle';
@@ -16,7 +18,8 @@ export interface SealedDraft extends SnapshotDraft {
 export type SealDraft = (draft: SnapshotDraft, sealingKey: string | undefined) => Promise<SealedDraft>;
 
 /**
- * Returns a function that adds the sealed Secrets to a draft. A sealed text that was copied from the store is kept.
+ * Returns a function that adds the sealed Secrets to a draft. While a list of Secrets cannot be read, the draft has the
+ * sealed text of the stored snapshot, which a sender cannot open. That text is then repeated for all Secrets.
  *
  * Sealing gives a different text each time, which would force a new base. So the function repeats its last text while
  * the Secrets and the key stay the same.

@@ -21,6 +21,7 @@ export const OLD_WEBHOOKS: Cause = {
   fix: 'run `postern sync`; with `--out`, also apply its files',
 };
 
+/** Lists the bindings for which an outage refuses all requests, and not only violators. */
 export function closingForAll(routing: Routing, compiled: CompiledPolicies): Closing {
   const namesIn = (phase: Phase): readonly string[] => outageInPhase(phase, routing, compiled, []).refusesAll;
   return { mutating: namesIn('mutate'), validating: namesIn('validate') };
@@ -104,7 +105,8 @@ export function explainRefusal(
       fix: `make it smaller, or give the workload an exception without \`checks\` or \`containers\` for these policies: ${applying.join(', ')}`,
     };
 
-  // A binding without room in the filter also gets the requests that its selectors leave out.
+  // If a binding's selectors did not fit into the webhook's conditions, it also gets requests that it does not select.
+  // So if no binding selects this object, any of them can be the cause.
   const suspects = unfiltered.length > 0 ? unfiltered : validating;
   return {
     reason: `only the function can decide it: \`failClosed\` is set, and the prefilter cannot judge ${someOf(suspects, 'bindings')}`,

@@ -7,12 +7,12 @@
  * It may have `rbac` in place of `access`. What a missing object means depends on `time`:
  *
  * - With a `time`, the document knows what there was then. An object that it lacks may be younger, so it is unknown.
+ *   Only a param counts as absent, if the snapshot knows its namespace or it has none: see `hasLookedFor`.
  * - Without one, the document describes the whole cluster as it is. An object that it lacks does not exist.
  *
  * A section that is missing was never looked at. `facts` is the version:
  *
- * - Version 2 adds the `scope` that was read, `created` with the time of each namespace, and the sealed `secrets`. A
- *   param in the scope that the snapshot lacks is absent, unless its namespace is younger than the snapshot.
+ * - Version 2 adds the `scope` that was read, `created` with the time of each namespace, and the sealed `secrets`.
  * - Version 3 adds `objects`, for look-ups.
  * - Version 8 has the same sections. Its sender's note names `sources` that are old or incomplete, which older readers
  *   would overlook.
@@ -70,7 +70,8 @@ export interface Snapshot {
 export const MAX_PACKED_FACTS_BYTES = 16 * 1024 * 1024;
 
 /**
- * Store format 5: a marker that is stored, with a `time`, in place of a snapshot which the store routes cannot carry.
+ * Store format 5: a marker that is stored, with a `time`, in place of a snapshot that is too large for a sender to
+ * upload through the function.
  */
 export const TOO_LARGE_SNAPSHOT = { facts: 5, isTooLarge: true } as const;
 export const TOO_LARGE_MESSAGE =
@@ -143,6 +144,7 @@ export function answerFrom(snapshot: Snapshot, needs: Needs): Facts {
   return {
     namespaces: new Map(
       needs.namespaces.map((name) => {
+        // What was left out for its size is named by its namespace, or by `''` if it has none.
         refuseLeftOut(sender, NAMESPACES_SOURCE, [name, '']);
         return [name, found(covered(namespaces, 'namespaces').get(name), `namespace \`${name}\``)];
       }),

@@ -1,4 +1,7 @@
-/** Turns violators into the scopes of exceptions. Objects share an exception only if they need exactly the same. */
+/**
+ * Turns violators into the scopes of exceptions. A scope is what one object needs, such as: in `shop`, the check
+ * `capabilities` of one policy, for the container `app` of the Deployment `web`, and only for `NET_ADMIN`.
+ */
 import type { Allowed } from '#compiler/compile/exceptions/allowed-values.ts';
 import type { NamedObject } from '#engine/policy';
 import { type Group, groupBy, order } from '#engine/values';
@@ -21,8 +24,9 @@ export interface DraftScope extends ExceptionLimits {
   /** Empty for cluster-scoped objects. */
   readonly namespace: string;
   readonly checks?: readonly string[];
-  /** These two are as in `Violator`. */
+  /** All checks of the policy, if they are known. */
   readonly allChecks: readonly string[] | undefined;
+  /** A check fails whatever containers the object has, so its exception cannot be limited to some. */
   readonly opensAllContainers: boolean;
   readonly objects: readonly NamedObject[];
   /** As in `DraftName`. */

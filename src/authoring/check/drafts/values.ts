@@ -39,7 +39,8 @@ export function allowedFor(all: readonly Values[], name: string | undefined): Al
     ...(lists.has('sysctls') && { sysctls: sortedDistinct(sysctls.map((sysctl) => stringAt(sysctl, 'name'))) }),
   };
 
-  // If only the listed values are excused, the check itself keeps the other lists empty.
+  // If these values are the only cause, the check still runs on all others, so an empty list can be left out.
+  // Otherwise the exception skips the whole check, and only `sysctls: []`, for example, still forbids sysctls.
   const filled = Object.entries(allowed).filter(([, values]) => values.length > 0);
   return filled.length > 0 && all.every(({ areOnlyCause }) => areOnlyCause) ? Object.fromEntries(filled) : allowed;
 }

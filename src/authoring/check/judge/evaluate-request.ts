@@ -114,6 +114,7 @@ async function evaluateSubmission(
   };
 
   if (result.kind === 'undecided') {
+    // If `--missing-facts` has left bindings out, they are reported as not checked, and not as undecided.
     const ofRequest =
       partial && result.skipped ? partial.gaps : undecidedFindings(result, (rest) => findingsOf(rest.decisions, rest));
     const findings = ofRequest.map((finding) => ({ ...finding, ...about }));
@@ -201,6 +202,7 @@ function imageFindings({ rawWarnings }: Verdict): readonly RequestFinding[] {
 
 /** Returns a hint for each warning that the API server would drop. `check` prints it, but kubectl would not. */
 function droppedWarningHints(decisions: readonly Decision[]): readonly string[] {
+  // The message for an error in CEL has the expression, and that often spans several lines.
   const cause = 'its text has a line break or another control character. An error quotes its whole expression';
   return decisions
     .filter(

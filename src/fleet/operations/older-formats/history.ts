@@ -3,18 +3,22 @@ import type { Commit } from '#fleet/project';
 import { type BundleStore, type Channel, readChannel } from '#runtime/bundle';
 import { revisionIfKept } from '../documents/channels.ts';
 
-/** The revisions that were rollbacks. Since format 3, the channel lists them. */
+/**
+ * Lists the revisions that were rollbacks, since the last ordinary publication. From format 3 on, the channel has that
+ * list itself. For an older one, this walks back through its revisions, past rollbacks and candidates.
+ */
 export async function rollbacksOf(
   store: BundleStore,
   name: string,
   channel: Channel | undefined,
 ): Promise<readonly number[]> {
+  // A channel with `labels` is of format 3 or newer.
   if (!channel || channel.labels || !(channel.restored || channel.candidate)) return channel?.rollbacks ?? [];
   const earlier = await rollbacksOf(store, name, await revisionIfKept(store, name, channel.revision - 1));
   return channel.restored ? [...earlier, channel.revision] : earlier;
 }
 
-/** The published commit. Such a store has no note of it, and knows only the id. */
+/** Returns the published commit. Such a store knows only its id, so the time is 0, and the lists are empty. */
 export async function commitOfRevision(store: BundleStore, name: string): Promise<Commit | undefined> {
   const { reason, commit = '' } = (await readChannel(store, name))?.channel ?? {};
   const [id] = /^[0-9a-f]{40,64}/.exec(commit) ?? [];

@@ -54,12 +54,15 @@ export function orderedConfigurations(
   const view = viewOf(wanted.compiled, connection);
   const configurations = clusterConfigurations(routing, address, view, connection.record.hasLate);
   const ordered = running && validatesFirst(running, view) ? configurations.toReversed() : configurations;
+
+  // `mutateFirst` renames the mutating configuration. The one with the former name is emptied last.
   return connection.record.hasSwitchedOrder ? [...ordered, vacatedConfiguration(input, connection)] : ordered;
 }
 
 /**
  * Builds the configurations of `configurationsOf`, in that order, and adds the probe's webhook to the validating one. A
- * mutating one can be without entries: applying it then removes the old ones.
+ * mutating one can be without entries: applying it then removes the old ones. `withLate` adds the second mutating
+ * configuration, which runs after other tools' webhooks, even if it has no entries.
  */
 export function clusterConfigurations(
   routing: Routing,
@@ -108,8 +111,10 @@ export function timeoutOf({ entries }: Routing): number | undefined {
 }
 
 /**
- * Whether the validating configuration must be applied first. A validation may rely on a mutation, so a mutation must
- * come before it, and go after it.
+ * Whether the validating configuration must be applied first: that is so if mutations are only removed.
+ *
+ * A validation may require what a mutation adds. So a mutation must be installed before that validation is, and be
+ * removed only after it.
  */
 function validatesFirst(before: CompiledPolicies, after: CompiledPolicies): boolean {
   const names = ({ mutating }: CompiledPolicies): readonly string[] =>

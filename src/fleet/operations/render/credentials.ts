@@ -37,6 +37,9 @@ export function credentialsOf(input: RenderInput): AcceptedCredentials {
 /**
  * Chooses the credentials of a joined cluster, which makes its own. Its older pair ends when the cluster is seen to use
  * the newest, and stays ended although Git still lists it.
+ *
+ * `before` is the cluster's document in the store. `last` is the same, or what earlier files say if the store has lost
+ * it.
  */
 function ownCredentials(
   { request, published: { before, last }, observed, secrets }: RenderInput,
@@ -45,6 +48,7 @@ function ownCredentials(
 ): AcceptedCredentials {
   // A cluster that the store does not know may use any declared pair.
   const known = before?.tokens ?? [...(last?.tokens ?? []), ...declared.map(({ token }) => token)];
+  // The token of the command's own probes is not one of the cluster's.
   const { callerDigest } = connectionOf(request.name, before).record;
   const olderTokens = usesOnly(observed, newest.token)
     ? []
@@ -52,7 +56,7 @@ function ownCredentials(
 
   // Without a sender that reports, the old key ends with the old token.
   const usesNewestKey = observed.sender ? observed.sender.key === newest.key : olderTokens.length === 0;
-  // A key can write reports, and so could keep itself valid. Deleting it in Git ends it at once.
+  // Whoever has stolen an old key could keep reporting it as in use. So it ends at once when it is deleted in Git.
   const olderKeys = declared
     .map(({ key }) => key)
     .filter((key) => key !== newest.key && !usesNewestKey && (before?.keys?.includes(key) ?? true));
@@ -79,13 +83,14 @@ function ownCredentials(
 
 /**
  * Chooses the credentials of a cluster whose secrets come from the signing key. `isExplicit` means that it declares
- * `credentials: []`, which is the way back to the bucket, and so to an older release.
+ * `credentials: []`. Its sender then writes to the bucket again, which a downgrade to an older release needs.
  */
 function derivedCredentials(input: RenderInput, isExplicit: boolean): AcceptedCredentials {
   const { request, published, observed, given, secrets } = input;
   const { senderKey, derivedKey } = secrets;
   const wasRotating = connectionOf(request.name, published.last).isRotating === true;
 
+  // With `mayLag`, somebody else applies the webhooks, so the old token ends only once the new one is seen in use.
   // Where the new webhooks take effect at once, the old token ends after the probe through them.
   const hasEnded = wasRotating && given.mayLag && usesOnly(observed, secrets.tokens.at(-1));
   const tokens = hasEnded ? secrets.tokens.slice(-1) : secrets.tokens;

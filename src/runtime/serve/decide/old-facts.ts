@@ -7,13 +7,13 @@ export interface OldSource {
   readonly name: string;
   /** Since the API server last confirmed it. */
   readonly ageMs: number;
-  /** Why its list fails. Absent if its time is beyond the `maxAgeSeconds`, as when the sender is away. */
+  /** Why its list fails. Absent if the whole snapshot is older than `maxAgeSeconds`, as when the sender is away. */
   readonly failure: string | undefined;
   /** The failure is that of its own list, and the sender renews the other sources. */
   readonly failsAlone: boolean;
 }
 
-/** The error for a source that `failsAlone`. */
+/** The error for a source that `failsAlone`. A probe reports it as `old`, since the other facts are current. */
 export class OldSourceError extends FactError {}
 
 /**
@@ -30,7 +30,8 @@ export function oldSource(
   const time = Math.min(dated, readAt);
   const isBeyondLimit = (since: number): boolean => maxAgeSeconds !== undefined && now - since > maxAgeSeconds * 1000;
 
-  // A state without `confirmedAt` is about a list that the snapshot lacks. The source's other lists are current.
+  // A source can have several lists. If its state has no `confirmedAt`, one of them is missing from the snapshot, and
+  // those that are there are current.
   const state = stateOfSource(sender, name);
   const behind = state?.confirmedAt === undefined ? undefined : state;
   const confirmedAt = behind ? Date.parse(behind.confirmedAt ?? '') : time;
@@ -41,7 +42,7 @@ export function oldSource(
   return isOld ? { name, ageMs: now - confirmedAt, failure, failsAlone } : undefined;
 }
 
-/** If the store had no newer snapshot so recently, it is not the reason why a source is minutes old. */
+/** If a read this recent found no newer snapshot in the store, old facts are due to the sender, not the store. */
 const RECENT_READ_MS = 30_000;
 
 /** Words the remark for a request that an old source has decided. `now` is in milliseconds since the epoch. */
