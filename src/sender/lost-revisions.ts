@@ -19,16 +19,18 @@ export type FindLostRevision = (cluster: Cluster, served: number) => Promise<num
  */
 export function lostRevisionFinder({ store }: Fleet): FindLostRevision {
   const newest = new Map<string, Channel>();
-  /** The served revision for which the last check found nothing lost. */
-  let settled: number | undefined;
+  /** The channel and the served revision for which the last check found nothing lost. */
+  let settled: string | undefined;
 
   return async ({ channel: name }, served) => {
-    if (served === settled) return undefined;
+    const checked = `${name} ${served}`;
+    if (checked === settled) return undefined;
+
     const [known, present] = [newest.get(name), (await readChannel(store, name))?.channel];
     if (!present) return undefined;
 
     const isLost = known && isOlder(present, known) && present.digest !== known.digest;
-    settled = isLost ? undefined : served;
+    settled = isLost ? undefined : checked;
     if (!known || !isOlder(present, known)) newest.set(name, present);
     return isLost ? known.revision : undefined;
   };

@@ -131,6 +131,7 @@ it.each([
   [['--all', '--context', 'dev'], 'leave out --context'],
   [['--all', '-o', 'openreports'], 'an object of one cluster'],
   [['--all', '--draft-exceptions', 'soon'], 'YYYY-MM-DD'],
+  [['--all', '--draft-exceptions', '2099-02-30'], 'YYYY-MM-DD'],
   [['--all', '-n', 'Shop'], 'not the name of a namespace'],
   [['-l', 'env=none'], 'no cluster of postern.yaml has labels'],
 ])('refuses %j', async (args, message) => {

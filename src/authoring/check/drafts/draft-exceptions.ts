@@ -62,7 +62,10 @@ export async function draftExceptions(
 
 /** Throws `InputError` unless `expires` is a day that is not over. */
 export function requireExpiry(expires: string, now: number): void {
-  if (!/^\d{4}-\d\d-\d\d$/.test(expires) || !(Date.parse(`${expires}T23:59:59Z`) > now))
+  const end = new Date(`${expires}T23:59:59Z`);
+  // JavaScript takes the 30th of February for a day in March, which no exception accepts.
+  const isComingDay = end.getTime() > now && end.toISOString().startsWith(`${expires}T`);
+  if (!isComingDay)
     throw new InputError(`--draft-exceptions needs a day that is not over, as YYYY-MM-DD, not \`${expires}\``);
 }
 

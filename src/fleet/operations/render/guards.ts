@@ -184,7 +184,7 @@ function senderWarning(
       severity: 'warning',
       code: 'no-sender',
       message: `${effect} without a sender`,
-      help: `${needs.join(' and ')}, sync runs it in the cluster`,
+      help: [needs.join(' and '), 'sync runs it in the cluster'].filter(Boolean).join(', '),
     },
   ];
 }
