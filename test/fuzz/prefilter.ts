@@ -236,7 +236,7 @@ function isValid({ kind, object, oldObject }) {
 /** Webhooks leave this system traffic out of wildcards, also without a prefilter. */
 export function isSpared({ resource }, objects) {
   const rules = objects.flatMap(({ spec }) => spec.matchConstraints?.resourceRules ?? []);
-  const hasWildcard = rules.some(({ resources }) => resources.some((name) => name.startsWith('*')));
+  const hasWildcard = rules.some(({ apiGroups, resources }) => String([apiGroups, resources]).includes('*'));
   return hasWildcard && ['leases', 'events', 'nodes', 'certificatesigningrequests'].includes(resource.resource);
 }
 
