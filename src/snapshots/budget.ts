@@ -20,6 +20,7 @@ export class Budget {
     for (const table of tables) this.#tables.set(table.part, table);
   }
 
+  /** Stops counting the tables of these parts against the limit. */
   release(parts: readonly ListPart[]): void {
     for (const part of parts) this.#tables.delete(part);
   }

@@ -15,7 +15,7 @@ export interface AwaitedConfirmation {
   isAwaited(): boolean;
 }
 
-/** `onLate` is called for an answer that comes after `timeoutMs`. */
+/** Creates the waiter of one mirror. `onLate` is called for an answer that comes after `timeoutMs`. */
 export function awaitedConfirmation(timeoutMs: number, onLate: () => void): AwaitedConfirmation {
   let awaited: { readonly since: number; notify: () => void } | undefined;
 

@@ -22,6 +22,7 @@ export interface ConfirmedWatchOptions extends Pick<DeliveryOptions, 'listedVers
   readonly signal: AbortSignal;
   /** The timeout of each watch, after which the API server ends it. */
   readonly seconds: number;
+  /** Whether the listing took less than `quickListingMs`, so that listing again is a cheap way to confirm the list. */
   readonly isQuickToList: boolean;
   /** Called when the first watch is open. `confirmNow` asks for a confirmation outside the regular turn. */
   readonly onOpen: (confirmNow: () => void) => void;
@@ -71,7 +72,8 @@ export async function watchConfirmed(api: PodApi, path: string, options: Confirm
     if (await delivery.ask('stored')) return;
     if (isQuickToList) return end.abort(new ListAgain());
 
-    // Listing again would be slow. Wait for a bookmark, and settle for the watch cache if the list stays quiet.
+    // Listing again would be slow. Switch to a short watch, which brings a bookmark sooner, and settle for the version
+    // of the watch cache if the list stays quiet.
     const changesBefore = changes;
     hastenBookmark();
     await sleep(QUIET_MS, undefined, { ref: false });
@@ -88,6 +90,7 @@ export async function watchConfirmed(api: PodApi, path: string, options: Confirm
     },
     onEnd() {
       options.onEnd();
+      // A version that has been awaited for the length of a whole watch may never come, so list again.
       if ((delivery.awaitedForMs() ?? 0) >= seconds * 1000) throw new ListAgain();
       scheduleRegularTurn();
     },

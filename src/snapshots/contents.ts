@@ -20,8 +20,8 @@ export interface Content {
   /** The cluster does not serve this kind of params. */
   readonly isUnserved?: true;
   /**
-   * Set if the table is a last state that was stored for earlier policies, and keeps less of each object than the scope
-   * asks for. It says what the table does keep.
+   * Set if the table is a last state (see `merge.ts`) that was stored for earlier policies, and keeps less of each
+   * object than the scope asks for. It says what the table does keep, such as only the annotation `team`.
    */
   readonly narrowing?: FactsScope['narrowing'];
   /** Set for the last state of Secrets, which a sender cannot open: the sealed text, and its snapshot's scope. */

@@ -14,7 +14,8 @@ export interface DeliveryOptions {
   readonly askVersion: (kind: VersionKind) => Promise<string>;
   readonly now: () => number;
   /**
-   * Every change before `time`, in milliseconds since the epoch, has been delivered. `agoMs` is by a monotonic clock.
+   * Called when every change before `time`, in milliseconds since the epoch, has been delivered. `agoMs` is how long
+   * ago that time was, by a monotonic clock.
    */
   readonly onConfirmed: (time: number, agoMs: number) => void;
 }
@@ -23,8 +24,9 @@ export interface DeliveryCheck {
   /** Call it after an event or a bookmark has been applied. */
   onDelivered(version: string): void;
   /**
-   * Asks for a version, in place of the one that is awaited. Resolves to whether the watch had reached it when the
-   * answer came. If not, it is confirmed as soon as it does. Never rejects.
+   * Asks for the present version, of etcd (`stored`) or of the watch cache (`cached`), and awaits it in place of any
+   * earlier one. Resolves to whether the watch had reached it when the answer came. If not, `onConfirmed` is called as
+   * soon as it does. Never rejects.
    */
   ask(kind: VersionKind): Promise<boolean>;
   /** How long ago the awaited version was asked for. `undefined` if none is awaited. */
@@ -39,6 +41,7 @@ interface VersionQuestion {
   version?: string | undefined;
 }
 
+/** Creates the check for the watches that follow one listing. It awaits at most one version at a time. */
 export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirmed }: DeliveryOptions): DeliveryCheck {
   let delivered = listedVersion;
   let awaited: VersionQuestion | undefined;
@@ -70,7 +73,10 @@ export function createDeliveryCheck({ listedVersion, askVersion, now, onConfirme
   };
 }
 
-/** Kubernetes' own servers count versions up. Those of another server are opaque, so only an equal one is reached. */
+/**
+ * Whether a watch at the resource version `delivered` has reached `wanted`. Kubernetes' own servers count versions up.
+ * Those of another server are opaque, so only an equal one is reached.
+ */
 function hasReached(delivered: string, wanted: string): boolean {
   const areNumbers = /^\d+$/.test(delivered) && /^\d+$/.test(wanted);
   return areNumbers ? BigInt(delivered) >= BigInt(wanted) : wanted !== '' && delivered === wanted;

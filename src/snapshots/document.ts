@@ -29,7 +29,10 @@ export interface SnapshotDraft {
   readonly named: ReadonlyMap<string, boolean | undefined>;
 }
 
-/** Where the objects of a draft stand in the document. */
+/**
+ * Where the objects of a draft go in the document. A "section" is one list of objects there: the namespaces, the params
+ * of one kind, one look-up, or one RBAC resource.
+ */
 export interface Layout {
   /** The part of the draft's scope of which something is known. */
   readonly scope: FactsScope;
@@ -61,7 +64,8 @@ export function layoutOf({ scope, contents, otherAuthorizers, named }: SnapshotD
   const kept = known.filter(({ part }) => access || part.subject.kind !== 'rbac');
   const sections = new Map<string, readonly ObjectTable[]>(groupBy(kept, (table) => sectionOf(table, lookups)));
 
-  // A kind of which nothing is known has an empty list, which the scope does not cover.
+  // A kind of params that could not be read still gets an empty section. The returned scope leaves it out, so readers
+  // do not take that for "no such params".
   for (const { apiVersion, kind } of scope.params) {
     const section = paramsSection(`${apiVersion}/${kind}`);
     sections.set(section, sections.get(section) ?? []);
@@ -153,7 +157,10 @@ export function wholeText(layout: Layout, { head, notes = {} }: WholeOptions): P
   return joinMembers(members);
 }
 
-/** The oldest version that holds a snapshot whose sources are all current and whole. */
+/**
+ * Returns the oldest version of the snapshot's format (its member `facts`) that can hold this layout, provided that no
+ * source is old or incomplete. Look-ups need version 3.
+ */
 export function versionOf({ scope }: Layout): 2 | 3 {
   return scope.lookups ? 3 : 2;
 }

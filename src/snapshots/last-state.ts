@@ -20,6 +20,7 @@ import type { Content } from './contents.ts';
 import type { ScopeEntry } from './lists.ts';
 import { isOfSecrets, ObjectTable } from './table.ts';
 
+/** What is known of one part without listing it now: its objects, and when they were last confirmed. */
 export type LastState = Omit<Content, 'part' | 'error'>;
 
 /**
@@ -34,6 +35,7 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
 
   const needed = scopeOfSubject(subject, scope);
   const text = isOfSecrets(part) ? stored.sealedSecrets : undefined;
+  // Ask only whether the snapshot was made for these objects. How much it kept of each is compared below.
   const isHeld = holdsScope({ ...stored.scope, narrowing: {} }, needed);
   const objects = isHeld && (text === undefined ? storedObjectsOf(subject, stored) : []);
   if (!objects) return undefined;
@@ -58,7 +60,10 @@ export function lastStateOf({ part }: Content, scope: FactsScope, stored: Snapsh
   };
 }
 
-/** Builds a scope with only this one entry, and the narrowing of the given scope. */
+/**
+ * Builds a scope with only this one entry. It has the given scope's narrowing, which says what is kept of the objects
+ * (see `runtime/facts/narrowing.ts`).
+ */
 export function scopeOfSubject(subject: ScopeEntry, { namespaces, narrowing }: FactsScope): FactsScope {
   return {
     namespaces: subject.kind === 'namespaces' && namespaces,

@@ -17,7 +17,7 @@ export interface ListState {
   readonly confirmedAt: number;
   /** Why it cannot be listed. */
   readonly error?: Error | undefined;
-  /** When it last got that error, if that was not in this read. */
+  /** When a mirror's list last failed, in milliseconds since the epoch. Absent if it was listed for this read. */
   readonly failedAt?: number | undefined;
 }
 

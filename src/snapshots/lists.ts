@@ -1,4 +1,9 @@
-/** The lists that a scope needs of the API server, and what the snapshot keeps of each. */
+/**
+ * Turns a scope into the lists to ask the API server for, and says what the snapshot keeps of each.
+ *
+ * A scope (`FactsScope`) names the facts that a cluster's policies read. Its `narrowing` limits what is kept of them:
+ * for example, of a namespace's annotations only `team`. See `runtime/facts/narrowing.ts`.
+ */
 import { type Query, withoutManagedFields } from '#cluster-client';
 import type { CompiledLookup } from '#engine/policy';
 import { groupsOf, type JsonObject, objectAt } from '#engine/values';
@@ -26,6 +31,7 @@ export type ScopeEntry =
 
 /** What the snapshot keeps of a list for one entry of its scope. */
 export interface ListPart {
+  /** The entry of the scope that this part serves. */
   readonly subject: ScopeEntry;
   /** The name of its source (`runtime/facts/sources.ts`). */
   readonly source: string;
@@ -33,6 +39,7 @@ export interface ListPart {
   cut(object: JsonObject): JsonObject | undefined;
 }
 
+/** One list to read from the API server, and the entries of the scope that it serves. */
 export interface FactList {
   /** Equal for two lists that keep the same fields of the same objects. Mirrors are reused by it. */
   readonly id: string;
@@ -105,6 +112,7 @@ function lookupPart(lookup: CompiledLookup, { anySelector }: Query): ListPart {
   };
 }
 
+/** Builds the list of one RBAC resource. It keeps only the fields that decide about access. */
 function rbacList(resource: string): FactList {
   return {
     id: resource,

@@ -25,7 +25,10 @@ import { isOfSecrets } from './table.ts';
 export interface MergeInput {
   /** What all routings of the cluster need. */
   readonly scope: FactsScope;
-  /** What the newest routing needs. An export removes the rights to the other lists, so those may be forbidden. */
+  /**
+   * What the newest routing needs. An export removes the sender's rights to the lists that only older routings need, so
+   * those may be forbidden.
+   */
   readonly newest: FactsScope;
   /** Reads the stored snapshot. Resolves to `undefined` if there is none that can be used. */
   readonly stored: () => Promise<Snapshot | undefined>;

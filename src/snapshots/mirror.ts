@@ -60,6 +60,7 @@ const MAX_CHEAP_BACKOFF = 4;
 export interface Mirror {
   /** Resolves when the first listing has ended or failed, or after `firstListingMs`. */
   readonly started: Promise<void>;
+  /** Returns the copy as it is now. A passing failure shows as `error` only after `graceMs`, or if there is no copy. */
   state(): ListState;
   /**
    * Asks the API server to confirm the copy, unless it has answered at the time `since` (milliseconds since the epoch)
@@ -80,11 +81,12 @@ export interface MirrorOptions {
 }
 
 interface Listing {
+  /** The `resourceVersion` of the list, from which the watch starts. */
   readonly version: string;
   /** When it began, in milliseconds since the epoch. */
   readonly listedAt: number;
   readonly isQuickToList: boolean;
-  /** False if it has only confirmed the copy, which needs no new snapshot. */
+  /** False if it was a relisting that only confirmed the copy and found no change. No new snapshot is needed then. */
   readonly isNews: boolean;
 }
 
@@ -105,7 +107,10 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
   /** The list is being read again although its watch worked. */
   let isRelisting = false;
 
-  /** Asks for a confirmation, or ends the pause after a refusal. */
+  /**
+   * Hurries the mirror. While it watches, this asks for a confirmation. After a lasting error, such as a missing right,
+   * it ends the pause before the next listing.
+   */
   let askNow = (): void => undefined;
   const confirmation = awaitedConfirmation(times.confirmMs, onChange);
 
@@ -163,6 +168,7 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
     async function* pages(): AsyncGenerator<readonly JsonObject[]> {
       for await (const { objects, resourceVersion } of pagesOf(readerOf(api, signal), path)) {
         version = resourceVersion;
+        // With more listings, the watches keep breaking, and a page does not show that this has stopped.
         if (listings <= 1) onPage();
         yield objects;
       }
@@ -225,6 +231,8 @@ export function startMirror(api: PodApi, list: FactList, options: MirrorOptions)
   const recover = async (error: Error): Promise<void> => {
     const wasWatching = isWatching;
     isWatching = false;
+
+    // A listing that failed halfway has left its own tables in the budget. Count the copy again in their place.
     budget.release(list.parts);
     budget.count(tables ?? []);
 

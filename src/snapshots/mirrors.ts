@@ -79,6 +79,7 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
 
   const watch: ClusterClient['watch'] = (_, listener, until) =>
     new Promise((resolve) => {
+      // Wrap the listener, so that each watch has its own entry in the set even if several pass the same function.
       const own = (): void => listener();
       listeners.add(own);
       own();
@@ -101,7 +102,10 @@ export function startMirrors(api: PodApi, direct: ClusterClient, options: Mirror
   };
 }
 
-/** Builds a list that keeps only the names of the objects, and whether they are being deleted. */
+/**
+ * Builds a list that keeps only the names of the objects, and whether they are being deleted. It goes into no snapshot,
+ * so its `subject` is only a stand-in, whatever the resource.
+ */
 function plainList(query: Query): FactList {
   const cut: FactList['parts'][number]['cut'] = (object) => {
     const { name = '', deletionTimestamp = '' } = objectAt(object, 'metadata') ?? {};

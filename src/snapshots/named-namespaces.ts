@@ -6,10 +6,12 @@ import type { FactsScope } from '#runtime/facts';
 /** The API server makes the first four by itself, and postern the last. */
 const ALWAYS_THERE = ['default', 'kube-system', 'kube-public', 'kube-node-lease', 'postern'];
 
+/** Whether a namespace is given, and is not one of those that every cluster has. */
 export function mayBeAbsent(namespace: string | undefined): namespace is string {
   return namespace !== undefined && !ALWAYS_THERE.includes(namespace);
 }
 
+/** Lists the namespaces that the scope's params and look-ups name, except those that every cluster has. */
 export function namedNamespaces({ params, lookups = [] }: FactsScope): readonly string[] {
   return [...new Set([...params, ...lookups].map(({ namespace }) => namespace).filter(mayBeAbsent))];
 }
@@ -35,7 +37,7 @@ export async function findNamespaces(
   return new Map<string, boolean | undefined>(await Promise.all(searches));
 }
 
-/** A namespace that is being deleted loses its Roles, and takes no new ones. */
+/** Whether a namespace is not being deleted. One that is loses its Roles, and takes no new ones. */
 function isLive(namespace: JsonObject): boolean {
   return stringAt(namespace, 'metadata', 'deletionTimestamp') === '';
 }

@@ -6,6 +6,7 @@ import type { SnapshotLimits } from './limits.ts';
 import type { ObjectTable } from './table.ts';
 
 export interface Packed {
+  /** The document in gzip. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** Bytes of its JSON. */
   readonly size: number;

@@ -22,6 +22,7 @@ export const NO_PREDECESSOR: Predecessor = { foundAt: 0, isRival: false, latestT
 /** What has happened to the stored snapshot since the writer's last turn. In its first turn, that is `replaced`. */
 export type StoreChange = 'unchanged' | 'replaced' | 'restored';
 
+/** Compares the `head` that the store has now with what the writer knew after its last turn. */
 export function changeOfStore(known: Predecessor, head: StoredHead, now: number): StoreChange {
   if (known.head && known.head.etag === head.etag) return 'unchanged';
 

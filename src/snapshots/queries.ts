@@ -21,7 +21,7 @@ export function lookupQuery(lookup: CompiledLookup, { narrowing }: FactsScope): 
  */
 export function cutterFor({ resource, lookup, name, selector }: Query): (object: JsonObject) => JsonObject {
   if (lookup) return projection(lookup, { ...SNAPSHOT_LIMITS, length: Number.POSITIVE_INFINITY });
-  // Params stay whole.
+  // A query with a name or a selector is for params, which stay whole.
   if (name !== undefined || selector !== undefined) return (object) => object;
   return resource.endsWith(RBAC_GROUP) ? decisive : withoutManagedFields;
 }
@@ -55,7 +55,7 @@ export function rbacQuery(resource: string): Query {
   return { resource: `${resource}.${RBAC_GROUP}` };
 }
 
-/** The fields of roles and bindings that decide. */
+/** The fields of roles and bindings that decide who may do what. */
 const DECISIVE = ['rules', 'roleRef', 'subjects'];
 
 /** Reduces a role or a binding to its name, its namespace and the fields that decide about access. */

@@ -1,4 +1,7 @@
-/** Reads the facts of a scope from a cluster, and nothing else. For a caller that uses them at once. */
+/**
+ * Reads the facts of a scope from a cluster without storing them, for a caller that uses them at once, such as an
+ * audit.
+ */
 
 import type { Provider } from '#compiler/webhook';
 import { type JsonObject, objectAt, parseJson } from '#engine/values';

@@ -11,7 +11,7 @@ import { type SnapshotDraft, sortedText, toBuffer } from './document.ts';
 import { isOfSecrets } from './table.ts';
 
 export interface SealedDraft extends SnapshotDraft {
-  /** Members of the document. Empty without Secrets, or without a key to seal them. */
+  /** To be spread into the document: `secrets` is the encrypted list. Empty without Secrets, or without a key. */
   readonly sealed: { readonly secrets?: string };
 }
 

@@ -13,10 +13,13 @@ import { snapshotWriter } from './writer.ts';
 const RIVAL_MS = 120_000;
 
 export interface SnapshotRequest extends MergeInput {
+  /** Whether the cluster has authorizers beside RBAC, such as its provider's IAM. */
   readonly otherAuthorizers: boolean;
   /** Which namespaces of the scope the cluster has, as far as that is known. */
   readonly named: ReadonlyMap<string, boolean | undefined>;
+  /** Gives the lists of the scope: from mirrors, or by listing them anew. */
   readonly reader: ListReader;
+  /** Used only to ask whether the cluster serves a looked-up resource in another version. */
   readonly lister: Lister;
   /**
    * Whether a failure that may pass has lasted long enough to store its source as old. If false, such a failure stores
@@ -70,6 +73,8 @@ export function createSendSnapshot(): SendSnapshot {
     }
 
     const draft = { scope, contents: await merger.merge(listed, request), otherAuthorizers, named };
+    // Pass `latestTime` as the stored snapshot's time, so that the new one is dated after all that this writer has
+    // seen, also if the store was restored from a backup.
     const { head, contents } = await write(draft, { ...target, head: { ...target.head, time: latestTime } });
     if (head) merger.onStored(head, draft.contents);
 
@@ -83,7 +88,10 @@ export function createSendSnapshot(): SendSnapshot {
   };
 }
 
-/** Whether the API server has answered about no list since a time. A refusal is an answer. */
+/**
+ * Whether the API server has answered about none of the lists since the time `since`. A lasting error, such as
+ * `forbidden`, counts as an answer.
+ */
 function isCutOff(listed: readonly Content[], since: number): boolean {
   const isAnswered = ({ error, confirmedAt }: Content): boolean => (error ? isLasting(error) : confirmedAt >= since);
   return listed.length > 0 && !listed.some(isAnswered);

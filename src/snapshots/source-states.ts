@@ -6,7 +6,10 @@ import { type Content, isLasting, StillListing } from './contents.ts';
 
 /** The stored cause of a failure is cut to this many characters. The sender's log has the whole text. */
 export const MAX_CAUSE = 1_000;
-/** A watch is confirmed every ten seconds. A list that is so much further behind gets a time of its own. */
+/**
+ * A list whose last confirmation is older than this gets its own time, so that it does not age the whole snapshot. A
+ * working watch is confirmed every ten seconds.
+ */
 const BEHIND_MS = 30_000;
 /** Facts count as old after this time. */
 export const FACTS_MAX_AGE_SECONDS = 300;
@@ -20,6 +23,7 @@ export function commonTime(contents: readonly Content[], now: number): number {
   return Math.min(now, ...current.map(({ confirmedAt }) => confirmedAt));
 }
 
+/** Whether there is a table, but its list fails or was not confirmed within `BEHIND_MS`. */
 function isBehind({ table, error, confirmedAt }: Content, now: number): boolean {
   return table !== undefined && (error !== undefined || now - confirmedAt > BEHIND_MS);
 }
@@ -94,6 +98,7 @@ export function inOlderForm(all: readonly Content[], now: number): OlderForm {
     return lasting || content.narrowing ? { part, error: lasting || error, confirmedAt } : content;
   });
 
+  // Collect the reasons why the whole snapshot must count as old: failures that may pass, and tables that are too old.
   const passing = contents.flatMap(({ part, table, error, confirmedAt }) => {
     if (error && !isLasting(error) && !(error instanceof StillListing)) return [error.message];
 

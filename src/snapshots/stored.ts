@@ -21,7 +21,7 @@ export interface StoredHead extends SnapshotBeginning {
   readonly etag?: string | undefined;
 }
 
-/** Bytes of gzip that surely hold a `SnapshotBeginning`: its tables of codes take fewer than 300. */
+/** How many bytes of gzip to unpack for a `SnapshotBeginning`. The Huffman tables before it take fewer than 300. */
 const PACKED_BEGINNING = 1_024;
 
 /**
@@ -71,7 +71,10 @@ export async function putOver(
   return put.kind === 'stored' ? put.etag : undefined;
 }
 
-/** `putOver` for the snapshot of a cluster. False when somebody else was first. */
+/**
+ * Gzips a document, and stores it in place of the cluster's snapshot with this etag, or without an etag as the first
+ * one. Resolves to false if another writer was first.
+ */
 export async function putFacts(
   store: BundleStore,
   name: string,

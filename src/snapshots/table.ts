@@ -25,6 +25,7 @@ export function fromByteText(text: ByteText): JsonObject {
 
 export type TableEntry = readonly [key: string, text: ByteText];
 
+/** Whether a part holds params that are Secrets. */
 export function isOfSecrets({ subject }: ListPart): boolean {
   return subject.kind === 'params' && isSecret(subject.param);
 }
@@ -87,6 +88,7 @@ export class ObjectTable {
     return true;
   }
 
+  /** Returns the text of an object by its `objectKey`, such as `shop/web`. Never returns a Secret. */
   get(key: string): ByteText | undefined {
     return this.holdsSecrets ? undefined : this.#textOf(key);
   }
@@ -100,6 +102,7 @@ export class ObjectTable {
     return this.holdsSecrets ? this.#allEntries() : [];
   }
 
+  /** Returns the bytes of JSON in each namespace. */
   sizes(): readonly { readonly namespace: string; readonly bytes: number }[] {
     return [...this.#groups].map(([namespace, { bytes }]) => ({ namespace, bytes }));
   }

@@ -8,15 +8,17 @@ import type { SnapshotLimits } from './limits.ts';
 import { sourceStates } from './source-states.ts';
 import type { StoredHead } from './stored.ts';
 
-/** All that reads a cluster's snapshots: the function, and its local copies. */
+/** What all readers of a cluster's snapshots understand. The readers are the function and its local copies. */
 export interface Readers {
+  /** They know store format 8: a state for each source, and a base with changes. */
   readonly knowFormat8: boolean;
-  /** Bytes of JSON, if they read less than `MAX_BUNDLE_BYTES`. */
+  /** The most bytes of JSON that they read, if that is less than `MAX_BUNDLE_BYTES`. */
   readonly maxBytes?: number | undefined;
 }
 
 export interface SnapshotTarget {
   readonly store: BundleStore;
+  /** The cluster's name. */
   readonly name: string;
   /** The stored snapshot to replace. The write succeeds only if the store still has it. */
   readonly head: StoredHead;
@@ -25,12 +27,16 @@ export interface SnapshotTarget {
   readonly limits: Omit<SnapshotLimits, 'read'>;
   /** Finds out what the readers understand. It is called only for a snapshot that is large, old or incomplete. */
   readers(): Promise<Readers>;
-  /** The tables outlive this snapshot, and the writer has the right to store a base. */
+  /**
+   * Whether the snapshot may be stored as a base and changes. That needs mirrors, whose tables track their changes from
+   * one snapshot to the next, and the right to write a base.
+   */
   readonly mayHaveBase: boolean;
   /** The cluster's document has store format 1, so the function may read no other. */
   readonly isFirstFormat: boolean;
+  /** The public key that encrypts Secrets. Without it, listed Secrets are not stored. */
   readonly sealingKey: string | undefined;
-  /** As in `SenderNote`. */
+  /** Set if the sender watches the cluster: a change then reaches the store within so many milliseconds. */
   readonly delayMs?: number | undefined;
 }
 
@@ -51,7 +57,10 @@ export function snapshotTime(confirmedAt: number, { head, now }: SnapshotTarget)
   return new Date(Math.max(confirmedAt, head.time < now + MAX_SKEW_MS ? head.time + 1 : 0)).toISOString();
 }
 
-/** Builds the sender's note of format 8, from the tables as they are now. */
+/**
+ * Builds the sender's note of format 8, from the tables as they are now. The note is what a snapshot says about itself:
+ * how soon a change follows, and which sources are old or incomplete.
+ */
 export function noteOf({ contents }: SnapshotDraft, { delayMs, now }: SnapshotTarget): SenderNote {
   const sources = sourceStates(contents, now);
   return { ...(delayMs !== undefined && { delayMs }), ...(sources.length > 0 && { sources: [...sources] }) };

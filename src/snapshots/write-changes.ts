@@ -26,6 +26,7 @@ export interface ChangesWriter {
   forgetBase(): void;
 }
 
+/** Creates a writer for one cluster. It remembers its base and the etags of both slots from one write to the next. */
 export function changesWriter(): ChangesWriter {
   let base: Base | undefined;
   /** The etag of this writer's last snapshot. While the store has it, the bases in `slotEtags` may be overwritten. */
@@ -87,6 +88,7 @@ export function changesWriter(): ChangesWriter {
 
     async write(draft, target, limits) {
       const { store, name, head, now } = target;
+      // If the snapshot or its base is not the one that this writer stored, forget the base, and look at both slots.
       const isOwnHead = headEtag !== undefined && head.etag === headEtag;
       const isSoleWriter = isOwnHead && (!base || (await isStored(store, name, base, now)));
       if (!isSoleWriter) {

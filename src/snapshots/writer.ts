@@ -22,6 +22,10 @@ const LARGE_BYTES = 512 * 1024;
 /** Rejects with `StoreError`, and with `InputError` if it has stored that the snapshot is too large. */
 export type WriteSnapshot = (draft: SnapshotDraft, target: SnapshotTarget) => Promise<WriteResult>;
 
+/**
+ * Creates the function that stores snapshots. It remembers its base and its sealed Secrets, so keep one for each
+ * cluster.
+ */
 export function snapshotWriter(): WriteSnapshot {
   const changes = changesWriter();
   const sealDraft = draftSealer();
@@ -42,6 +46,7 @@ export function snapshotWriter(): WriteSnapshot {
 
     if (readers?.knowFormat8 && isLarge && target.mayHaveBase) return changes.write(sealed, target, limits);
 
+    // A whole document needs no list of changes. Without that list the base is of no use, so forget both.
     changes.forgetBase();
     for (const { changed } of tables) changed.clear();
     return readers?.knowFormat8 ? writeWhole(sealed, target, limits) : writeOlder(sealed, target, limits);
