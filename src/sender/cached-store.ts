@@ -9,7 +9,10 @@
 import { timeSince } from '#engine/values';
 import { type BundleStore, clusterKey, factsKey, type GetResult, type PutResult, probeKey } from '#runtime/bundle';
 
-/** Half of the least pause between two turns of a job, so that each turn gets a new document. */
+/**
+ * How long the jobs share one read of the cluster's document. It is half of `LEAST_PAUSE_MS`, so that a job's next turn
+ * reads the document again.
+ */
 const SHARED_READ_MS = 500;
 
 /** Wraps `store` in the cache. `store` must hold the documents with their signatures. `now` gives milliseconds. */

@@ -1,6 +1,7 @@
 /**
- * Shows the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job that fails
- * still ends its turns, so it does not count as hanging.
+ * Tells the liveness probe of the sender's Pod that neither the process nor one of its jobs hangs. A job is one of the
+ * three loops of `loops.ts`, and a turn is one pass of it. A job that fails still ends its turns, so it does not count
+ * as hanging.
  */
 import { writeFileSync } from 'node:fs';
 import type { Io } from '#authoring/output';

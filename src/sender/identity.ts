@@ -51,6 +51,7 @@ export async function requireOwnCluster(
     if (hasCode(error, 'forbidden') && !probes) return '';
     throw error;
   });
+  // The expected uid is the one that a sync has recorded, or else that of the first sender that reported.
   const known = uid && (record.uid ?? (await firstClaim(fleet, name, cluster)));
   if (known && known !== uid) throw new OtherCluster(name, uid, known);
   return uid;

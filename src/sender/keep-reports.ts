@@ -37,10 +37,13 @@ export interface ReportKeeper {
   /**
    * Writes or removes reports if that is due: after a new audit, after `reports` was turned off, and to retry.
    * Otherwise it does not call the cluster. An `InputError` goes to `onReports`, and does not reject.
+   *
+   * `access` is `write` while `reports` is on, `remove` once it is off again, and `undefined` if it was never on.
    */
   turn(client: ClusterClient, access: ReportAccess | undefined): Promise<void>;
 }
 
+/** Creates a keeper for one cluster. It remembers the reports of the last audit until the cluster has them. */
 export function createReportKeeper({ now, signal, onReports }: ReportsOptions): ReportKeeper {
   /** The reports that the cluster should have; `undefined` once it has them. */
   let pending: NamespaceReports | undefined;
@@ -72,6 +75,7 @@ export function createReportKeeper({ now, signal, onReports }: ReportsOptions): 
 
 interface StoredReport {
   readonly reference: ObjectReference;
+  /** The result of `contentDigest`. */
   readonly digest: string;
 }
 
@@ -122,7 +126,7 @@ async function storedReports(client: ClusterClient): Promise<ReadonlyMap<string,
     const query = { resource: `${resource}.v1alpha1.${REPORTS_GROUP}`, name: REPORT_NAME };
     for await (const page of client.pages?.(query) ?? [await client.list(query)]) {
       for (const report of page) {
-        // A copy, because a string can keep the text of its whole page alive.
+        // Clone it: V8 may hold a string as a slice of the response page, which would keep that page in memory.
         const reference = structuredClone(referenceOf(report));
         stored.set(reference.namespace ?? '', { reference, digest: contentDigest(report) });
       }

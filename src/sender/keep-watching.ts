@@ -10,7 +10,10 @@ const REOPEN_MS = 2_000;
 /** The pause between attempts while watches fail. Each attempt reports a change, so the sender polls at this rate. */
 const FAILING = { firstMs: 10_000, longestMs: 10_000 };
 const POLL_MS = 50;
-/** A single failure is normal: the API server restarts, or a version expires. */
+/**
+ * How many watches in a row must fail before that is reported. One is normal: the API server restarts, or a resource
+ * version expires.
+ */
 const FAILURES_IN_A_ROW = 2;
 
 /**
@@ -42,6 +45,8 @@ export function keepWatching(
       failures = error instanceof Error ? [...earlier, error.message].slice(-FAILURES_IN_A_ROW) : [];
       isOpen = false;
 
+      // Pause before the next watch. The backoff, with the server's `Retry-After`, counts from now. The usual pause
+      // counts from the start of the watch, so a watch that ran for minutes is reopened at once.
       const serverMs = retryAfterOf(error);
       const isBackingOff = failure() !== undefined || serverMs > 0;
       const [since, pauseMs] = isBackingOff ? [fleet.now(), backoffMs(FAILING, 1, serverMs)] : [started, REOPEN_MS];

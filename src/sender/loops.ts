@@ -17,6 +17,9 @@ import type { SentProbe } from './send-probe.ts';
 import { type SnapshotOptions, snapshotSender } from './send-snapshot.ts';
 
 export interface WatchOptions<Result> {
+  /**
+   * The context of the kubeconfig. Empty in a Pod, for its own cluster. By default the one that is configured for it.
+   */
   readonly context: string | undefined;
   /** The interval of the turns without a change. They tell readers that what was sent is still right. */
   readonly everyMs: number;
@@ -28,14 +31,14 @@ export interface WatchOptions<Result> {
 interface Watched {
   readonly context: string;
   readonly queries: readonly Query[];
-  /** Sends again soon, also without a change. */
+  /** Set if the result may change although no watched object does. The loop then sends again soon. */
   readonly isUnsettled?: boolean;
 }
 
 interface AuditOptions extends WatchOptions<Audit | undefined>, Pick<ReportsOptions, 'onReports'> {
   /** Called after each turn, with why the cluster is not being audited, if it is not. */
   readonly onFailure?: (failure: AuditFailure | undefined) => void;
-  /** As for `createAuditor`. */
+  /** The most bytes of JSON that the facts of an audit may have. */
   readonly maxFactsBytes?: number | undefined;
 }
 
@@ -46,7 +49,7 @@ export function watchFacts(fleet: Fleet, name: string, options: WatchOptions<Sen
   return keepSending(fleet, options, snapshotSender(fleet, name, options), ({ context, scope, failures }) => ({
     context,
     queries: queriesOf(scope),
-    // Only a mirror says by itself when its list works again.
+    // A mirror reports a change when its failing list works again. Without mirrors, only a retry finds that out.
     isUnsettled: failures.length > 0 && !options.mirrors,
   }));
 }

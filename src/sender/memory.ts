@@ -5,8 +5,9 @@ import { MAX_BUNDLE_BYTES } from '#runtime/bundle';
 /** The limit in the sender's Deployment, unless `pod.resources` has another. */
 const DEFAULT_LIMIT_BYTES = 512 * 2 ** 20;
 /**
- * The facts can be in memory several times at once: in the mirrors, in a new listing, in a document, and in an audit,
- * which needs them as objects. Garbage takes as much again.
+ * The bytes of memory to allow for each byte of the facts' JSON. The facts can be in memory several times at once: in
+ * the mirrors, in a new listing, in a document, and in an audit, which needs them as objects. Garbage takes as much
+ * again.
  */
 const BYTES_PER_FACT_BYTE = 16;
 

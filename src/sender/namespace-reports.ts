@@ -34,6 +34,11 @@ export interface NamespaceReports {
   reportOf(namespace: string): JsonObject | undefined;
 }
 
+/**
+ * Groups an audit's findings by namespace, and returns a builder for their reports. `classes` has each policy's
+ * severity and category. A report also gets a note if it is cut to `MAX_RESULT_BYTES`, or if the audit has gaps, that
+ * is, things that it could not read.
+ */
 export function namespaceReports(
   { time, findings, gaps }: Pick<Audit, 'time' | 'findings' | 'gaps'>,
   classes: PolicyClasses,

@@ -9,14 +9,17 @@ import { OtherCluster } from './identity.ts';
  */
 export const LEAST_PAUSE_MS = 1_000;
 
-/** The backoff stays short, because after an outage reviews decide by the old snapshot until the next turn. */
+/**
+ * The backoff after failed turns. It stays short, because after an outage reviews are decided by the old snapshot until
+ * the next turn.
+ */
 const AFTER_FAILURES: Backoff = { firstMs: 2_000, longestMs: 8_000 };
 
 interface LoopTurn {
   readonly error: Error | undefined;
   /** Failed turns in a row, with this one. */
   readonly failures: number;
-  /** The result should be confirmed soon. */
+  /** The result may still change by itself, as a probe does just after new webhooks. The next turn then comes soon. */
   readonly isUnsettled: boolean;
   /** The time from the end of this turn to the next regular one. */
   readonly untilRegularMs: number;
@@ -32,9 +35,11 @@ export function pausesAfter(turn: LoopTurn): { readonly leastMs: number; readonl
     return { leastMs: LEAST_PAUSE_MS, mostMs };
   }
 
-  // The pause grows only after the second retry, which stores a source that cannot be listed as old.
+  // The first two retries both get the shortest backoff. Together they span `GRACE_MS`, so the second can store the
+  // snapshot with the failing source marked as old. Only then does the pause grow.
   const mostMs = backoffMs(AFTER_FAILURES, failures - 1, retryAfterOf(error));
-  // A change shows that the API server is back, but says nothing about the store.
+  // A change in the cluster cuts the backoff short, because it shows that the API server is back. It says nothing about
+  // the store, so if the store is down, the whole backoff applies.
   const isStoreDown = error instanceof StoreError && error.code === 'unavailable';
   return { leastMs: isStoreDown ? mostMs : LEAST_PAUSE_MS, mostMs };
 }

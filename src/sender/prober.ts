@@ -22,6 +22,7 @@ export interface Prober {
   hasNews(): boolean;
 }
 
+/** Creates the prober of the cluster `name`. It remembers which failures it has reported, so keep one for all turns. */
 export function createProber(fleet: Fleet, name: string, options: ProberOptions): Prober {
   const { context, everyMs, failures = (): SenderStatus['failures'] => ({}) } = options;
   const otherFailures = (): SenderStatus['failures'] => {

@@ -35,6 +35,7 @@ export async function readTexts(
   const read = new Set<string>();
   const traced = (object: JsonObject, resource: string): JsonObject =>
     withoutFreeText(object, { resource, fields, replace: tracerOf });
+  // Namespaces and params get tracers too. Looked-up objects do not: the engine notices no placeholder in those.
   const list = async (query: Query): Promise<readonly JsonObject[]> =>
     (await reader.list(query)).map((object) => (query.lookup ? object : traced(object, query.resource)));
 

@@ -22,12 +22,16 @@ const START_MS = 2 * 60_000;
 export interface ReaderWatch {
   /** What the readers of the cluster's snapshots understand; `undefined` while that is not known. */
   readers(cluster: Cluster): Promise<Readers | undefined>;
-  /** Notes the store format that a probe through the API server was told. Older functions tell none. */
+  /** Notes the store format that the answer to a probe has named. An older function names none. */
   onProbe(format: number | undefined): void;
   /** Drops the function's cached answer. Call it when the store refuses a snapshot, as it does after a rollback. */
   forget(): void;
 }
 
+/**
+ * Creates the watch for the cluster `name`. Usually it asks the function. If the webhooks call a Service, that is, a
+ * local copy, it goes by the answers to the probes, which `onProbe` must be given.
+ */
 export function watchReaders(fleet: Fleet, name: string): ReaderWatch {
   let answer: { readonly readers: Readers | undefined; readonly at: number } | undefined;
   /** From this time on, all Pods behind a Service count as new. */

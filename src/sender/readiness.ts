@@ -10,12 +10,15 @@ type Failures = SenderStatus['failures'];
 export interface Readiness {
   /** Records a job's turn. `failure` is why it did not work. With `staysReady` it is reported, and blocks nothing. */
   note(job: keyof Failures, failure: string | undefined, staysReady?: boolean): void;
+  /** Why each job that fails now does so, by the name of the job. */
   failures(): Failures;
 }
 
 /**
  * Tracks the jobs, and keeps the file named by `POSTERN_READY_FILE` in place while none of them fails. The snapshot and
  * the probe must have worked once. A first audit can take half an hour, so readiness does not wait for it.
+ *
+ * `onTurn` is called for each turn that is noted, also for a failed one. It feeds the heartbeat.
  */
 export function createReadiness(io: Io, onTurn: (job: keyof Failures) => void): Readiness {
   const file = io.env['POSTERN_READY_FILE'];

@@ -5,7 +5,10 @@ import { type BundleStore, gzip, toBytes } from '#runtime/bundle';
 /** Somebody else has written a report since this sender read it. */
 export class ReportConflict extends InputError {}
 
-/** Replaces what is stored, whoever signed that. Throws `ReportConflict`, and rejects with `StoreError`. */
+/**
+ * Gzips `json`, and stores it under `key` in place of the present document, whoever signed that. Rejects with
+ * `ReportConflict` if somebody else has written since the read, and with `StoreError`.
+ */
 export async function replaceReport(store: BundleStore, key: string, json: string): Promise<void> {
   const bytes = gzip(toBytes(json));
   const got = await store.get(key, { isUnverified: true });

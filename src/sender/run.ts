@@ -12,6 +12,7 @@ import type { SentProbe } from './send-probe.ts';
 import { readSenderSettings, type SenderSettings, type SenderTarget } from './settings.ts';
 
 export interface SenderRun extends SenderTarget {
+  /** The interval between the turns of each loop while nothing changes. */
   readonly everyMs: number;
   readonly signal: AbortSignal;
   onSnapshot(result: Sent | Error): void;
@@ -23,6 +24,7 @@ export interface SenderRun extends SenderTarget {
 /** How often the settings are read. The kubelet takes up to a minute to update a volume. */
 const SETTINGS_MS = 5_000;
 
+/** One set of settings, and the store and cluster opened with them. The loops run with it until the settings change. */
 interface Session {
   readonly settings: SenderSettings;
   readonly fleet: Fleet;
@@ -55,7 +57,8 @@ async function nextSession(
 ): Promise<Session | undefined> {
   while (await sleep(SETTINGS_MS, true, { signal: run.signal }).catch(() => false)) {
     try {
-      // `isWorking` judges the signing key. Reports go to the cluster, so their failure says nothing about it.
+      // `isWorking` says whether the signing key is still accepted. The job `reports` writes to the cluster and not to
+      // the store, so its failure says nothing about the key.
       const isWorking = Object.keys(readiness.failures()).every((job) => job === 'reports');
       const settings = await readSenderSettings(run, io, { key: current.key, isWorking });
       if (settings.id === current.id) continue;
@@ -77,6 +80,7 @@ async function runLoops({ settings: { api }, fleet }: Session, run: SenderRun, r
   const readerWatch = watchReaders(fleet, name);
 
   await Promise.all([
+    // With the mirrors' client, the loop opens no watch of its own: it is told of each change of a mirror.
     watchFacts(mirrors ? { ...fleet, cluster: () => mirrors.client } : fleet, name, {
       ...options,
       mirrors,

@@ -44,12 +44,12 @@ import { sendInventory } from './send-inventory.ts';
 const FIRST_RETRY_MS = 10_000;
 /** A scan is cut off after half of the interval, so that the API server has pauses. */
 const LONGEST_SCAN_MS = AUDIT_INTERVAL_MS / 2;
-/** Keeps the memory of the sender bounded: see docs/maintainers/benchmarks.md. */
+/** The most findings that an audit keeps. It bounds the sender's memory: see docs/maintainers/benchmarks.md. */
 const MOST_FINDINGS = 50_000;
 
 export interface AuditFailure {
   readonly message: string;
-  /** Set if the audit ran, and covered all that the sender may list. */
+  /** Set if the audit ran, and the failure is only that some lists were forbidden. The Pod then stays ready. */
   readonly lacksOnlyRights?: true;
 }
 
@@ -80,9 +80,11 @@ export function createAuditor(
   name: string,
   { context, signal, maxFactsBytes, onOutcome, onRetry, onReports }: AuditorOptions = {},
 ): () => Promise<Audit | undefined> {
+  /** The inputs of the last audit, the time from which `pauseMs` counts, and how many in a row needed a retry. */
   let last = { inputs: '', at: 0, failures: 0 };
   /** When the first exception that the last audit relied on ends, in milliseconds since the epoch. */
   let exceptedUntil = Number.POSITIVE_INFINITY;
+  /** How long after `last.at` the next audit is due: the regular interval, or the backoff of a retry. */
   let pauseMs = AUDIT_INTERVAL_MS;
 
   const planRetry = (): void => {
@@ -190,7 +192,8 @@ async function sendAudit(
     reports: hasReports,
   } = connectionOf(name, cluster);
 
-  // Load the enforced policies, and those of a shadow if there is one.
+  // Load the enforced policies, and those of a shadow if there is one. With `auditExcludes` they are loaded for all
+  // namespaces, and `keeps` filters the results instead.
   const views = auditViews(name, cluster, channel);
   const version = { ...cluster, kubernetes: (await fleet.cluster(context).info()).kubernetes };
   const policiesOf = (view: EnforcedView) =>
@@ -215,6 +218,7 @@ async function sendAudit(
     mostFindings: MOST_FINDINGS,
     onProgress(objects) {
       fleet.progress(`audited ${objects} objects`);
+      // Returning a text stops the scan, and gives the reason.
       const isLate = timeSince(started, now()) > LONGEST_SCAN_MS;
       return isLate || signal?.aborted ? `it may take ${LONGEST_SCAN_MS / 60_000} minutes` : undefined;
     },
@@ -229,7 +233,7 @@ async function sendAudit(
 
   const time = iso(started);
   const trend = nextHistory(history, { time, ...scan });
-  // The trend of a team includes its namespaces that are gone.
+  // Keep the owners of deleted namespaces while the history still counts them, so that a team's trend includes them.
   const counted = new Set(trend.namespaces);
   const gone = (formerOwners ?? []).filter(
     ([namespace]) => counted.has(namespace) && !around.namespaces.has(namespace),

@@ -30,7 +30,7 @@ const ALWAYS: readonly string[] = [...PLUGIN_RESOURCES.map(groupResourceText), .
 
 export interface InventoryRequest {
   readonly reader: AuditReader;
-  /** The enforced policies, and a shadow. */
+  /** The enforced policies, followed by those of the shadow if there is one. */
   readonly sets: readonly CompiledPolicies[];
   readonly kubernetes: string | undefined;
   readonly provider: Provider;
@@ -77,6 +77,7 @@ export async function sendInventory({ store, now }: Fleet, name: string, request
 
   const facts = await writeFacts(entryWriter());
   const head = JSON.stringify({ inventory: FIRST_FORMAT.inventories, time, kubernetes, unavailable });
+  // The entries are JSON texts already. So drop the head's closing brace, and splice them in, joined by commas.
   const bytes = new Uint8Array(gzipSync(`${head.slice(0, -1)},"facts":[${facts}],"resources":[${resources}]}`));
   const put = await (before.kind === 'object'
     ? store.putIfMatch(key, bytes, before.etag)
@@ -98,7 +99,7 @@ function entryWriter(): (fields: object, objects: AsyncIterable<JsonObject>) => 
     let length = 0;
     try {
       for await (const object of objects) {
-        // A copy, because a string can keep the text of its whole page alive.
+        // Clone it: V8 may hold a string as a slice of the response page, which would keep that page in memory.
         const text = structuredClone(stringifyJson(object));
         length += text.length;
         if (total + length > MAX_LENGTH) throw new InputError(`an inventory may have ${MAX_LENGTH / 1e6} MB`);
@@ -133,6 +134,7 @@ async function* redactedObjects(
   rules: readonly NamedRule[],
   texts: ReadTexts,
 ): AsyncGenerator<JsonObject> {
+  // Show `objectsInCluster` only this resource, and add a rule that matches all, so that it is listed in any case.
   const alone = { page: reader.page, resources: async () => ({ served: [served], unavailable: [] }) };
   const any = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
   for await (const listed of objectsInCluster(alone, [...rules, any], { byTemplate: true })) {

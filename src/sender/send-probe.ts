@@ -55,6 +55,7 @@ export async function sendProbe(
 
   const time = iso(fleet.now());
   const { uid, version, kubernetes, provider, installed, neighbours } = await observe(client, name);
+  // LimitRanges matter only if postern sees another webhook's sidecar before that has got their defaults.
   const limitRanges =
     seesFreshSidecars(neighbours, installed) && (await defaultingLimitRanges(client).catch(() => undefined));
   const objects = [...installed.configurations.map(asObject), ...(await nativeObjectsIn(client))].map(essential);
@@ -114,8 +115,10 @@ export async function sendStatus(
 }
 
 /**
- * Probes the preflight address, if the cluster has one. A local copy that answers from its reserve counts as a failure,
- * because it cannot reach the function.
+ * Probes the preflight address, if the cluster has one. That is the address of `postern-preflight`, a temporary webhook
+ * configuration of `sync` that decides nothing.
+ *
+ * A local copy that answers from its reserve counts as a failure, because it cannot reach the function.
  */
 async function preflightOf(
   client: ClusterClient,
@@ -134,9 +137,10 @@ async function foreignOf(client: ClusterClient): Promise<NonNullable<Proof['fore
   return { ...(validating && { validating }), ...(mutating && { mutating }) };
 }
 
-/** A sender that works reports each minute. */
+/** A sender that works reports each minute. One whose last probe is older than this is taken to be gone. */
 const TWO_REPORTS_MS = 120_000;
 
+/** Reads the sender's stored report. Empty if there is none that can be used. */
 async function lastReport({ store }: Fleet, name: string, cluster: Cluster): Promise<SenderReport> {
   const found = await readReport(store, name, cluster);
   return found instanceof Error ? {} : found;
@@ -144,7 +148,8 @@ async function lastReport({ store }: Fleet, name: string, cluster: Cluster): Pro
 
 /**
  * Replaces the report `last` with `report`. If `last` came from a copy of the cluster, this also stores a notice of
- * that copy: the report may be its only trace, if its sender is too old to say that it is one.
+ * that copy. An older sender stores no such notice itself, so the report that is overwritten here may be the copy's
+ * only trace.
  */
 async function storeReport(
   fleet: Fleet,

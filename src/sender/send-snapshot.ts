@@ -12,7 +12,10 @@ export interface SnapshotOptions {
   readonly context?: string | undefined;
   /** The in-memory copies of the cluster's lists, present in a Pod. Without them each send lists everything anew. */
   readonly mirrors?: Mirrors | undefined;
-  /** Tells which formats the readers know. The default is one that is never told the result of a probe. */
+  /**
+   * Tells which snapshot formats the function and the local copies read. The default is told of no probe, so it never
+   * learns the format of a local copy.
+   */
   readonly readerWatch?: ReaderWatch | undefined;
 }
 
@@ -34,6 +37,7 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
       const sent = await sendFacts(fleet, name, context, {
         check: (cluster, client) => requireOwnCluster(fleet, name, cluster, client),
         mirrors,
+        // A mirror waits out the grace period by itself before it reports an error.
         isPastGrace: mirrors !== undefined || isPastGrace,
         // The longest that a change takes to reach the store: the send under way, the pause, and its own send. It is
         // promised only while the mirrors watch, because only they show that no change was missed.
@@ -42,8 +46,8 @@ export function snapshotSender(fleet: Fleet, name: string, options: SnapshotOpti
         send,
       });
 
-      // If the clock was set back meanwhile, the time is unknown. JSON has no `Infinity`, so readers would refuse the
-      // note.
+      // If the clock was set back meanwhile, `tookMs` is `Infinity`. JSON cannot hold that as `delayMs`, and readers
+      // would refuse the sender's note, so the duration then counts as unknown.
       const tookMs = timeSince(started, fleet.now());
       lastSendMs = Number.isFinite(tookMs) ? tookMs : undefined;
       failingSince = sent.failures.length > 0 ? (failingSince ?? started) : undefined;

@@ -19,7 +19,7 @@ export interface SenderTarget {
   readonly name: string;
   /** As `--context` gives it. The empty one, in a Pod, is the Pod's own cluster. */
   readonly context: string | undefined;
-  /** Throws `InputError`. */
+  /** Reads the project's settings anew. Throws `InputError`. */
   readProject(): Promise<Project>;
 }
 
@@ -30,7 +30,7 @@ export interface SenderSettings {
   readonly key: string | undefined;
   /** The access to the API server through the Pod's service account; `undefined` outside a Pod. */
   readonly api: PodApi | undefined;
-  /** Throws `InputError`. */
+  /** Opens the store and the cluster with these settings. Throws `InputError`. */
   open(): Promise<Fleet>;
 }
 
@@ -78,9 +78,11 @@ function rememberingUid(client: ClusterClient): ClusterClient {
   return { ...client, list };
 }
 
+/** How a sender with its own cluster key reaches the store: through the function. */
 interface Joined {
   readonly store: BundleStore;
   readonly signer: Signer;
+  /** The certificate to trust for the function's URL, if the project has one. */
   readonly certificate: string | undefined;
 }
 
@@ -112,6 +114,7 @@ async function throughFunction(
   const [newest, previous] = await readClusterKeys(keyPath).catch(({ message }: Error) => {
     throw new InputError(message);
   });
+  // `inUse` is set only while the sender signs with the previous key. It stays on that if the function does not answer.
   const inUse = previous?.publicKey === keyInUse?.key ? previous : undefined;
   // Stop asking the function once the newest key works. The Secret keeps the previous key after a rotation, and to ask
   // at each read of the settings would take 17,000 calls a day.
