@@ -29,6 +29,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
   const assumed = assumptionNote(io);
   for await (const results of judgeAll(targets, policies, io)) {
     for (const result of results) statuses.add(resultStatus(result));
+    // Clone them: V8 may hold a string as a slice of its file's text, which would keep that text in memory.
     failingSkips.push(...structuredClone(results.filter(isSkipped).filter(failsCheck)));
     results.forEach(assumed.add);
     reporter.add(results);
@@ -36,7 +37,7 @@ export async function checkObjects(targets: Targets, policies: PolicySet, format
 
   const needsAdvice = targets.isOfApplication && (failingSkips.length > 0 || foundNothing(statuses));
   const advice = needsAdvice ? inputAdvice(failingSkips) : undefined;
-  // First, because GitHub shows only ten errors.
+  // Print the advice before the report, because GitHub shows only the first ten errors.
   if (advice && format === 'github') io.out(annotation({ level: 'error', title: 'postern', text: advice }));
 
   reporter.end();

@@ -14,7 +14,7 @@ export interface SetComparison {
   /** The number of objects that both sets judged. */
   readonly count: number;
   readonly skips: readonly Skipped[];
-  /** As for `check`, with 1 for a change. */
+  /** The exit code of `check` (see `exitCodeFor`), except that 1 means that some object's answer has changed. */
   readonly exitCode: ExitCode;
 }
 
@@ -50,7 +50,10 @@ export async function comparePolicySets(
   return { changes, count, skips, exitCode: exitCodeFor(statuses) };
 }
 
-/** The result, then the findings, then what mutations change. */
+/**
+ * Formats what a set of policies says to an object: the verdict, the findings, and then the patch. Two answers count as
+ * different if these lines do.
+ */
 function answerLines({ result, findings, patch = [] }: Judged): readonly string[] {
   return [
     result,
@@ -63,7 +66,7 @@ function summary({ changes: { length }, count, skips }: SetComparison): string {
   return `${length} of ${plural(count, 'object')} ${length === 1 ? 'changes' : 'change'}${skippedCount(skips)}`;
 }
 
-/** By the value of `--output`. */
+/** The formatters of a comparison, by the value of `--output`. */
 export const COMPARISON_REPORTS: Readonly<
   Record<'text' | 'markdown' | 'json', (comparison: SetComparison, io: Pick<Io, 'colours'>) => string>
 > = {

@@ -1,4 +1,4 @@
-/** `postern check --explain`: the whole story of each object. */
+/** `postern check --explain`: prints for each object what each policy did with it. */
 
 import { type ExitCode, type Io, oneLine, paint, plainStory, storyLines } from '#authoring/output';
 import { changesOf, formatChange } from '#authoring/output/object-changes.ts';
@@ -22,8 +22,12 @@ import {
 import { believingRealPods } from './stored/real-pods.ts';
 import type { Targets } from './targets.ts';
 
-/** One for the object, and one for each object that a controller would create. */
+/**
+ * What the policies did with one request. There is one for the object, one for each object that a controller would
+ * create, and possibly one for a restart.
+ */
 interface Story {
+  /** The kind of the object that a controller would create, such as `Pod`. `undefined` for the object itself. */
   readonly dependent: string | undefined;
   readonly isRestart: true | undefined;
   readonly applications: readonly Application[];
@@ -35,7 +39,9 @@ interface ExplainOptions {
   readonly format: string;
   /** Policies without an objection show their expressions too. */
   readonly isWhole: boolean;
-  /** Only its subject is explained, and compared with its line of the log. */
+  /**
+   * Set with `--decision`. Only the object of that line of the decision log is explained, and compared with the line.
+   */
   readonly replay?: Replay | undefined;
 }
 
@@ -67,7 +73,8 @@ export async function explainObjects(
   for await (const subject of replay ? [replay.subject] : targets.subjects()) {
     const simulated = await judge(subject);
     const result = believe(subject, simulated);
-    // The real Pods have their own explanations.
+    // If the cluster's real Pods have refuted a finding, drop the story of the simulated Pod. The real Pods are
+    // explained as objects of their own.
     if (result !== simulated) stories.push(...stories.splice(0).filter(({ dependent }) => dependent !== 'Pod'));
 
     const comparison = replay && compareReplay(replay, stories);
@@ -88,6 +95,7 @@ export async function explainObjects(
   return exitCodeFor(statuses);
 }
 
+/** Whether no policy's story shows this finding, so that it must be printed as a note. */
 function isOutsideOfStories({ policy, action }: ObjectFinding): boolean {
   return policy === '' || action === 'NotChecked';
 }

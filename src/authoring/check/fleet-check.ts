@@ -1,4 +1,4 @@
-/** `postern check --all`: does the same in many clusters at once, and names each cluster in which that fails. */
+/** `postern check --all`: runs a check in many clusters at once, and names each cluster that could not be checked. */
 import pMap from 'p-map';
 import { type ExitCode, type Io, oneLine, plural } from '#authoring/output';
 import { InputError } from '#engine/diagnostics';
@@ -9,7 +9,7 @@ export type InCluster<Found> =
   | { readonly cluster: string; readonly found: Found }
   | { readonly cluster: string; readonly failure: string };
 
-/** As many as `sync` works on. */
+/** How many clusters are checked at once. `sync` works on as many. */
 const CONCURRENCY = 8;
 
 /**

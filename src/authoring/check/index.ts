@@ -1,3 +1,11 @@
+/**
+ * Predicts what policies say to manifests, or to the objects that a cluster has stored. To "judge" an object is to make
+ * that prediction. `check`, `diff`, the plan's impact and the sender's audit all use it.
+ *
+ * 1. `targets.ts` opens the "subjects", the objects to judge: from files (`repository/`) or a cluster (`stored/`).
+ * 2. `judge/` simulates the requests that each subject causes, and gives one result (`results.ts`).
+ * 3. `reports/` prints the results, or `drafts/` turns them into exceptions.
+ */
 export { checkObjects } from './check.ts';
 export { COMPARISON_REPORTS, comparePolicySets } from './compare.ts';
 export { exceptionsOf } from './drafts/documents.ts';

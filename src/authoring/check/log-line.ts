@@ -13,6 +13,7 @@ import { isObject, type JsonObject, objectsAt, own, stringAt } from '#engine/val
 import { isSkipped, type ObjectToJudge } from './results.ts';
 import type { Targets } from './targets.ts';
 
+/** One line of the function's decision log, which describes one review. */
 export interface LoggedReview {
   /** `pods`, `deployments.apps`. */
   readonly resource: string;
@@ -202,6 +203,10 @@ function formatLoggedObject({ resource, namespace, name }: LoggedReview): string
   return `\`${resource}\` \`${namespace === '' ? '' : `${namespace}/`}${name || '<name>'}\``;
 }
 
+/**
+ * Whether an object could be the one of the line. What is not known does not count against it: the resource of a custom
+ * kind, a namespace that the manifest lacks, or a name that the line lacks.
+ */
 function isObjectOf({ resource, namespace, name }: LoggedReview, object: JsonObject): boolean {
   const kind = parseApiVersion(stringAt(object, 'apiVersion'));
   const known = kind && builtinResource({ ...kind, kind: stringAt(object, 'kind') });

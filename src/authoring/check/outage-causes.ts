@@ -27,11 +27,11 @@ export function closingForAll(routing: Routing, compiled: CompiledPolicies): Clo
   return { mutating: namesIn('mutate'), validating: namesIn('validate') };
 }
 
-/** What is known of a refused object. */
+/** What `explainRefusal` needs to know of an object that an outage refuses. */
 export interface Evidence {
-  /** What denies it without patches. */
+  /** The finding that denies the object if no mutation runs, as in an outage. */
   readonly violation: ObjectFinding | undefined;
-  /** What denies it for some users, even with patches. */
+  /** A finding that denies the object for some users, even with the mutations. */
   readonly ofWriter: ObjectFinding | undefined;
   /** The policies whose violators an outage refuses, and whose rules and selectors match it. */
   readonly applying: readonly string[];

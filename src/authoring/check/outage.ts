@@ -46,7 +46,7 @@ export interface OutageOptions extends Omit<RoutingOptions, 'service'> {
 interface Refusal extends Cause {
   /** `Deployment shop/web`. */
   readonly name: string;
-  /** The kind of its objects that are refused, if a controller creates those. */
+  /** Set if what is refused are the objects that a controller creates for it. It is their kind, such as `Pod`. */
   readonly dependent?: string;
 }
 
@@ -107,6 +107,7 @@ export async function findRefusals(
   const quietly = (engine: Engine) => judgeFor(setup, () => undefined, { engine });
   const byFunction = judgeFor(setup, io.err);
   const { routing } = planRouting([compiled], options);
+  // The address is never called: only the webhooks' rules, selectors and conditions are evaluated.
   const generated = configurationsOf(routing, { url: 'https://postern.invalid' }).map(({ object }) => object);
   const afterSync = quietly(outageEngine(compiled, generated));
   const today = installed.length > 0 ? quietly(outageEngine(compiled, installed)) : undefined;
@@ -149,6 +150,7 @@ export async function findRefusals(
     // An outage does not cause what the function itself denies. `check` without this flag lists it.
     const judges = usual.result === 'denied' ? [] : [afterSync, ...(today ? [today] : [])];
     const results = await Promise.all(judges.map((judge) => judge(subject)));
+    // `lasting` is a refusal by the webhooks that a sync would write, and `present` one by the installed webhooks.
     const [lasting, present] = results.map(denialIn);
     const refusal = lasting ?? present;
     const isUndecided = results.some((result) => resultStatus(result) === 'undecided');
@@ -183,8 +185,11 @@ function denialIn(result: ObjectResult): ObjectFinding | undefined {
 }
 
 /**
- * Returns a violation that the object has without mutations. An exception for some users makes a violation depend on
- * the writer; that counts too if the `usual` result, with patches, does not have it.
+ * Returns a finding that denies the object if no mutation runs. `unpatched` is its result without mutations, and
+ * `usual` the one with them.
+ *
+ * If some users have an exception, such a finding is `DependsOnWriter` and not `Deny`. It counts too, provided that the
+ * mutations remove it.
  */
 function violationWithoutPatches(unpatched: ObjectResult, usual: Judged): ObjectFinding | undefined {
   const isCured = ({ action, policy, check }: ObjectFinding): boolean =>
@@ -192,6 +197,7 @@ function violationWithoutPatches(unpatched: ObjectResult, usual: Judged): Object
   return isSkipped(unpatched) ? undefined : (denialIn(unpatched) ?? unpatched.findings.find(isCured));
 }
 
+/** Formats the refusals and a summary. `count` objects were judged. `refused` is given if a row stands for several. */
 function formatRefusals(refusals: readonly Refusal[], count: number, refused = refusals.length): string {
   const lines = refusals.map(
     ({ name, dependent, reason, fix }) =>

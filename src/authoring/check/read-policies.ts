@@ -6,8 +6,8 @@ import { InputError } from '#engine/diagnostics';
 import type { PolicySet } from './judge/judge.ts';
 
 /**
- * The compiled policies at some paths, with the digest of their `source`. Throws `InputError` when they do not compile,
- * after it has said why.
+ * Reads and compiles the policies at `paths`, and warns of those without effect. The result's `source` is a digest of
+ * their texts. Throws `InputError` if there is no policy, or if they do not compile, after it has printed why.
  */
 export async function readPolicies(
   paths: readonly string[],
@@ -18,7 +18,7 @@ export async function readPolicies(
   }: Pick<ViewRequest, 'declared'> & { readonly exclude: readonly string[]; readonly kubernetes?: string | undefined },
   io: Io,
 ): Promise<PolicySet & { readonly source: string }> {
-  // A pattern for the manifests can name the folder of the policies.
+  // `--exclude` may name the folder of the policies, to keep them out of the manifests. Ignore such a pattern here.
   const patterns = exclude.filter((pattern) => !paths.some(partMatcher(pattern)));
   const { compiled, objects, documents, diagnostics, source } = await compileSources(
     await readManifests(paths, io, patterns),

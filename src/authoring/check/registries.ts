@@ -9,12 +9,14 @@ import type { Targets } from './targets.ts';
 const TIMEOUT_MS = 20_000;
 const CACHE_BYTES = 64 * 2 ** 20;
 
+/** Returns the targets with a source of images in their surroundings, which verifies images at their registries. */
 export function withRegistries(targets: Targets, io: Io): Targets {
   const verifier = createImageVerifier({
     credentials: readRegistryAuth(io.env),
     cacheBytes: CACHE_BYTES,
     registryFetch,
   });
+  // A source has a fixed deadline, so each fetch gets a new one. They share the verifier's cache.
   const source = (): Required<ImageSource> => verifier.source(Date.now() + TIMEOUT_MS);
   const images: ImageSource = { known: source().known, fetch: (needs) => source().fetch(needs) };
   return { ...targets, surroundings: async (compiled) => ({ ...(await targets.surroundings(compiled)), images }) };

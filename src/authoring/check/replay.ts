@@ -27,7 +27,7 @@ export interface ReplayComparison {
   readonly logged: Pick<LoggedReview, 'result' | 'time' | 'cluster' | 'revision' | 'phase' | 'reasons'>;
   /** Empty if the replay agrees. */
   readonly differences: readonly string[];
-  /** What the function had, and the replay had not. */
+  /** What the function had for the real request, and the replay did not. */
   readonly lacked: readonly string[];
 }
 

@@ -31,6 +31,7 @@ export interface Previous {
   readonly manifest?: JsonObject | undefined;
 }
 
+/** An object, and the request in which it is judged. Variables of this type are called `subject`. */
 export interface ObjectToJudge {
   readonly object: JsonObject;
   /** The object that `object` replaces. Without this and `previous`, the object is new. */
@@ -47,6 +48,7 @@ export interface ObjectToJudge {
   readonly target?: { readonly namespace: string; readonly isRequired: boolean };
 }
 
+/** The result of an object that was judged, and not skipped. */
 export interface Judged {
   /** The object's kind and name, such as `Deployment shop/web`. */
   readonly name: string;
@@ -74,16 +76,20 @@ export interface Judged {
 }
 
 export interface DependentPatch {
-  /** As in `ObjectFinding`. */
+  /** The kind of the object that a controller would create, such as `Pod` or `Job`. */
   readonly dependent: string;
   readonly patch: readonly DiffOperation[];
 }
 
+/**
+ * One failed check of one object, with what an exception for it has to name. `kind` and `name` are those of the
+ * object's workload, if it has one.
+ */
 export interface Violator extends DraftName {
   readonly policy: string;
   /** Empty for a cluster-scoped object. */
   readonly namespace: string;
-  /** As in `Decision`. */
+  /** The name of the validation that failed. Absent if it is the policy's only one and has no name, or is not known. */
   readonly check?: string;
   /** The containers that make the check fail; absent if it fails without any. */
   readonly containers?: readonly string[];
@@ -136,6 +142,7 @@ export interface Skipped {
 
 export type ObjectResult = Judged | Skipped;
 
+/** Builds a skip. Without `name`, it is named after its file. */
 export function skipped(
   severity: Skipped['severity'],
   reason: string,
@@ -145,6 +152,7 @@ export function skipped(
   return { result: 'skipped', name, place, reason, severity };
 }
 
+/** Whether a skip keeps `check` from exiting with 0. */
 export function failsCheck({ severity }: Skipped): boolean {
   return severity === 'unchecked' || severity === 'invalid';
 }
@@ -186,6 +194,7 @@ export function verdictOfFindings(findings: readonly ObjectFinding[]): Judged['r
   return has('DependsOnWriter') ? 'depends on the writer' : 'allowed';
 }
 
+/** Whether a finding keeps `check` from exiting with 0: it denies the request, or leaves it undecided. */
 export function isFailure({ action, ignored }: ObjectFinding): boolean {
   return !ignored && (action === 'Deny' || action === 'Error' || action === 'Undecided');
 }

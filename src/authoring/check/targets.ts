@@ -29,13 +29,15 @@ export interface TargetOptions extends RepositoryOptions {
   readonly groups: readonly string[];
 }
 
+/** A cluster to read objects and facts from, directly or through its stored inventory. */
 export interface LiveCluster extends Omit<ClusterScope, 'namespace'> {
   readonly context: string;
   readonly reader: ClusterLister & Pick<ClusterClient, 'list'>;
   /** `reader` has the cluster's inventory, which leaves out values. */
   readonly isInventory?: boolean;
+  /** Returns a source for the facts that the policies need. */
   facts(needed: FactsScope): Promise<FactSource>;
-  /** By default, all objects that a policy could match. */
+  /** The objects to judge. By default, all objects of the cluster that a policy could match. */
   readonly subjects?: readonly ObjectToJudge[] | undefined;
   /** The objects of `paths` are judged, with the facts of this cluster. */
   readonly isOnlyContext?: boolean;
@@ -57,14 +59,17 @@ export interface Surroundings {
   readonly isInventory?: boolean | undefined;
 }
 
+/** The objects to judge, and what is known of the cluster around them. */
 export interface Targets {
+  /** Yields each object to judge, and a skip for whatever cannot be judged. */
   subjects(): AsyncIterable<ObjectToJudge | Skipped> | Iterable<ObjectToJudge | Skipped>;
+  /** Reads what these policies need besides the judged object. Rejects with `InputError`. */
   surroundings(compiled: CompiledPolicies): Promise<Surroundings>;
   /** The Namespaces of the files or of the cluster. Rejects with `InputError`. */
   namespaces(): Promise<readonly JsonObject[]>;
   /** An object of the cluster. `undefined` if it is not found. Rejects with `InputError`. */
   storedObject(object: Omit<Workload, 'apiVersion'>): Promise<JsonObject | undefined>;
-  /** A name, or `{username, groups}`. Without `--as` there is none, and requests are made for `tester`. */
+  /** The user of `--as`: a name, or `{username, groups}`. Without one, requests come from the placeholder `tester`. */
   readonly user: string | JsonObject | undefined;
   /** Whether the flags are those with which the Action, GitLab's job and the hook check an application's repository. */
   readonly isOfApplication?: boolean;
@@ -109,8 +114,8 @@ export async function openTargets(options: TargetOptions, sets: readonly Compile
       const judged = cluster?.isOnlyContext ? undefined : cluster;
       const all = judged ? (judged.subjects ?? subjectsInCluster(judged, namespace, sets, io)) : repository();
       for await (const subject of all) {
-        // Only a Namespace is taken from `--cluster-objects` here. That can be out of date, so it must not spare a
-        // workload the checks for a new one.
+        // An object of `--cluster-objects` counts as the previous state only for a Namespace. Those files can be out of
+        // date, and a workload that they made look unchanged would not have its Pods checked.
         const previous = isSkipped(subject) ? undefined : previousOf(subject, subject.object['kind'] === 'Namespace');
         const oldObject = previous?.stored ?? previous?.manifest;
         // An object of a cluster is whole, and needs no merge.

@@ -15,7 +15,10 @@ const SETTINGS: ReadonlyMap<string, string> = new Map([
 const OPEN_REGISTRY =
   /^(?:docker\.io|ghcr\.io|quay\.io|(?:\w+\.)?gcr\.io|public\.ecr\.aws|registry\.gitlab\.com|.*\.pkg\.dev)$/;
 
-/** Lines of advice, each with the exceptions that it would spare or shorten. */
+/**
+ * Suggests params to set instead of some of the drafts. Maps each line of advice to the drafts that following it would
+ * remove or shorten.
+ */
 export function paramAdvice(drafts: readonly DraftedException[]): ReadonlyMap<string, readonly DraftedException[]> {
   const advice = new Map<string, readonly DraftedException[]>();
   const draftsOf = (policy: string): readonly DraftedException[] =>

@@ -22,7 +22,7 @@ interface Terms {
   readonly taken: readonly string[];
 }
 
-/** The fields of the document that its writers read. */
+/** An Exception document. The type has only the fields that the code which prints and files it reads. */
 export interface DraftedException {
   readonly metadata: { readonly name: string; readonly annotations?: object };
   readonly spec: {
@@ -158,9 +158,12 @@ function reasonOf({ reason, hasOtherCauses, subPaths, opensAllContainers }: Exce
   ].join(' ');
 }
 
-/** A name has at most 253 characters, and `freeName` can add a number. */
+/** The longest name before `freeName` adds a number. The whole name may have 253 characters. */
 const LONGEST_STEM = 240;
 
+/**
+ * Builds an exception's name from its first policy, its cluster if it has just one, and its namespace, joined by dots.
+ */
 function stemOf({ policies, clusters, namespace }: ExceptionNeed): string {
   return [policies[0], clusters.length === 1 && clusters[0], namespace]
     .filter(Boolean)

@@ -84,6 +84,8 @@ export async function draftsFor(
   const notes = new Set<string>();
   const note = (line: string): void => void notes.add(oneLine(line));
 
+  // There are two kinds of violators: those that exist now, and those that only the records know. Of both, leave out
+  // what was only ever denied. A generated name becomes a pattern, so that the exception covers the next run too.
   const { violators: found, existing, statuses } = await survey(targets, policies, note, io);
   const records = (await options.recorded?.()) ?? [];
   const recorded = goneViolators(ofAdmittedObjects(records), existing, policies.compiled, note);
@@ -179,6 +181,7 @@ async function survey(targets: Targets, policies: PolicySet, note: (line: string
     for (const result of results) {
       const status = resultStatus(result);
       statuses.add(status === 'denied' ? 'allowed' : status);
+      // An exit code above 1 means that the object is invalid, unchecked or undecided.
       if (exitCodeFor(new Set([status, 'allowed'])) > 1) note(`not judged, so it gets no exception: ${result.name}`);
       if (isSkipped(result)) continue;
 

@@ -12,6 +12,10 @@ import {
 } from '#engine/policy';
 import { type JsonObject, stringAt } from '#engine/values';
 
+/**
+ * A check that has failed. `check` is absent if the policy's only validation has no name, or for an error outside of
+ * its validations.
+ */
 export type Failure = Pick<Decision, 'policy' | 'check'>;
 
 /** Validates the request again, with `change` applied to its old and new object. `undefined` if that is undecided. */
@@ -69,8 +73,8 @@ export function failingContainers(
  */
 export function hasPassed(trial: Outcome | undefined, { policy, check }: Failure): boolean {
   const { decisions = [], records = [] } = trial ?? {};
-  // With a real exception, match conditions see all containers. So if they skip the policy in the trial, that is no
-  // pass.
+  // Removing containers can make the policy's match conditions skip it. That is no pass: under a real exception, the
+  // match conditions would still see all containers.
   const wasEvaluated = records.some(
     (record) => record.policy === policy && record.field?.startsWith('spec.validations'),
   );

@@ -65,7 +65,9 @@ function repositoriesOf(object: JsonObject | null, names: readonly string[]): re
 }
 
 /**
- * Leaves out what an `allow` with these lists surely would: for some containers their own values, or else the Pod's.
+ * Removes from the object the values that an `allow` with these `lists` would surely excuse, to test whether the check
+ * passes without them. With `names`, those are the capabilities, host ports and mounts of these containers. Without,
+ * they are all values of the lists, and a host path goes as a volume and not as a mount.
  */
 function withoutListed(
   object: JsonObject | null,

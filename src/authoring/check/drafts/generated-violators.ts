@@ -19,12 +19,14 @@ const TIME_SUFFIX = /-\d{8,}$/;
 const HASH_SUFFIX = /-[\da-f]{8,}$/;
 /** Custom kinds that stand for one run, such as TaskRun, Workflow, PyTorchJob and EphemeralRunner. */
 const RUN_KIND = /(?:Run|Runner|Workflow|\wJob|Build|Backup|SparkApplication)$/;
+/** Kinds that `RUN_KIND` matches, but that start runs and keep their name, such as CronJob and ScaledJob. */
 const LASTING_KIND = /^(?:Cron|Scaled|Scheduled)/;
-/** Tekton's TaskRun has one owner above it. The limit ends a cycle of owners. */
+/** How many owners to follow upwards. Tekton's TaskRun needs one. The limit ends a cycle of owners. */
 const MAX_OWNERS = 3;
 
 /**
- * Gives each violator with a generated name a pattern. `note` gets a line for each of which that cannot be found out.
+ * Replaces each generated name among the violators with a pattern that the next run matches too, such as `build-*` for
+ * `build-x7k2p`. If a name looks generated but no pattern is found, it stays, and `note` gets a line.
  */
 export async function forNextRuns(
   violators: readonly Violator[],

@@ -3,7 +3,8 @@ import { groupsOf } from '#engine/values';
 import type { DraftedException } from './documents.ts';
 
 /**
- * These limit an exception. An item cannot unset a shared field, so they are shared only if all have the same value.
+ * The fields that limit an exception. An item of the list cannot unset a shared field, so one of these is shared only
+ * if all drafts have the same value.
  */
 const SCOPE_FIELDS: readonly string[] = ['clusters', 'namespaces', 'objects'];
 /** Each draft has these. The most frequent value is shared, and other drafts keep their own. */

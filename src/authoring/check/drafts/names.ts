@@ -12,10 +12,13 @@ export interface DraftName extends NamedObject {
   readonly nameCondition?: string;
 }
 
-/** From the first character that an exception cannot have as itself. */
+/** Matches the rest of a name from its first `*` or white space on. An exception cannot name those literally. */
 const UNWRITABLE = /[*\s].*/s;
 
-/** Covers this name and no other. */
+/**
+ * Returns what an exception needs to cover this name and no other. Usually that is the name itself. The Role `a b` gets
+ * the pattern `a*`, and a condition that the name is `a b`.
+ */
 export function exactName({ kind, name }: NamedObject): DraftName {
   if (!UNWRITABLE.test(name)) return { kind, name };
   return { kind, name: name.replace(UNWRITABLE, '*'), nameCondition: `object.metadata.name == ${literalText(name)}` };

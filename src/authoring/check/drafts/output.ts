@@ -12,6 +12,7 @@ import { exceptionList } from './list.ts';
 
 export interface DraftFiles {
   readonly folder: string;
+  /** Writes one file for each owner, instead of one for each namespace. */
   readonly isByOwner: boolean;
 }
 
@@ -43,7 +44,10 @@ export function draftsText(drafts: readonly object[]): string {
   return writeYaml(drafts.map((object) => ({ object, comments: [], isCompact: true })));
 }
 
-/** An owner is free text, and must not name another folder. */
+/**
+ * Returns the name of a draft's file, without the extension: `team-shop` for the owner `Team/Shop`. An owner is free
+ * text and must not name another folder, so only letters and digits are kept.
+ */
 function fileStem({ spec }: DraftedException, { isByOwner }: DraftFiles): string {
   const name = isByOwner ? spec.owner : (spec.namespaces?.[0] ?? 'cluster-scoped');
   return (
@@ -54,7 +58,10 @@ function fileStem({ spec }: DraftedException, { isByOwner }: DraftFiles): string
   );
 }
 
-/** A later draft has only what the earlier ones lack, so it goes beside them: `shop.2.yaml`. */
+/**
+ * Writes `<stem>.yaml`, or if that exists `<stem>.2.yaml` and so on, and returns the path. A later run drafts only what
+ * the earlier exceptions do not cover, so their file must stay.
+ */
 async function writeNewFile(folder: string, stem: string, text: string): Promise<string> {
   let path = join(folder, `${stem}.yaml`);
   for (let count = 2; existsSync(path); count++) path = join(folder, `${stem}.${count}.yaml`);

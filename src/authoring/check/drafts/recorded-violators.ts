@@ -68,7 +68,8 @@ export function goneViolators(
     return [{ policy: policy.name, ...(check === undefined ? {} : { check }), namespace, resource, kind, name }];
   });
 
-  // An object that is named after another gone one is taken to belong to it.
+  // An object that is named after another gone one is taken to belong to it. So the Pod `migrate-x2k9z` gets the
+  // exception of the Job `migrate`.
   const owners = gone.filter(({ kind }) => kind !== 'Pod');
   return gone.map(({ resource, ...violator }) => {
     const owner = owners.find(
@@ -97,7 +98,10 @@ function couldBeSent(
   return namespace === '' || (kind === 'Namespace' && namespace === name);
 }
 
-/** A denied request stays denied, and `exec` or a deletion is nothing that a release repeats. */
+/**
+ * Whether a record is of a creation or an update, not of a subresource, that its policy let through. Only those get an
+ * exception: a denied request should stay denied, and no release repeats an `exec` or a deletion.
+ */
 function wasStored({ action, operation, resource }: Violation): boolean {
   return ['Warn', 'Audit'].includes(action) && ['CREATE', 'UPDATE'].includes(operation) && !resource.includes('/');
 }

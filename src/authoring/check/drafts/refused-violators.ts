@@ -1,6 +1,8 @@
 /**
- * What was only ever refused gets no draft. Somebody tries a privileged Deployment: a shipped policy warns of it, and
- * denies its Pods. An exception would turn that attempt into a right.
+ * Leaves out of the drafts what the cluster has only ever refused.
+ *
+ * For example, somebody tries a privileged Deployment. A shipped policy warns of it, so it is stored, but its Pods are
+ * denied. An exception for that Deployment would turn the attempt into a right.
  */
 import { isNamedAfter, type NamedObject } from '#engine/policy';
 import { groupBy, groupsOf } from '#engine/values';
@@ -10,7 +12,11 @@ import { workloadText } from '../stored/workloads.ts';
 import type { Existing } from './recorded-violators.ts';
 
 /**
- * The records without those of objects that were never stored: one policy can warn of a request that another denies.
+ * Drops the records of the objects that were never stored. A warning does not prove that its object was, because one
+ * policy can warn of a request that another denies.
+ *
+ * An object whose creation was denied is kept only if each denying check has also warned of it. That shows a time when
+ * the check did not deny yet.
  */
 export function ofAdmittedObjects(records: readonly Violation[]): readonly Violation[] {
   const byObject = groupsOf(records, ({ resource, namespace, name }) => `${resource} ${namespace} ${name}`);
@@ -23,8 +29,8 @@ export function ofAdmittedObjects(records: readonly Violation[]): readonly Viola
 }
 
 /**
- * Leaves out the workloads whose Pods were denied, unless one of them runs or was admitted. `note` gets a line for
- * both.
+ * Leaves out the violators of each workload whose Pods were denied, unless one of its Pods exists or was admitted.
+ * `note` gets a line for each workload with denied Pods, whether it is left out or kept.
  */
 export function withoutRefused(
   violators: readonly Violator[],

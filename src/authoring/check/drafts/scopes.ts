@@ -29,7 +29,7 @@ export interface DraftScope extends ExceptionLimits {
   /** A check fails whatever containers the object has, so its exception cannot be limited to some. */
   readonly opensAllContainers: boolean;
   readonly objects: readonly NamedObject[];
-  /** As in `DraftName`. */
+  /** CEL that holds only for the object's real name, if that had to be written as a pattern (see `exactName`). */
   readonly nameCondition?: string;
 }
 
@@ -45,6 +45,7 @@ export function draftScopes(violators: readonly Violator[]): readonly DraftScope
     violator.name,
     violator.nameCondition,
   ]);
+  // Grouping and flattening again only sorts. Scopes are merged later, by `exceptionsOf`.
   return grouped(ofObjects.flatMap(needsOf), ({ policy, namespace, checks, containers }) => [
     policy,
     namespace,

@@ -18,7 +18,11 @@ export function podSpecOf(object: JsonObject | null): JsonObject | undefined {
   return isList(spec?.['containers']) ? spec : undefined;
 }
 
-/** What these Pods need, for the container with this name or else for all. */
+/**
+ * Builds the `allow` of an exception from the values that these Pods have, such as `{capabilities: ['NET_ADMIN']}`.
+ * With `name`, capabilities and host ports are only those of that container. Host paths and sysctls are always the
+ * whole Pod's.
+ */
 export function allowedFor(all: readonly Values[], name: string | undefined): Allowed {
   const lists = new Set(all.flatMap((allowed) => allowed.lists));
   const specs = all.map(({ spec }) => spec);
@@ -45,7 +49,10 @@ export function allowedFor(all: readonly Values[], name: string | undefined): Al
   return filled.length > 0 && all.every(({ areOnlyCause }) => areOnlyCause) ? Object.fromEntries(filled) : allowed;
 }
 
-/** The host paths that a container mounts with a `subPath`. `allow` cannot hold it to that. */
+/**
+ * Lists the host paths that a container mounts with a `subPath`. `allow` cannot name a `subPath`, so the exception
+ * allows more than is used, and its reason says so.
+ */
 export function widenedSubPaths(all: readonly Values[]): readonly string[] {
   const paths = all
     .filter(({ lists }) => lists.includes('hostPaths'))

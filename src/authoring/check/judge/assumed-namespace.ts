@@ -56,10 +56,15 @@ function selectedLabels({
   return [...Object.keys(matchLabels), ...matchExpressions.map(({ key }) => key)];
 }
 
-/** A param of each namespace gives one hint for each. */
+/**
+ * The most hints to print. A policy that takes its param from each request's namespace gives one for each namespace.
+ */
 const MOST_HINTS = 10;
 
-/** Counts the verdicts that rest on an assumption, and says so on standard error in the end. */
+/**
+ * Collects the assumptions and hints of results. `add` takes each result, and `end` prints one summary to standard
+ * error.
+ */
 export function assumptionNote(io: Io): { add(result: ObjectResult): void; end(): void } {
   let [count, first] = [0, ''];
   const unlabelled = new Set<string>();

@@ -3,6 +3,7 @@ import { failsCheck, formatFinding, isSkipped, type ObjectResult, type Role, ski
 
 const UNUSED = 'the chart or kustomization in its folder does not use it';
 
+/** Returns the result as it counts for a document with this role. Without a role, it is unchanged. */
 export function resultByRole(result: ObjectResult, role: Role | undefined): ObjectResult {
   if (role === undefined) return result;
   return role === 'upgrade' ? onUpgrade(result) : asUnused(result, role);

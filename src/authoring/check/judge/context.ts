@@ -12,7 +12,7 @@ export interface JudgeOptions {
   readonly engine?: Engine;
   /**
    * Called with each answer of the engine. The answer to a workload's restart is passed on only if it has a new finding
-   * or a patch. `dependent` is the kind of the dependent that the answer is about, as in `ObjectFinding`.
+   * or a patch. `dependent` is set if the answer is about an object that a controller would create, and is its kind.
    */
   readonly watch?:
     | ((answer: Admission | Undecided, dependent: string | undefined, isRestart?: true) => void)
@@ -25,16 +25,24 @@ export interface JudgeContext extends JudgeOptions {
   readonly facts: FactSource;
   /** The resource rules of the policies that have a binding. */
   readonly rules: readonly NamedRule[];
-  /** The rules for the ReplicaSet of a Deployment: `rules` without those that would say nothing new about it. */
+  /**
+   * The rules for the ReplicaSet of a Deployment. They leave out each validating policy that matches the Deployment too
+   * and cannot deny the ReplicaSet, because that would only warn the controller.
+   */
   readonly replicaSetRules: readonly NamedRule[];
+  /** The rules of the policies that can decide differently in another namespace. */
   readonly namespaceSensitiveRules: readonly NamedRule[];
+  /** The rules of the policies that can decide differently if the namespace has labels. */
   readonly labelSensitiveRules: readonly NamedRule[];
   /** Whether the labels of a namespace are known, from the files or from a cluster. */
   knowsLabels(namespace: string): boolean;
   readonly user: Targets['user'];
+  /** Finds the mutating policies that patch a request although their variable `posternNeedsPatch` is false. */
   readonly brokenPromises: PromiseCheck;
   readonly compiled: CompiledPolicies;
+  /** Whether exceptions are being drafted. Results then get `violators`. */
   readonly isDraft: boolean;
+  /** Leaves out the texts of errors that can quote an object, for messages that are stored or published. */
   readonly withoutDetails: boolean;
   /** This field and `admitPartly` are set with `--missing-facts`. */
   readonly missingFacts: MissingFacts | undefined;

@@ -40,6 +40,7 @@ export function clusterBeforeHook(
   const namespace = stringAt(object, 'metadata', 'namespace') || 'default';
   const isThere = (other: JsonObject): boolean =>
     stringAt(other, 'metadata', 'namespace') !== namespace || hookWeight(other) < weight;
+  // In a simulated cluster, `params` has the objects of all kinds, also those that look-ups find.
   if ([...snapshot.params.values()].every((objects) => objects.every(isThere))) return undefined;
 
   return {

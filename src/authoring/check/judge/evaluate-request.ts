@@ -25,7 +25,7 @@ import { decidedOnly, type RequestFinding, skippedFinding, undecidedFindings } f
 export interface RequestAnswer {
   readonly findings: readonly ObjectFinding[];
   readonly violators?: readonly Violator[];
-  /** As in `Judged`. */
+  /** A line for each warning that the API server would drop. */
   readonly hints?: readonly string[];
   /** Set with `--missing-facts`. */
   readonly partial?: PartialAdmission | undefined;
@@ -42,8 +42,9 @@ export interface RequestAnswer {
   readonly stored?: JsonObject | null | undefined;
   /** Why the API server cannot decode the object. */
   readonly refusal?: string;
+  /** What mutations change. Empty if the request is denied. */
   readonly patch?: readonly DiffOperation[] | undefined;
-  /** As in `ObjectFinding`. */
+  /** Set if the request is for an object that a controller would create. It is its kind, such as `Pod` or `Job`. */
   readonly dependent?: string | undefined;
 }
 
@@ -106,6 +107,9 @@ async function evaluateSubmission(
     isUncovered(decision) &&
     (dependsOnWriter(compiled, decision) || isExceptedForSomebody(compiled, decision, request));
   const findingsOf = (decisions: readonly Decision[], { undecided = [] }: Outcome): readonly RequestFinding[] => {
+    // The engine turns a binding that it cannot decide, and that could not deny, into an ignored error. For plain files
+    // that error is the finding. For a stored object it is replaced by `Undecided`, and with `--missing-facts` by the
+    // `NotChecked` findings of `partial`.
     const gaps = isStored || partial ? undecided : [];
     const decided = decidedOnly(decisions, gaps).map((decision) =>
       toFinding(decision, withoutDetails, isOfWriter(decision)),
@@ -161,7 +165,10 @@ function toFinding(decision: Decision, withoutDetails: boolean, isOfWriter: bool
     : { ...finding, message };
 }
 
-/** A request for a Namespace has that name in `namespace`, although the object lies in none. */
+/**
+ * Returns the namespace that the request's object is in, or `''`. The request for a Namespace has its own name in
+ * `namespace`, although the object is in none.
+ */
 function namespaceOfRequest(request: AdmissionRequest): string {
   return request.kind.kind === 'Namespace' ? '' : (request.namespace ?? '');
 }

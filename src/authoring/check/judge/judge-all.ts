@@ -27,7 +27,10 @@ const PER_THREAD = 3;
 /** How many batches may wait for an earlier one before reading pauses. */
 const MAX_WAITING = 64;
 
-/** A thread costs a second and about 100 MB, which pays only for many objects and many policies. */
+/**
+ * Chooses how many worker threads to use, and when. A thread costs a second and about 100 MB, which pays only for many
+ * objects and many policies.
+ */
 function parallelismFor({ compiled: { validating, mutating } }: PolicySet): Parallelism {
   return {
     threads: validating.length + mutating.length < 10 ? 0 : Math.min(availableParallelism() - 1, 3),
@@ -47,6 +50,8 @@ export async function* judgeAll(
 ): AsyncGenerator<readonly ObjectResult[]> {
   const setup = await setupFor(targets, policies);
   const judge = judgeFor(setup, io.err);
+  // Lets a cluster's real Pods refute findings about simulated ones. It must see all results in their order, so it runs
+  // here and not in the threads.
   const believe = believingRealPods();
 
   const threads: Thread[] = [];
@@ -74,6 +79,7 @@ export async function* judgeAll(
       entry.results.then(finish, finish);
       waiting.push(entry);
 
+      // Yield to the event loop, so that the workers' replies arrive. Then pass on the batches that are done, in order.
       await setImmediate();
       while (waiting[0]?.isDone || waiting.length > MAX_WAITING) yield await nextResults();
     }

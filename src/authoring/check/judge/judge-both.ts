@@ -24,6 +24,7 @@ export function judgeBoth(
   note: (text: string) => void,
 ): (subject: ObjectToJudge | Skipped) => Promise<BothResults> {
   const [byBefore, byAfter] = [withPatches(before, () => undefined), withPatches(after, note)];
+  // These let a cluster's real Pods refute findings about simulated ones. Each remembers the results of one setup.
   const [believeBefore, believeAfter] = [believingRealPods(), believingRealPods()];
 
   return async (subject) => {

@@ -36,6 +36,7 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
   const { object, oldObject } = previous ? appliedUpdate(given.object, previous, creation?.mutated) : given;
   const change = isDeleted ? { oldObject: object } : { object, ...(oldObject ? { oldObject } : {}) };
 
+  // Choose the user who sends the request: that of `--as`, or else for a stored object the one that it shows.
   const isStored = resource !== undefined;
   const known = isStored && context.user === undefined ? knownWriter(object) : undefined;
   const user = known ?? context.user;
@@ -48,7 +49,8 @@ export async function judgeObject(given: ObjectToJudge, context: JudgeContext): 
   if (own.refusal !== undefined && /"\$\{\w/.test(stringifyJson(object)))
     return skipped('unchecked', `it has variables to substitute, and ${own.refusal}`, place, formatObjectName(object));
 
-  // A merged object has defaults only in part, so it is compared as the API server would store it.
+  // Dependents are judged unless an update makes controllers create nothing. The result of `appliedUpdate` has defaults
+  // only in part, which would look like a change. So in that case, compare both objects with their defaults.
   const [before, after] = object === given.object ? [oldObject, object] : [own.oldObject, own.stored];
   const owner = before && after && !createsAnew(before, after) ? undefined : own.stored;
   const answers: [RequestAnswer, ...RequestAnswer[]] = [own, ...(await ofDependents(owner, isStored, context))];
@@ -67,6 +69,7 @@ interface ObjectEvaluation {
   readonly object: JsonObject;
   /** The first is for the object itself. Each owner comes before its dependents. */
   readonly answers: readonly [RequestAnswer, ...RequestAnswer[]];
+  /** The answer of `ofEarlierCreation`, if the previous manifest's creation was simulated. */
   readonly creation: RequestAnswer | undefined;
 }
 

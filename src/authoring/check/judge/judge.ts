@@ -142,6 +142,7 @@ export function judgeFor(
   };
 }
 
+/** Judges the subjects one after the other, and returns their results in the same order. */
 export async function judgeEach(
   judge: Judge,
   subjects: readonly (ObjectToJudge | Skipped)[],

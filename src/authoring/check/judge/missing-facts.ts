@@ -138,6 +138,8 @@ export function knownFacts(assumed: FactSource, snapshot: Snapshot, ofCluster: r
 
   return {
     images: assumed.images,
+    // The engine gets these facts before it asks. Offer only a namespace that the files have: `assumed` would make up
+    // any other.
     atHand: (name) => (name && hasNamespace(name) && assumed.atHand?.(name)) || NO_FACTS,
     async answer(needs) {
       const facts = await assumed.answer(hasRoles ? needs : { ...needs, access: [] });

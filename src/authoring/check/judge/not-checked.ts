@@ -15,6 +15,7 @@ import type { PartlyKnownNamespace } from './missing-facts.ts';
 import { couldSatisfy, type ValidatedRequest } from './mutation-reach.ts';
 import type { RequestFinding } from './undecided-findings.ts';
 
+/** An admission that went on without the bindings that lack a fact, and what it left out. */
 export interface PartialAdmission extends ValidatedRequest {
   readonly result: Admission | Undecided;
   /** The findings for what could not be checked. Each has the action `NotChecked`. */
@@ -25,7 +26,7 @@ export interface PartialAdmission extends ValidatedRequest {
 
 export type AdmitPartly = (submission: Submission, facts: FactSource) => Promise<PartialAdmission>;
 
-/** Each set of known labels needs an engine of its own. */
+/** How many engines for the second validation are kept. Each set of known labels needs its own. */
 const CACHED_ENGINES = 16;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Both ends of a worker thread that judges objects. The thread runs the command's own file, because users copy only
- * that.
+ * Both ends of a worker thread that judges objects. The thread runs `postern.mjs`, the command itself, and no script of
+ * its own, because users copy only that one file.
  */
 
 import { on } from 'node:events';
@@ -21,6 +21,7 @@ export interface Thread {
 /** A note for standard error, or the results of the oldest batch. */
 type JudgeReply = string | readonly ObjectResult[];
 
+/** Starts a worker that judges batches with this setup. The setup must be plain data, without `facts` or `images`. */
 export function startThread(setup: Setup, io: Io): Thread {
   const worker = new Worker(new URL('postern.mjs', io.built), {
     workerData: { ...setup, ...statedVersion(setup.compiled) },
@@ -47,7 +48,9 @@ export function startThread(setup: Setup, io: Io): Thread {
   };
 }
 
-/** What the command does when it is started as such a thread. */
+/**
+ * The worker's end: judges each batch that the main thread posts, and replies in order. Runs until it is terminated.
+ */
 export async function runJudgeThread(): Promise<void> {
   if (!parentPort) return;
   const reply = (message: JudgeReply): void => parentPort?.postMessage(message);

@@ -23,6 +23,7 @@ export function undecidedFindings(
   return [...skipped.map(skippedFinding), ...findingsOf(partial)];
 }
 
+/** Builds the `Undecided` finding for one binding that the engine has skipped, or for a whole policy. */
 export function skippedFinding({ policy, binding, cause }: UndecidedBinding): RequestFinding {
   const what = binding === undefined ? 'the policy' : `binding ${binding}`;
   return { policy, action: 'Undecided', message: `${what} is skipped: ${cause.message}` };
@@ -33,7 +34,10 @@ export function decidedOnly(decisions: readonly Decision[], gaps: readonly Undec
   return decisions.filter((decision) => !gaps.some((gap) => isRecordOf(gap, decision)));
 }
 
-/** The engine records a binding that it cannot decide, and that could not deny, as an ignored error. */
+/**
+ * Whether a decision only stands for this undecided binding. The engine notes a binding that it cannot decide, and that
+ * could not deny, as an ignored error.
+ */
 function isRecordOf({ policy, binding, cause }: UndecidedBinding, decision: Decision): boolean {
   return decision.policy === policy && decision.binding === binding && decision.message === cause.message;
 }

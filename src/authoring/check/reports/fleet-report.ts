@@ -52,7 +52,10 @@ export function printFleetCheck(all: readonly InCluster<Checked>[], format: stri
   printSeriousSkips(named, io);
 }
 
-/** An object with the same findings in several clusters stands once. */
+/**
+ * Formats the findings of all clusters, a table of counts, and a summary. An object with the same findings in several
+ * clusters is printed once, with their names.
+ */
 function fleetText(all: readonly InCluster<Checked>[], io: Io): string {
   const found = all.flatMap((outcome) =>
     'failure' in outcome ? [] : outcome.found.results.map((result) => ({ cluster: outcome.cluster, result })),

@@ -31,9 +31,12 @@ export interface ManifestMutation {
 }
 
 export interface Defaulting {
-  /** `undefined` for a manifest that the API server refuses. */
+  /** Returns the manifest with the API server's defaults, or `undefined` if the API server would refuse it. */
   withDefaults(manifest: JsonObject): JsonObject | undefined;
-  /** The words in the mutating policies. A field that they name stays, even if its value is the default. */
+  /**
+   * Every word in the mutations and variables of the mutating policies. A new field with such a name stays even if its
+   * value is the default, because a policy may have set it on purpose.
+   */
   readonly namedFields: ReadonlySet<string>;
 }
 
@@ -94,6 +97,8 @@ function mergeLists(
     const writtenItem = step.kind === 'add' ? undefined : written[index++];
     if (step.kind === 'remove') continue;
 
+    // An unchanged item stays as the user wrote it, or stays out if only a plugin added it. `step.same` means that the
+    // item was edited and not replaced, so only its changes are merged in.
     if (step.kind === 'keep' || (step.kind === 'change' && isEqual(step.before, step.after))) items.push(writtenItem);
     else if (step.kind === 'change' && step.same && writtenItem !== undefined)
       items.push(merge(writtenItem, step.before, step.after, newFields));
@@ -118,7 +123,8 @@ function dropDefaults(merged: JsonObject, newFields: NewFields, { withDefaults, 
       const hasFields = isObject(value) && Object.keys(value).length > 0;
       const isCandidate = !hasFields && !namedFields.has(name);
 
-      // Each field is deleted and set again, so that they keep their order.
+      // Try the manifest without the field, and put it back unless defaulting gives the same object. Fields that must
+      // stay are deleted and set again too, so that all keep their order.
       delete object[name];
       if (!isCandidate || !isEqual(withDefaults(merged), expected)) setOwn(object, name, value);
     }

@@ -22,8 +22,10 @@ import { textReporter } from './text-report.ts';
 import { withChangedFields } from './updated-fields.ts';
 
 /**
- * The report goes to standard error. Unless the exit code is 0, no manifest is printed: given only some of them,
- * `kubectl apply --prune` would delete the other objects. Rejects with `InputError`.
+ * Judges the manifests, and prints them as YAML with the changes of the mutations. The report goes to standard error.
+ *
+ * Unless the exit code is 0, no manifest is printed: given only some of them, `kubectl apply --prune` would delete the
+ * other objects. Rejects with `InputError`.
  */
 export async function printManifests(targets: Targets, policies: PolicySet, io: Io): Promise<ExitCode> {
   const setup = await setupFor(targets, policies);
@@ -107,8 +109,11 @@ function silentAdmitter(setup: Setup): Admitter {
 }
 
 /**
- * The change that makes a manifest say what the cluster would store after `update`, in each field that mutations
- * write: in that update, in the manifest alone, or when the previous manifest was created.
+ * Returns the change to merge into a manifest that updates an existing object. The patch of `update` is not enough,
+ * because the object has the changes of earlier mutations already (see updated-fields.ts).
+ *
+ * So the manifest gets the value that the cluster would store, in each field that mutations write in one of three
+ * requests: the real `update`, an update to the manifest alone, and the creation of the previous manifest.
  */
 async function changeOfUpdate(
   { previous: _, ...subject }: ObjectToJudge,
@@ -124,7 +129,10 @@ async function changeOfUpdate(
   return { before: alone.before, after: withChangedFields(alone.before, merged.after, [merged, alone, creation]) };
 }
 
-/** The changes hold for the namespace of `--namespace`, Flux or Argo CD, so the manifest names it. */
+/**
+ * Writes into the manifest the namespace in which it was judged, which can come from `--namespace`, Flux or Argo CD.
+ * The changes of the mutations may hold only there.
+ */
 function inJudgedNamespace(manifest: JsonObject, { subject }: Judged): JsonObject {
   const namespace = stringAt(subject.object, 'metadata', 'namespace');
   return namespace === '' ? manifest : editAt(manifest, ['metadata'], (metadata) => ({ ...metadata, namespace }));

@@ -33,6 +33,10 @@ const COLOURS = {
 } as const;
 const INDENT = ' '.repeat(11);
 
+/**
+ * Creates a reporter whose `add` prints each object with findings. Its `end` prints the skips, a table of the policies,
+ * and a summary.
+ */
 export function textReporter(io: Io): Reporter {
   const results = new Map<string, number>();
   const policies = new Map<string, Counts>();
@@ -125,6 +129,7 @@ export function formatTitle(result: ObjectResult, io: Pick<Io, 'colours'>): stri
   return `${paint(io, COLOURS[result.result], result.result.padEnd(9))}  ${nameWithPlace(result)}`;
 }
 
+/** Formats a result's name with its file and line, if it has them: `Deployment shop/web  web.yaml:1`. */
 export function nameWithPlace(result: ObjectResult): string {
   const place = isSkipped(result) ? result.place : result.subject.place;
   if (!place) return oneLine(result.name);
@@ -133,7 +138,10 @@ export function nameWithPlace(result: ObjectResult): string {
   );
 }
 
-/** Tells apart the findings of overlays that share a base. */
+/**
+ * Returns a suffix that names the kustomization which rendered an object, or `''`. It tells apart the findings of
+ * overlays that share a base.
+ */
 export function renderedBy(place: FileLine | undefined): string {
   return place?.kustomization ? ` (rendered by ${place.kustomization})` : '';
 }

@@ -38,7 +38,10 @@ function changedValue(
   return hasDistinctNames(stored) && hasDistinctNames(items) ? changedItems(items, stored, changes) : stored;
 }
 
-/** An item that only the cluster has, such as another webhook's sidecar, stays out of the manifest. */
+/**
+ * Like `withChangedFields`, for lists whose items have names. An item is kept if `base` has it or a mutation added it.
+ * So one that only the cluster has, such as another webhook's sidecar, stays out of the manifest.
+ */
 function changedItems(
   base: readonly Json[],
   stored: readonly Json[],
@@ -55,7 +58,7 @@ function changedItems(
   });
 }
 
-/** The changes of a part of the values. */
+/** Narrows each change to the `part` of its values, such as one field, and drops those that leave that part equal. */
 function changesWithin(
   changes: readonly ValueChange[],
   part: (value: Json | undefined) => Json | undefined,

@@ -8,6 +8,7 @@ import { editAt, stringAt } from '#engine/values';
 import { formatObjectName, type ObjectToJudge, type Skipped, skipped } from '../results.ts';
 import type { Delivery } from './gitops.ts';
 
+/** A delivery with the place of its files on this machine. */
 export interface Located extends Delivery {
   /** The absolute path of what it delivers. Absent if that is in a registry or another repository, or is not found. */
   readonly folder: string | undefined;

@@ -14,14 +14,20 @@ export type PlaceFinder = (document: string, object: Json) => FileLine | undefin
 export interface TextInput {
   readonly file: string;
   readonly chunks: Iterable<string>;
-  /** `rendered` is the output of a tool: its lines are not those of `file`. */
+  /**
+   * `named` is a file that the user has named, and `discovered` one that was found in a folder or by a pattern, and so
+   * may be no manifest. `rendered` is the output of a tool: its lines are not those of `file`.
+   */
   readonly origin: 'named' | 'discovered' | 'rendered';
   readonly placeOf?: PlaceFinder;
 }
 
 const NO_OBJECT = 'not a Kubernetes object';
 
-/** Reads one document at a time. With `wanted`, documents whose text does not match are not parsed. */
+/**
+ * Yields an object or a skip for each document of a text, one at a time. With `wanted`, documents whose text does not
+ * match are left out without being parsed.
+ */
 export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<ObjectToJudge | Skipped> {
   const { file, chunks, origin, placeOf } = input;
   try {
@@ -45,9 +51,10 @@ export function* documentsIn(input: TextInput, wanted?: RegExp): Generator<Objec
   }
 }
 
-/** Longer than the name of any kind. */
+/** How many characters of a chunk are searched again with the next one. It is longer than the name of any kind. */
 const OVERLAP = 64;
 
+/** Whether a text in chunks matches a pattern. A match that spans two chunks is found if it is within `OVERLAP`. */
 export function occursIn(chunks: Iterable<string>, pattern: RegExp): boolean {
   let text = '';
   for (const chunk of chunks) {
@@ -57,6 +64,9 @@ export function occursIn(chunks: Iterable<string>, pattern: RegExp): boolean {
   return false;
 }
 
+/**
+ * Builds the skip for a document that cannot be parsed. It is harmless if it was not named and looks like no object.
+ */
 function faulty(
   { message, line, column }: Extract<ReadValue, { kind: 'fault' }>,
   { text }: DocumentText,
@@ -84,7 +94,10 @@ function isBuiltin(kind: string | undefined): boolean {
   return BUILTIN_RESOURCES.some((resource) => resource.kind === kind);
 }
 
-/** The values of many charts have a setting such as `kind: DaemonSet`. */
+/**
+ * Whether a document seems to be a chart's values. Many of those have a setting such as `kind: DaemonSet`, and would
+ * pass for an object.
+ */
 function looksLikeValues(document: JsonObject, file: string): boolean {
   if (stringAt(document, 'metadata', 'name') !== '' || Object.hasOwn(document, 'spec')) return false;
 

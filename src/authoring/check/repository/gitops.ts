@@ -5,7 +5,7 @@ import type { ObjectToJudge } from '../results.ts';
 
 /** One folder or chart that Flux or Argo CD deploys. */
 export interface Delivery {
-  /** The Kustomization, HelmRelease or Application. */
+  /** The object that deploys it: a Kustomization, HelmRelease, Application or ApplicationSet. */
   readonly by: ObjectToJudge;
   /** The URL of the repository; empty when the files do not say it. */
   readonly url: string;
@@ -22,6 +22,7 @@ export interface Delivery {
   readonly namespace: string | undefined;
   /** Whether `namespace` also replaces the one that an object names. */
   readonly overrides?: boolean;
+  /** Whether the files in the subfolders of `path` are deployed too. */
   readonly isRecursive?: boolean;
   /** Its fields that change the objects, and that `check` does not apply. */
   readonly unapplied?: readonly string[];

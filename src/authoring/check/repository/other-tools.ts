@@ -46,6 +46,7 @@ export const YTT_VALUE = /^ *\w+: #@ /m;
 
 export const CANNOT_RENDER = 'postern cannot render this; pipe the output of its tool into `postern check -`';
 
+/** Whether a document only looks like a Kubernetes object, and is a tool's settings or part of an operator's bundle. */
 export function isToolSettings(document: JsonObject): boolean {
   const [group = ''] = stringAt(document, 'apiVersion').split('/');
   // The Operator Framework's bundles have this word in place of a namespace.

@@ -10,8 +10,11 @@ import { type RenderedInput, renderedInput } from './rendered-input.ts';
 import type { RepositoryOptions, Survey } from './survey.ts';
 import { type RoleFinder, unusedRoles } from './unused-files.ts';
 
+/** The text of a file or of a rendered package, ready to be parsed. */
 export interface FileInput extends RenderedInput {
+  /** The deliveries of Flux or Argo CD that deploy it. */
   readonly deliveries: readonly Located[];
+  /** Set for a file in the folder of a package that does not use it. */
   readonly roleOf?: RoleFinder | undefined;
 }
 
@@ -50,8 +53,10 @@ export async function readInput(
       return { ...(await renderedInput(defined, file, { ...options, namespace, release }, io)), deliveries };
     }
 
+    // The output of another package has this file's objects. Say so only if the user has named this kustomization.
     if (included.has(resolve(file)) && (defined || !delivery))
       return defined && named.has(defined.folder) ? harmless(ONLY_AS_PART, file) : undefined;
+
     if (defined) return skipOfPackage(defined, file, survey, options);
 
     // Anything else is a plain manifest.
@@ -63,7 +68,10 @@ export async function readInput(
   }
 }
 
-/** Says whether it matters that a package is not rendered. `file` is the one that defines it. */
+/**
+ * Builds the skip for a package that is not rendered. It is harmless if rendering would show nothing new, or if the
+ * package is in an unused component, and otherwise says how to render it. `file` is the one that defines the package.
+ */
 function skipOfPackage(
   source: Package,
   file: string,

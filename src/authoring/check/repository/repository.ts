@@ -50,7 +50,8 @@ export async function openRepository(options: RepositoryOptions, io: Io): Promis
       for (const documents of [documentsIn(input, wanted), input.onUpgrade ?? []]) {
         for (const document of documents) {
           const { place } = document;
-          // Helm renders all templates of a chart. But an excluded base is still deployed through its overlay.
+          // `--exclude` cannot keep Helm from rendering a template, so its objects are skipped here. That does not
+          // apply to a kustomization: an excluded base is still deployed through its overlay.
           const isOfTemplate = place && place.file !== input.file && !place.kustomization;
           if (isOfTemplate && isExcluded(place.file) && !isExcluded(input.file))
             yield skipped('harmless', 'its template is excluded', place);

@@ -22,7 +22,7 @@ export interface RepositoryOptions extends ChartOptions {
   readonly render?: boolean;
 }
 
-/** A "package" is a chart or a kustomization. */
+/** What a repository has, by its file names and package definitions. A "package" is a chart or a kustomization. */
 export interface Survey extends ReturnType<typeof renderPlan> {
   /** The files to read. */
   readonly files: readonly FoundFile[];
@@ -30,7 +30,7 @@ export interface Survey extends ReturnType<typeof renderPlan> {
   readonly paths: readonly string[];
   /** The templates of other tools, outside of any package. */
   readonly templates: readonly string[];
-  /** For vendored dependencies, and for postern's own output. */
+  /** The skips for vendored dependencies, and for postern's own output. */
   readonly skips: readonly Skipped[];
   readonly packages: Awaited<ReturnType<typeof findPackages>>;
   /** The packages that one of `files` defines, unless that file is a part of another package. */
@@ -41,13 +41,19 @@ export interface Survey extends ReturnType<typeof renderPlan> {
   readonly named: ReadonlySet<string>;
   /** The absolute paths of the charts' values files. */
   readonly valuesFiles: ReadonlySet<string>;
-  /** The files and folders that this check covers in any case, if a kustomization lists them as resources. */
+  /**
+   * The absolute paths of the files and packages that the check covers by themselves. A kustomization that only lists
+   * some of these need not be rendered.
+   */
   readonly atHand: ReadonlySet<string>;
 }
 
 const FILE_NAMES = new RegExp(`${MANIFESTS.source}|${TEMPLATE_NAMES.source}`);
 
-/** Throws `InputError` for a path that is missing. */
+/**
+ * Finds the files at `options.paths`, the packages among them, and which of those to render. Throws `InputError` for a
+ * path that is missing.
+ */
 export async function surveyRepository(options: RepositoryOptions): Promise<Survey> {
   const skips: Skipped[] = [];
   const ignores = (file: string): boolean => {

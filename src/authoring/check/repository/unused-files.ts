@@ -14,8 +14,11 @@ const PART_FILE = /(?<![a-z])(?:patch|values)/i;
 const PART_FOLDER = /(?<![a-z])(?:patch(?:es)?|values)(?![a-z])/i;
 
 /**
- * The roles in a file that no rendered package includes. `packages` are by folder, and `named` are the absolute paths
- * of the command line.
+ * Creates the function that gives the documents of `file` their roles, for a file that no rendered package includes.
+ * Returns `undefined` if the file counts by itself: no package is above it, or the user has named it or a folder
+ * between it and the package.
+ *
+ * `packages` are by folder, and `named` are the absolute paths of the command line.
  */
 export function unusedRoles(
   file: string,
@@ -35,7 +38,8 @@ export function unusedRoles(
   const isInRoot = folder === resolve() || existsSync(join(folder, '.git'));
   const byPlace = isInRoot && dirname(path) !== folder ? undefined : 'unused';
 
-  // A name excuses only what could not be applied by itself.
+  // A name like `patch.yaml` gives the role `unused-part` only to a document that could not be applied by itself. A
+  // whole object in such a file is treated like any other.
   const isNamedLikePart = PART_FILE.test(basename(inner)) || PART_FOLDER.test(dirname(inner));
   return (document) =>
     isNamedLikePart && (isSkipped(document) || !isWholeObject(document.object)) ? 'unused-part' : byPlace;

@@ -38,7 +38,7 @@ const DEPENDENTS = [
 
 const PLUGIN_KINDS: readonly string[] = CONTEXT_KINDS.plugins;
 
-/** What the API server's admission plugins read. */
+/** The resources that the API server's admission plugins read to fill in defaults, such as StorageClasses. */
 export const PLUGIN_RESOURCES: readonly ServedResource[] = BUILTIN_RESOURCES.filter((row) =>
   PLUGIN_KINDS.includes(`${apiVersionOf(row)}/${row.kind}`),
 );

@@ -95,7 +95,7 @@ function isIdentifier(path: Path, type: NativeType | undefined, holder: NativeTy
   // In a custom resource, `name` is the usual key of a list, which a mutation needs in order to merge.
   if (!type)
     return key === 'name' || parent === 'matchLabels' || (path.length === 1 && ['apiVersion', 'kind'].includes(key));
-  // With a placeholder for a quantity, a time or a certificate, the object could not be decoded.
+  // Keep a quantity, a time or bytes such as a certificate. With a placeholder there, the object could not be decoded.
   if (type.kind !== 'string') return type.kind !== 'raw';
   if (LABEL_HOLDERS.includes(parent)) return true;
   if (holder?.kind === 'map') return parent === 'annotations' && KNOWN_ANNOTATION.test(key);

@@ -12,6 +12,7 @@ import { isList, isObject } from '#engine/values';
 import type { Engine } from '#runtime/review';
 import { isLeftOut } from './left-out.ts';
 
+/** An expression has read a value that the inventory leaves out. */
 export class LeftOutValue extends CannotDecide {}
 
 /**
@@ -24,6 +25,7 @@ type OnRead = (placeholder: unknown, field: string) => unknown;
 let running: OnRead | undefined;
 const guarded = new WeakSet<object>();
 
+/** The default `OnRead`: makes the binding undecided, and says which field to add to `inventoryFields`. */
 export function refuseRead(_placeholder: unknown, field: string): never {
   throw new LeftOutValue(
     `it reads a value that the inventory leaves out: add \`${field}\` to the cluster's \`inventoryFields\``,

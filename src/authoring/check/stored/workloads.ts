@@ -58,7 +58,7 @@ export function workloadText({ kind, namespace, name }: Omit<Workload, 'apiVersi
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
-/** The owner reference of its controller. */
+/** Returns the owner reference that names the object's controller, if it has one. */
 export function controllerOf(object: JsonObject): JsonObject | undefined {
   return objectsAt(object, 'metadata', 'ownerReferences').find((reference) => reference['controller'] === true);
 }
